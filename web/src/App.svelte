@@ -17,7 +17,8 @@
   const phone = new MediaQuery(PHONE, false);
   let rooms = $derived(page.chat?.rooms ?? null);
   /** Rooms that are to tell of nothing are not counted. */
-  const newsIn = (list: readonly RoomInfo[]) => list.reduce((sum, room) => sum + (notices.level(room) === 'never' ? 0 : (rooms?.unread(room) ?? 0)), 0);
+  const newsIn = (list: readonly RoomInfo[]) =>
+    list.reduce((sum, room) => sum + (notices.level(room) === 'never' ? 0 : (rooms?.unread(room) ?? 0)), 0);
   let news = $derived(newsIn(rooms?.list ?? []));
   let newsElsewhere = $derived(newsIn(rooms?.list.filter(({ name }) => name !== rooms.current?.name) ?? []));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
@@ -28,7 +29,9 @@
   $effect(() => {
     const { committee, replicas } = page.chat ?? {};
     if (page.hasStage && committee !== undefined && replicas !== undefined) {
-      void import('./stage/recorder.svelte.ts').then(({ recording }) => recording.begin(toHex(committee.cluster), committee.n, replicas.origins));
+      void import('./stage/recorder.svelte.ts').then(({ recording }) =>
+        recording.begin(toHex(committee.cluster), committee.n, replicas.origins),
+      );
     }
   });
 

@@ -10,10 +10,13 @@
 <main class="alone" role="alert">
   <h1>These are not the machines that you know</h1>
   <p>
-    On your first visit this browser wrote down which machines keep the chat at this address. Now other ones answer. If you started the chat
-    anew, that is the reason. If not, somebody may want you to believe machines of their own.
+    On your first visit this browser wrote down which machines keep the chat at this address. Now other ones answer. If you
+    started the chat anew, that is the reason. If not, somebody may want you to believe machines of their own.
   </p>
-  <p>Nothing is read or sent until you decide. To be sure, ask another member for the name of the chat: <code>outvote status</code> prints it.</p>
+  <p>
+    Nothing is read or sent until you decide. To be sure, ask another member for the name of the chat: <code>outvote status</code> prints
+    it.
+  </p>
   <details>
     <summary>Details</summary>
     <dl>

@@ -7,7 +7,13 @@
   import type { Room } from '../state/room.svelte.ts';
   import Icon from './Icon.svelte';
 
-  type Props = { room: Room; author: string; file: Omit<File, 'kind' | 'text' | 'reply' | 'saidUs'>; isStop?: boolean; onopen?: () => void };
+  type Props = {
+    room: Room;
+    author: string;
+    file: Omit<File, 'kind' | 'text' | 'reply' | 'saidUs'>;
+    isStop?: boolean;
+    onopen?: () => void;
+  };
   let { room, author, file, isStop = true, onopen }: Props = $props();
   const [MOST_WIDTH, MOST_HEIGHT] = [248, 240];
 
@@ -36,10 +42,16 @@
     aria-label="Open the picture: {name}"
     onclick={onopen}
   >
-    {#await source then data}{#if data !== null}<img src={data} alt="" />{/if}{:catch}<span class="t12 dim">Not to be had now</span>{/await}
+    {#await source then data}{#if data !== null}<img src={data} alt="" />{/if}{:catch}<span class="t12 dim">
+        Not to be had now
+      </span>{/await}
   </button>
 {:else}
   <button class="paper" tabindex={isStop ? 0 : -1} onclick={save}>
-    <Icon name="file" /><span class="grow"><span class="cut"><bdi>{name}</bdi></span><br /><span class="t12 dim">{trouble === '' ? `${sizeOf(file.size)}, save` : trouble}</span></span>
+    <Icon name="file" /><span class="grow">
+      <span class="cut"><bdi>{name}</bdi></span><br /><span class="t12 dim">
+        {trouble === '' ? `${sizeOf(file.size)}, save` : trouble}
+      </span>
+    </span>
   </button>
 {/if}

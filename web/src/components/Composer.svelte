@@ -32,7 +32,10 @@
     asked === undefined || page.version === 1
       ? []
       : (page.chat?.people.all ?? [])
-          .filter(({ key, name }) => key !== page.chat?.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()))
+          .filter(
+            ({ key, name }) =>
+              key !== page.chat?.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
+          )
           .slice(0, MOST_NAMES),
   );
 
@@ -160,22 +163,36 @@
       {#each names as { key, name }, at (key)}
         <!-- By keyboard it is chosen from the field. -->
         <!-- svelte-ignore a11y_click_events_have_key_events -->
-        <div role="option" id="name-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(name)}><bdi>{page.chat?.people.shown(key, name)}</bdi></div>
+        <div role="option" id="name-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(name)}>
+          <bdi>{page.chat?.people.shown(key, name)}</bdi>
+        </div>
       {/each}
     </div>
   {/if}
   {#if room.reply !== null || room.editing !== null}
     <div class="tray">
       <div class={['grow quote', { cut: room.editing === null }]}>
-        {#if room.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b><bdi>{page.chat?.people.shown(reply.key, reply.author)}</bdi></b> {reply.text.slice(0, 160)}{:else}An earlier message{/if}
+        {#if room.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b>
+            <bdi>{page.chat?.people.shown(reply.key, reply.author)}</bdi>
+          </b>
+          {reply.text.slice(0, 160)}{:else}An earlier message{/if}
       </div>
-      <button type="button" class="icon" aria-label={room.editing === null ? 'Do not answer it' : 'Leave it as it is'} onclick={() => room.begin()}><Icon name="x" /></button>
+      <button
+        type="button"
+        class="icon"
+        aria-label={room.editing === null ? 'Do not answer it' : 'Leave it as it is'}
+        onclick={() => room.begin()}
+      >
+        <Icon name="x" />
+      </button>
     </div>
   {/if}
   {#each room.attached as upload (upload)}
     {@const { ready, sent, trouble } = upload}
     <div class="tray">
-      {#if ready !== null && isPicture(ready.media)}<span class="pic">{#await attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}</span>{/if}
+      {#if ready !== null && isPicture(ready.media)}<span class="pic">
+          {#await attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
+        </span>{/if}
       <div class="grow">
         <div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>
         {#if trouble !== ''}
@@ -189,14 +206,20 @@
           <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
         {/if}
       </div>
-      <button type="button" class="icon" aria-label="Do not send {escapeName(upload.name)}" onclick={() => room.detach(upload)}><Icon name="x" /></button>
+      <button type="button" class="icon" aria-label="Do not send {escapeName(upload.name)}" onclick={() => room.detach(upload)}>
+        <Icon name="x" />
+      </button>
     </div>
   {/each}
   {#if isChoosing}<div class="tray" role="none" onkeydown={leave}><EmojiPicker onpick={insert} /></div>{/if}
-  {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">{sizeOf(bytes)} are too many for one message: send it in parts.</div>{/if}
+  {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
+      {sizeOf(bytes)} are too many for one message: send it in parts.
+    </div>{/if}
   {#if page.version > 1}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />
-    <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}><Icon name="picture" /></button>
+    <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}>
+      <Icon name="picture" />
+    </button>
   {:else}
     <span></span>
   {/if}
@@ -212,9 +235,23 @@
     onkeydown={keyed}
     onkeyup={() => (caret = field?.selectionStart ?? 0)}
     oninput={() => ([caret, chosen] = [field?.selectionStart ?? 0, 0])}
-    onpaste={(event) => add(event.clipboardData?.files) && event.preventDefault()}
-  ></textarea>
-  <button type="button" class="icon desk" aria-label="Emoji" aria-expanded={isChoosing} onclick={() => (isChoosing = !isChoosing)}><Icon name="smile" /></button>
+    onpaste={(event) => add(event.clipboardData?.files) && event.preventDefault()}></textarea>
+  <button
+    type="button"
+    class="icon desk"
+    aria-label="Emoji"
+    aria-expanded={isChoosing}
+    onclick={() => (isChoosing = !isChoosing)}
+  >
+    <Icon name="smile" />
+  </button>
   <!-- The field keeps the focus, and a phone its keyboard. -->
-  <button class={['send', { ready: isReady }]} aria-label="Send" disabled={!isReady} onmousedown={(event) => event.preventDefault()}><Icon name="send" /></button>
+  <button
+    class={['send', { ready: isReady }]}
+    aria-label="Send"
+    disabled={!isReady}
+    onmousedown={(event) => event.preventDefault()}
+  >
+    <Icon name="send" />
+  </button>
 </form>

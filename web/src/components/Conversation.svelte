@@ -24,7 +24,9 @@
   let shown = $derived(page.cluster.shown);
   /** Until when the visitor may not write here, and whether they were put out. */
   let silenced = $derived.by(() => {
-    const latest = room.items.findLast((item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === page.chat?.me);
+    const latest = room.items.findLast(
+      (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === page.chat?.me,
+    );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
   let about = $derived(
@@ -41,7 +43,13 @@
   // to be copied.
   $effect(() => {
     const { chat } = page;
-    if (chat === null || !room.isClosed || !room.isLost || silenced !== null || chat.sender.waiting.some((one) => one.room === room.name)) {
+    if (
+      chat === null ||
+      !room.isClosed ||
+      !room.isLost ||
+      silenced !== null ||
+      chat.sender.waiting.some((one) => one.room === room.name)
+    ) {
       return;
     }
     untrack(() => {
@@ -64,12 +72,25 @@
 
 <main>
   <div class="bar">
-    <button class="icon back" aria-label="Back to the rooms{newsElsewhere > 0 ? `, ${newsElsewhere} new` : ''}" onclick={back}><Icon name="back" />{#if newsElsewhere > 0}<span class="count">{newsElsewhere > 99 ? '99+' : newsElsewhere}</span>{/if}</button>
+    <button class="icon back" aria-label="Back to the rooms{newsElsewhere > 0 ? `, ${newsElsewhere} new` : ''}" onclick={back}>
+      <Icon name="back" />{#if newsElsewhere > 0}<span class="count">{newsElsewhere > 99 ? '99+' : newsElsewhere}</span>{/if}
+    </button>
     <div class="title">
-      <h1><button onclick={() => (view.panel === 'details' ? view.close() : view.open('details'))}><bdi class="cut">{title}</bdi><span class="sr">, room details</span><span class="phone"><Icon name="next" small /></span></button></h1>
+      <h1>
+        <button onclick={() => (view.panel === 'details' ? view.close() : view.open('details'))}>
+          <bdi class="cut">{title}</bdi><span class="sr">, room details</span><span class="phone">
+            <Icon name="next" small />
+          </span>
+        </button>
+      </h1>
       <p class="cut">{about}</p>
     </div>
-    {#if view.panel !== 'details' && !room.isClosed && !info?.direct}<button class="btn small desk" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>Invite</button>{/if}
+    {#if view.panel !== 'details' && !room.isClosed && !info?.direct}<button
+        class="btn small desk"
+        onclick={() => (view.dialog = { kind: 'invite', room: room.name })}
+      >
+        Invite
+      </button>{/if}
     <button
       class="chip"
       style:visibility={shown === null ? 'hidden' : undefined}
@@ -87,7 +108,11 @@
     <Messages bind:this={messages} {room} {title} onleave={() => composer?.focus()} />
     <StatusLine {room} />
     {#if silenced !== null}
-      <p class="silenced">{silenced.change === 5 ? 'You were banned from this room' : 'You are muted in this room'} until {fullTime(silenced.untilUs)}.</p>
+      <p class="silenced">
+        {silenced.change === 5 ? 'You were banned from this room' : 'You are muted in this room'} until {fullTime(
+          silenced.untilUs,
+        )}.
+      </p>
     {:else if !room.isClosed}<Composer bind:this={composer} {room} {title} onsend={() => messages?.toEnd()} />{/if}
   {/key}
   {#if view.isAskingMachines}<Machines />{/if}

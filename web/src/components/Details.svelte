@@ -92,45 +92,87 @@
     <div class="card">
       <Face name={title} kind={info?.direct === null ? 'room' : 'person'} size="l" />
       <h2><bdi>{title}</bdi></h2>
-      <p class="t13 dim">{info?.access === 'public' ? 'Everybody here can read and write.' : info?.direct ? `Only the two of you write here. ${readAlong(page.chat?.committee.n)}` : 'Only people who were invited read and write here.'}</p>
+      <p class="t13 dim">
+        {info?.access === 'public'
+          ? 'Everybody here can read and write.'
+          : info?.direct
+            ? `Only the two of you write here. ${readAlong(page.chat?.committee.n)}`
+            : 'Only people who were invited read and write here.'}
+      </p>
     </div>
     {#if info !== undefined}
       <fieldset>
         <legend>Notify me</legend>
         <div class="seg">
           {#each LEVELS as [level, words] (level)}
-            <label><input class="sr" type="radio" name="notify" checked={notices.level(info) === level} onchange={() => notices.set(room.name, level).then(() => (isBlocked = notices.isBlocked))} />{words}</label>
+            <label>
+              <input
+                class="sr"
+                type="radio"
+                name="notify"
+                checked={notices.level(info) === level}
+                onchange={() => notices.set(room.name, level).then(() => (isBlocked = notices.isBlocked))}
+              />{words}
+            </label>
           {/each}
         </div>
         <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />With a sound, in all rooms</label>
-        {#if isBlocked && notices.level(info) !== 'never'}<p class="t13 dim">Your browser blocks notifications from this page. Its settings for this address can allow them.</p>{/if}
+        {#if isBlocked && notices.level(info) !== 'never'}<p class="t13 dim">
+            Your browser blocks notifications from this page. Its settings for this address can allow them.
+          </p>{/if}
       </fieldset>
     {/if}
     <div class="people">
       <div class="head">
         <h2 class="t13 grow"><b>{plural(info?.members ?? people.length, 'person', 'people')}</b></h2>
-        {#if info?.direct === null}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>Invite</button>{/if}
+        {#if info?.direct === null}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
+            Invite
+          </button>{/if}
       </div>
       <ul>
         {#each people as person (person.key)}
           <li>
-            <Face name={person.name} size="s" /><span class="grow cut" title="Key {person.key}"><bdi>{page.chat?.people.shown(person.key, person.name)}</bdi></span><span class="tag">{tag(person)}</span>
+            <Face name={person.name} size="s" /><span class="grow cut" title="Key {person.key}">
+              <bdi>{page.chat?.people.shown(person.key, person.name)}</bdi>
+            </span><span class="tag">{tag(person)}</span>
             {#if person.key === me}
               <span class="icon"></span>
             {:else}
-              <button class="icon" aria-label="What to do with {page.chat?.people.shown(person.key, person.name)}" aria-expanded={asked === person.key} onclick={() => ([asked, trouble] = [asked === person.key ? null : person.key, ''])}><Icon name="more" /></button>
+              <button
+                class="icon"
+                aria-label="What to do with {page.chat?.people.shown(person.key, person.name)}"
+                aria-expanded={asked === person.key}
+                onclick={() => ([asked, trouble] = [asked === person.key ? null : person.key, ''])}
+              >
+                <Icon name="more" />
+              </button>
             {/if}
           </li>
           {#if asked === person.key}
-            <li><PersonMenu room={room.name} {person} role={roleOf(person)} own={own === undefined ? 'member' : roleOf(own)} isPublic={info?.access === 'public'} onchange={change} /></li>
+            <li>
+              <PersonMenu
+                room={room.name}
+                {person}
+                role={roleOf(person)}
+                own={own === undefined ? 'member' : roleOf(own)}
+                isPublic={info?.access === 'public'}
+                onchange={change}
+              />
+            </li>
           {/if}
         {/each}
       </ul>
-      {#if people.length > 0 && people.length < (info?.members ?? 0)}<p class="t13 dim">And {(info?.members ?? 0) - people.length} more.</p>{/if}
+      {#if people.length > 0 && people.length < (info?.members ?? 0)}<p class="t13 dim">
+          And {(info?.members ?? 0) - people.length} more.
+        </p>{/if}
     </div>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <div class="rows">
-      <div><button class="grow" disabled={saving !== ''} onclick={save}><Icon name="save" />{saving || 'Save the room as a folder'}</button></div>
+      <div>
+        <button class="grow" disabled={saving !== ''} onclick={save}>
+          <Icon name="save" />{saving || 'Save the room as a folder'}
+        </button>
+      </div>
       {#if own !== undefined}
         <div>
           {#if isLeaving}
@@ -141,16 +183,34 @@
           {/if}
         </div>
       {:else if info?.access === 'public'}
-        <div><button class="grow" onclick={() => change({ kind: 'join', room: room.name })}><Icon name="plus" />Join the room</button></div>
+        <div>
+          <button class="grow" onclick={() => change({ kind: 'join', room: room.name })}>
+            <Icon name="plus" />Join the room
+          </button>
+        </div>
       {/if}
       {#if page.version > 1 && info?.direct === null && own !== undefined && roleOf(own) !== 'owner' && !people.some((person) => roleOf(person) === 'owner')}
-        <div><button class="grow" onclick={() => change({ kind: 'claim-room', room: room.name })}><Icon name="plus" />Look after the room</button></div>
+        <div>
+          <button class="grow" onclick={() => change({ kind: 'claim-room', room: room.name })}>
+            <Icon name="plus" />Look after the room
+          </button>
+        </div>
       {/if}
     </div>
   </div>
 </div>
 
 <style>
-  .sound { display: flex; align-items: center; gap: var(--s2); min-height: 36px; cursor: pointer; }
-  .sound input { width: 16px; height: 16px; accent-color: var(--accent); }
+  .sound {
+    display: flex;
+    align-items: center;
+    gap: var(--s2);
+    min-height: 36px;
+    cursor: pointer;
+  }
+  .sound input {
+    width: 16px;
+    height: 16px;
+    accent-color: var(--accent);
+  }
 </style>

@@ -60,10 +60,17 @@
   {:else if dialog?.kind === 'react'}
     <Dialog title="Your reaction"><EmojiPicker onpick={pick} /></Dialog>
   {:else if dialog?.kind === 'first-text'}
-    <Dialog title="The first text"><div>{#if first.kind === 'text' || first.kind === 'file'}<MessageText text={first.text} />{/if}</div></Dialog>
+    <Dialog title="The first text">
+      <div>
+        {#if first.kind === 'text' || first.kind === 'file'}<MessageText text={first.text} />{/if}
+      </div>
+    </Dialog>
   {:else if dialog?.kind === 'picture' && room !== undefined && item?.kind === 'message' && item.file !== null}
     <Dialog title={escapeName(item.file.name) || 'Picture'} kind="picture">
-      {#await attachments.picture(room.name, item.key, item.file) then source}<img src={source} alt={escapeName(item.file.name)} />{/await}
+      {#await attachments.picture(room.name, item.key, item.file) then source}<img
+          src={source}
+          alt={escapeName(item.file.name)}
+        />{/await}
     </Dialog>
   {/if}
 {/key}

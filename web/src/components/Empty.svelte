@@ -35,13 +35,20 @@
       <p>Nothing is written here yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
     {:else}
       <p>Nobody has written here yet. Say hello, or bring somebody along.</p>
-      <button class="btn" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}><Icon name="copy" />Copy the invitation</button>
+      <button class="btn" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
+        <Icon name="copy" />Copy the invitation
+      </button>
     {/if}
   </div>
 {:else if isLate}
   <ol aria-busy="true" aria-label="Loading">
     {#each [180, 320, 240] as length (length)}
-      <li class="m" aria-hidden="true"><span class="face"></span><div class="body"><span class="bone" style:width="80px"></span><br /><span class="bone" style:width="{length}px"></span></div></li>
+      <li class="m" aria-hidden="true">
+        <span class="face"></span>
+        <div class="body">
+          <span class="bone" style:width="80px"></span><br /><span class="bone" style:width="{length}px"></span>
+        </div>
+      </li>
     {/each}
   </ol>
 {/if}

@@ -16,7 +16,14 @@
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
   /** To whom each went, where this page heard it. */
   let told = $state.raw<Told[] | null>(null);
-  let stories = $derived((ids ?? ['', '']).map((hash, at) => ({ hash, isLine: at === 0, title: at === 0 ? 'One story' : 'Another story', ...(told?.[at] ?? { to: '', what: '' }) })));
+  let stories = $derived(
+    (ids ?? ['', '']).map((hash, at) => ({
+      hash,
+      isLine: at === 0,
+      title: at === 0 ? 'One story' : 'Another story',
+      ...(told?.[at] ?? { to: '', what: '' }),
+    })),
+  );
 
   $effect(() => {
     const [liar, both] = [proven?.accused, ids];
@@ -27,7 +34,11 @@
 
   function save() {
     if (shown !== undefined) {
-      saveBytes(`${JSON.stringify({ id: shown.said.id, accused: shown.said.accused, proof: shown.said.proof }, null, 2)}\n`, `evidence-${shown.said.id.slice(0, 8)}.json`, 'application/json');
+      saveBytes(
+        `${JSON.stringify({ id: shown.said.id, accused: shown.said.accused, proof: shown.said.proof }, null, 2)}\n`,
+        `evidence-${shown.said.id.slice(0, 8)}.json`,
+        'application/json',
+      );
     }
   }
 </script>
@@ -37,14 +48,19 @@
     {#each stories.toSorted((a, b) => Number(b.isLine) - Number(a.isLine)) as { hash, isLine, title, to, what } (hash)}
       {@const kind = isLine ? 's' : 'x'}
       <li class={kind}>
-        <span class={['v', kind]}><svg class="g" viewBox="0 0 10 10" aria-hidden="true"><path d={isLine ? LINE : OTHER} /></svg>{proven?.accused}</span>
+        <span class={['v', kind]}>
+          <svg class="g" viewBox="0 0 10 10" aria-hidden="true"><path d={isLine ? LINE : OTHER} /></svg>{proven?.accused}
+        </span>
         <b>{to === '' ? title : `To ${to}`}</b>
         <span class="dim">{what}</span>
         <code>{hash.slice(0, 8)}</code>
       </li>
     {/each}
   </ul>
-  <p>Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest replica never does that, so the two together prove the lie to anybody.</p>
+  <p>
+    Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest replica never does that, so
+    the two together prove the lie to anybody.
+  </p>
   <p>All others keep this proof. {liar} votes no more.</p>
   <div class="ends"><button class="btn main" onclick={save}>Save the evidence</button></div>
 </Dialog>

@@ -23,7 +23,11 @@
   {#if isPublic || !hasLinks}
     {#if !isPublic}<InviteByName {room} />{/if}
     <LinkBox url="{home()}/#{encodeURIComponent(room)}" isMain={isPublic}>
-      <p>{isPublic ? 'Whoever opens this link can pick a name, and read and write here.' : 'Here they find the room, once you let them in.'}</p>
+      <p>
+        {isPublic
+          ? 'Whoever opens this link can pick a name, and read and write here.'
+          : 'Here they find the room, once you let them in.'}
+      </p>
     </LinkBox>
   {:else if info?.role === 'member'}
     <p>Only those who look after this room can invite{hosts.length === 0 ? '' : `: ask ${[...new Set(hosts)].join(' or ')}`}.</p>

@@ -54,17 +54,35 @@
   <form onsubmit={change} style:display="contents">
     <div>
       <label class="name" for="uses">For how many people?</label>
-      <input class="field" id="uses" type="number" min="1" max="100" bind:value={uses} required {@attach (field) => field.focus()} />
+      <input
+        class="field"
+        id="uses"
+        type="number"
+        min="1"
+        max="100"
+        bind:value={uses}
+        required
+        {@attach (field) => field.focus()}
+      />
     </div>
     <fieldset>
       <legend>For how long?</legend>
       <div class="seg">
-        {#each DAYS as [value, words] (value)}<label><input class="sr" type="radio" name="days" {value} bind:group={days} />{words}</label>{/each}
+        {#each DAYS as [value, words] (value)}<label>
+            <input class="sr" type="radio" name="days" {value} bind:group={days} />{words}
+          </label>{/each}
       </div>
     </fieldset>
     <div>
       <label class="name" for="label">What is it for?</label>
-      <input class="field" id="label" bind:value={label} placeholder="A note for those who look after this room" maxlength="64" autocomplete="off" />
+      <input
+        class="field"
+        id="label"
+        bind:value={label}
+        placeholder="A note for those who look after this room"
+        maxlength="64"
+        autocomplete="off"
+      />
     </div>
     {#if links.trouble !== ''}<p role="alert">{escapeName(links.trouble)}</p>{/if}
     <div class="ends">
@@ -76,7 +94,10 @@
 {:else}
   <LinkBox url={links.shown?.url ?? ''} ongive={() => links.give()}>
     <p>Whoever opens this link can read and write in this room and in the open ones.</p>
-    <p class="t13 dim terms">For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}. <button class="link" onclick={() => (isChanging = true)}>{isGiven ? 'Make another link' : 'Change'}</button></p>
+    <p class="t13 dim terms">
+      For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}.
+      <button class="link" onclick={() => (isChanging = true)}>{isGiven ? 'Make another link' : 'Change'}</button>
+    </p>
   </LinkBox>
   {#if links.trouble !== ''}<p role="alert">{escapeName(links.trouble)}</p>{/if}
   {#if links.inUse.length > 0}
@@ -85,8 +106,17 @@
       <ul class="rows">
         {#each links.inUse as ticket (ticket.key)}
           <li title={ticket.came.map(({ name }) => escapeName(name)).join(', ')}>
-            <div class="grow"><bdi>{titleOf(ticket)}</bdi><div class="dim">{stateOf(ticket)}</div></div>
-            {#if ticket.isOpen}<button class="btn small" aria-label="Withdraw {titleOf(ticket)}" onclick={() => links.withdraw(ticket.key)}>Withdraw</button>{/if}
+            <div class="grow">
+              <bdi>{titleOf(ticket)}</bdi>
+              <div class="dim">{stateOf(ticket)}</div>
+            </div>
+            {#if ticket.isOpen}<button
+                class="btn small"
+                aria-label="Withdraw {titleOf(ticket)}"
+                onclick={() => links.withdraw(ticket.key)}
+              >
+                Withdraw
+              </button>{/if}
           </li>
         {/each}
       </ul>

@@ -17,7 +17,10 @@
     const [name = wanted] = alike;
     const member = exact ?? (alike.length === 1 ? await page.memberKey(name) : null);
     if (member === null) {
-      trouble = alike.length > 1 ? `Who is meant: ${alike.join(' or ')}?` : `Nobody here is called “${escapeName(wanted)}”. They pick a name first, at the link.`;
+      trouble =
+        alike.length > 1
+          ? `Who is meant: ${alike.join(' or ')}?`
+          : `Nobody here is called “${escapeName(wanted)}”. They pick a name first, at the link.`;
       return;
     }
     trouble = await act({ kind: 'invite', room, member });
@@ -30,7 +33,16 @@
 <form onsubmit={invite}>
   <label class="name" for="invited">{label}</label>
   <div class="linkbox">
-    <input class="field" id="invited" bind:value={who} placeholder="A name" maxlength="64" autocomplete="off" required data-first />
+    <input
+      class="field"
+      id="invited"
+      bind:value={who}
+      placeholder="A name"
+      maxlength="64"
+      autocomplete="off"
+      required
+      data-first
+    />
     <button class="btn">Invite</button>
   </div>
   <p class="t13" role="status">{escapeName(trouble || done)}</p>

@@ -21,7 +21,9 @@
 </script>
 
 <Dialog title="Join {arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null })}?" onclose={decline}>
-  <p>{#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.</p>
+  <p>
+    {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
+  </p>
   <div class="ends">
     <button class="btn" onclick={() => view.dismiss()}>Not now</button>
     <button class="btn main" disabled={isBusy} data-first onclick={join}>Join</button>

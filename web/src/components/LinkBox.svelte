@@ -34,11 +34,20 @@
 <div class="invite">
   <div class="grow">
     {@render children()}
-    {#if isLocal}<p class="t13 terms">This address works on this machine alone. For friends elsewhere, put a web server with HTTPS before it, and invite them from the page there.</p>{/if}
+    {#if isLocal}<p class="t13 terms">
+        This address works on this machine alone. For friends elsewhere, put a web server with HTTPS before it, and invite them
+        from the page there.
+      </p>{/if}
   </div>
-  {#if !isLocal}<div class="qr">{#if url !== ''}<svg viewBox="0 0 {code.size} {code.size}" role="img" aria-label="QR code of the link"><path d={path} /></svg>{/if}</div>{/if}
+  {#if !isLocal}<div class="qr">
+      {#if url !== ''}<svg viewBox="0 0 {code.size} {code.size}" role="img" aria-label="QR code of the link">
+          <path d={path} />
+        </svg>{/if}
+    </div>{/if}
 </div>
 <div class="linkbox">
   <input class="field" readonly aria-label="Link" value={url} oncopy={ongive} />
-  <button class={['btn', { main: isMain }]} disabled={url === ''} onclick={copyLink}><Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy link'}</button>
+  <button class={['btn', { main: isMain }]} disabled={url === ''} onclick={copyLink}>
+    <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy link'}
+  </button>
 </div>

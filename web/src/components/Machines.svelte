@@ -36,7 +36,7 @@
   );
   let about = $derived.by(() => {
     const { n = 0, quorum = 0 } = committee ?? {};
-    if (committee !== undefined && (agreeing === n || committee.mode === 'federated' && cluster.sides.includes('lies'))) {
+    if (committee !== undefined && (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies')))) {
       return bears(committee);
     }
     if (agreeing > quorum) {
@@ -94,9 +94,18 @@
         <span class="grow t13 cut">{cluster.nameOf(replica.id)}</span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(replica, side)}</span>
         {#if lost.includes(replica)}{:else if committee?.demo && isLying(replica)}
-          <button class="link t13" aria-label="Mend it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>Mend it</button>
+          <button class="link t13" aria-label="Mend it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
+            Mend it
+          </button>
         {:else if committee?.demo}
-          <button class="link t13" aria-expanded={chosen === replica.id} aria-label="Break it: {within(cluster.nameOf(replica.id))}" onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { why: '', broken }])}>Break it</button>
+          <button
+            class="link t13"
+            aria-expanded={chosen === replica.id}
+            aria-label="Break it: {within(cluster.nameOf(replica.id))}"
+            onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { why: '', broken }])}
+          >
+            Break it
+          </button>
         {/if}
       </li>
       {#if chosen === replica.id}
@@ -104,7 +113,9 @@
           <div class="menu" role="group" aria-label="{cluster.nameOf(replica.id)} should">
             <div class="h">{cluster.nameOf(replica.id)} should</div>
             {#each isMore ? [...BEHAVIOURS, ...MORE_BEHAVIOURS] : BEHAVIOURS as { name, does, about: what } (name)}
-              <button class={{ now: replica.behaviour === name }} title={name} onclick={() => tell(name)}>{does}<span>{what}</span></button>
+              <button class={{ now: replica.behaviour === name }} title={name} onclick={() => tell(name)}>
+                {does}<span>{what}</span>
+              </button>
             {/each}
             {#if !isMore}<button onclick={() => (isMore = true)}>More</button>{/if}
           </div>
@@ -113,11 +124,20 @@
     {/each}
   </ul>
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
-  {#each lost as { id } (id)}<p class="t13 about">{cluster.nameOf(id)} told two stories, and has lost its vote for good.</p>{/each}
+  {#each lost as { id } (id)}<p class="t13 about">
+      {cluster.nameOf(id)} told two stories, and has lost its vote for good.
+    </p>{/each}
   {#if answer !== '' || lost.length > 0}<StartOver />{/if}
-  {#if cluster.status?.clocks_agree === false}<p class="t13 about">The clocks of the machines differ, and no majority agrees on the time. Have all of them set by NTP.</p>{/if}
-  {#if cluster.datedUs !== null}<p class="t13 about">New messages are dated {fullDate(cluster.datedUs)}, because the machines’ clocks once showed that. Their order is right. The dates are, too, once the clocks get there.</p>{/if}
-  {#if isAlone}<p class="t13 about">This page reaches your own machine alone. It proves each line that it shows, but it could keep new ones from you.</p>{/if}
+  {#if cluster.status?.clocks_agree === false}<p class="t13 about">
+      The clocks of the machines differ, and no majority agrees on the time. Have all of them set by NTP.
+    </p>{/if}
+  {#if cluster.datedUs !== null}<p class="t13 about">
+      New messages are dated {fullDate(cluster.datedUs)}, because the machines’ clocks once showed that. Their order is right. The
+      dates are, too, once the clocks get there.
+    </p>{/if}
+  {#if isAlone}<p class="t13 about">
+      This page reaches your own machine alone. It proves each line that it shows, but it could keep new ones from you.
+    </p>{/if}
   <details>
     <summary><Icon name="next" small />Details</summary>
     <dl>
@@ -125,7 +145,10 @@
         {@const lag = cluster.lag(replica)}
         <dt>{cluster.nameOf(replica.id)}</dt>
         <dd data-facts={replica.id}>
-          {replica.leader ? 'leads, ' : ''}view {replica.view}, {lag === 0 ? 'up to date' : `${lag} behind`}{replica.behaviour === '' ? '' : `, ${escapeName(replica.behaviour)}`}
+          {replica.leader ? 'leads, ' : ''}view {replica.view}, {lag === 0 ? 'up to date' : `${lag} behind`}{replica.behaviour ===
+          ''
+            ? ''
+            : `, ${escapeName(replica.behaviour)}`}
           {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">Caught: {escapeName(why)}.</span>{/each}
         </dd>
       {/each}

@@ -13,10 +13,18 @@
 
 <div class="acts" role="toolbar" aria-label="Message">
   {#if page.version > 1 && !item.isDeleted}
-    <button class="icon" tabindex="-1" aria-label="Thumbs up" onclick={() => react(room, item, '👍')}><span aria-hidden="true">👍</span></button>
-    <button class="icon" tabindex="-1" aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', ...place })}><Icon name="smile" /></button>
+    <button class="icon" tabindex="-1" aria-label="Thumbs up" onclick={() => react(room, item, '👍')}>
+      <span aria-hidden="true">👍</span>
+    </button>
+    <button class="icon" tabindex="-1" aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', ...place })}>
+      <Icon name="smile" />
+    </button>
     <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.answer(item.index)}><Icon name="reply" /></button>
   {/if}
-  <button class="icon" tabindex="-1" aria-label="Proof" onclick={() => (view.dialog = { kind: 'proof', ...place })}><Icon name="proof" /></button>
-  <button class="icon" tabindex="-1" aria-label="More" onclick={() => (view.dialog = { kind: 'actions', ...place })}><Icon name="more" /></button>
+  <button class="icon" tabindex="-1" aria-label="Proof" onclick={() => (view.dialog = { kind: 'proof', ...place })}>
+    <Icon name="proof" />
+  </button>
+  <button class="icon" tabindex="-1" aria-label="More" onclick={() => (view.dialog = { kind: 'actions', ...place })}>
+    <Icon name="more" />
+  </button>
 </div>

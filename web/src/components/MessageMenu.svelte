@@ -32,22 +32,41 @@
   {#if isNew}
     <div class="faces">
       {#each FAVOURITES as { symbol, word } (symbol)}
-        <button aria-label={word} onclick={() => then(() => react(room, item, symbol))}><span aria-hidden="true">{symbol}</span></button>
+        <button aria-label={word} onclick={() => then(() => react(room, item, symbol))}>
+          <span aria-hidden="true">{symbol}</span>
+        </button>
       {/each}
-      <button aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', room: room.name, index: item.index })}><Icon name="smile" /></button>
+      <button aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', room: room.name, index: item.index })}>
+        <Icon name="smile" />
+      </button>
     </div>
   {/if}
   <ul class="rows">
-    {#if isNew}<li><button class="grow" onclick={() => then(() => room.answer(item.index))}><Icon name="reply" />Reply</button></li>{/if}
-    {#if item.text !== ''}<li><button class="grow" onclick={() => then(() => copy(item.text))}><Icon name="copy" />Copy</button></li>{/if}
-    <li><button class="grow" onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}><Icon name="proof" />Proof</button></li>
+    {#if isNew}<li>
+        <button class="grow" onclick={() => then(() => room.answer(item.index))}><Icon name="reply" />Reply</button>
+      </li>{/if}
+    {#if item.text !== ''}<li>
+        <button class="grow" onclick={() => then(() => copy(item.text))}><Icon name="copy" />Copy</button>
+      </li>{/if}
+    <li>
+      <button class="grow" onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}>
+        <Icon name="proof" />Proof
+      </button>
+    </li>
     {#if isNew && isOwn && Date.now() - item.timeUs / 1_000 < DAY_MS}
-      <li><button class="grow" onclick={() => then(() => room.change(item.index, item.text))}><Icon name="pen" />Edit</button></li>
+      <li>
+        <button class="grow" onclick={() => then(() => room.change(item.index, item.text))}><Icon name="pen" />Edit</button>
+      </li>
     {/if}
     {#if isNew && (isOwn || role === 'owner' || role === 'moderator')}
       <li>
         {#if isAsking}
-          <span class="grow">It is taken away for good, for everybody.</span><button class="btn small" onclick={() => then(() => remove(room, item))}>Delete</button>
+          <span class="grow">It is taken away for good, for everybody.</span><button
+            class="btn small"
+            onclick={() => then(() => remove(room, item))}
+          >
+            Delete
+          </button>
         {:else}
           <button class="grow" onclick={() => (isAsking = true)}><Icon name="bin" />Delete</button>
         {/if}

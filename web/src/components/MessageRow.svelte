@@ -47,7 +47,10 @@
 
   function belongs(earlier: Item | undefined, later: Item | undefined): boolean {
     const isSameAuthor = earlier?.kind === 'message' && later?.kind === 'message' && earlier.key === later.key;
-    const [from, to] = [earlier, later].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [number, number];
+    const [from, to] = [earlier, later].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [
+      number,
+      number,
+    ];
     return isSameAuthor && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
@@ -73,40 +76,74 @@
     {#if message.reply !== null}
       {@const quoted = room.lines.item(message.reply)}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
-        {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else}<b><bdi>{page.chat?.people.shown(quoted.key, quoted.author)}</bdi></b> {said(quoted).slice(0, 160)}{/if}
+        {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else}<b>
+            <bdi>{page.chat?.people.shown(quoted.key, quoted.author)}</bdi>
+          </b>
+          {said(quoted).slice(0, 160)}{/if}
       </button>
     {/if}
     {#if message.isDeleted}
-      <p class="gone">{message.deletedBy === null ? 'Deleted' : message.deletedBy === page.name ? 'You deleted this' : `Deleted by ${escapeName(message.deletedBy)}`}</p>
+      <p class="gone">
+        {message.deletedBy === null
+          ? 'Deleted'
+          : message.deletedBy === page.name
+            ? 'You deleted this'
+            : `Deleted by ${escapeName(message.deletedBy)}`}
+      </p>
     {:else if message.isUnknown}
       <p class="gone">Needs a newer version of this page.</p>
     {:else}
-      {#if message.file !== null}<Attachment {room} author={message.key} file={message.file} isStop={isActive} onopen={() => (view.dialog = { kind: 'picture', room: room.name, index: message.index })} />{/if}
+      {#if message.file !== null}<Attachment
+          {room}
+          author={message.key}
+          file={message.file}
+          isStop={isActive}
+          onopen={() => (view.dialog = { kind: 'picture', room: room.name, index: message.index })}
+        />{/if}
       {#if message.reported !== null}
         {@const { room: where, index } = message.reported}
-        <button class="link t13" tabindex={isActive ? 0 : -1} onclick={() => page.goTo(where, index)}>See the reported message</button>
+        <button class="link t13" tabindex={isActive ? 0 : -1} onclick={() => page.goTo(where, index)}>
+          See the reported message
+        </button>
       {/if}
       {#if message.text !== ''}
         <MessageText text={message.text} isStop={isActive}>
-          {#if message.isEdited}<button class="edited" tabindex={isActive ? 0 : -1} aria-label="Edited. Show the first text" onclick={() => (view.dialog = { kind: 'first-text', room: room.name, index: message.index })}>edited</button>{/if}
+          {#if message.isEdited}<button
+              class="edited"
+              tabindex={isActive ? 0 : -1}
+              aria-label="Edited. Show the first text"
+              onclick={() => (view.dialog = { kind: 'first-text', room: room.name, index: message.index })}
+            >
+              edited
+            </button>{/if}
         </MessageText>
       {/if}
     {/if}
   {/snippet}
   {#snippet body(message: MessageItem)}
-    {#if isBare(message)}<p class="text" dir="auto"><span class="words">{message.text}</span></p>{:else}{@render more(message)}{/if}
+    {#if isBare(message)}<p class="text" dir="auto"><span class="words">{message.text}</span></p>{:else}{@render more(
+        message,
+      )}{/if}
   {/snippet}
   {#snippet marks(message: MessageItem)}
     {#if message.reactions.length > 0}<Reactions {room} item={message} isStop={isActive} />{/if}
   {/snippet}
   <div class={['m', { mine: isOwn, on: place.isJoined, more: place.hasMore, active: isActive }]} data-check={check?.kind}>
     {#if isOwn}
-      <div class="bubble"><span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}<MessageActions {room} {item} />{/if}</div>
+      <div class="bubble">
+        <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}<MessageActions {room} {item} />{/if}
+      </div>
       {@render marks(item)}
       {#if isLatestOwn && !item.isDeleted}
         <div class="state">
           {#if check?.kind === 'checked'}
-            <button class="t12 ok" tabindex={isActive ? 0 : -1} onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}><Icon name="check" small />Agreed</button>
+            <button
+              class="t12 ok"
+              tabindex={isActive ? 0 : -1}
+              onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}
+            >
+              <Icon name="check" small />Agreed
+            </button>
           {/if}
           <time datetime={machineTime(item.timeUs)}>{clock(item.timeUs)}</time>
         </div>
@@ -116,7 +153,13 @@
     {:else}
       <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Face {name} /></button>
       <div class="body">
-        <div class="by"><button class="who" tabindex={isActive ? 0 : -1} onclick={meet}><b><bdi>{shown}</bdi></b></button><time datetime={machineTime(item.timeUs)}>{item.saidUs === null ? clock(item.timeUs) : saidTime(item.saidUs)}</time></div>
+        <div class="by">
+          <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}><b><bdi>{shown}</bdi></b></button><time
+            datetime={machineTime(item.timeUs)}
+          >
+            {item.saidUs === null ? clock(item.timeUs) : saidTime(item.saidUs)}
+          </time>
+        </div>
         {@render body(item)}{@render marks(item)}
       </div>
     {/if}

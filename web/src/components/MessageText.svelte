@@ -26,13 +26,37 @@
       <!-- A long line is scrolled to by keyboard, too. -->
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <pre tabindex="0" role="group" aria-label="Code" class="words">{block.text}</pre>
-      <button class="icon" {tabindex} aria-label={copied === at ? 'Copied' : 'Copy the code'} onclick={() => copyCode(block.text, at)}><Icon name={copied === at ? 'check' : 'copy'} small /></button>
+      <button
+        class="icon"
+        {tabindex}
+        aria-label={copied === at ? 'Copied' : 'Copy the code'}
+        onclick={() => copyCode(block.text, at)}
+      >
+        <Icon name={copied === at ? 'check' : 'copy'} small />
+      </button>
     </div>
   {:else}
-    <p class="text" dir="auto"><span class="words">{#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}<a class="link" href={piece.text} {tabindex} dir="ltr" target="_blank" rel="noopener noreferrer nofollow">{piece.text}</a>{:else if piece.kind === 'code'}<code>{piece.text}</code>{:else if piece.kind === 'mention'}<span class="at">{piece.text}</span>{:else}{piece.text}{/if}{/each}</span>{#if at === parts.length - 1}{@render children?.()}{/if}</p>
+    <p class="text" dir="auto">
+      <span class="words">
+        {#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}<a
+              class="link"
+              href={piece.text}
+              {tabindex}
+              dir="ltr"
+              target="_blank"
+              rel="noopener noreferrer nofollow"
+            >
+              {piece.text}
+            </a>{:else if piece.kind === 'code'}<code>{piece.text}</code>{:else if piece.kind === 'mention'}<span class="at">
+              {piece.text}
+            </span>{:else}{piece.text}{/if}{/each}
+      </span>{#if at === parts.length - 1}{@render children?.()}{/if}
+    </p>
   {/if}
 {/each}
 {#if parts.at(-1)?.kind !== 'paragraph'}{@render children?.()}{/if}
 {#if first !== text}
-  <button class="link t13" {tabindex} aria-expanded={isWhole} onclick={() => (isWhole = !isWhole)}>{isWhole ? 'Show less' : 'Show all'}</button>
+  <button class="link t13" {tabindex} aria-expanded={isWhole} onclick={() => (isWhole = !isWhole)}>
+    {isWhole ? 'Show less' : 'Show all'}
+  </button>
 {/if}

@@ -37,11 +37,24 @@
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
   const sight = new Sight(untrack(() => room));
-  let own = $derived(items.filter(({ key }) => key === page.chat?.me).map(({ index }) => ({ index, content: room.lines.at(index)?.entry.content ?? '' })));
-  let pending = $derived(notShownYet((page.chat?.sender.waiting ?? []).filter((one) => one.room === room.name && !one.isHidden), own));
+  let own = $derived(
+    items
+      .filter(({ key }) => key === page.chat?.me)
+      .map(({ index }) => ({ index, content: room.lines.at(index)?.entry.content ?? '' })),
+  );
+  let pending = $derived(
+    notShownYet(
+      (page.chat?.sender.waiting ?? []).filter((one) => one.room === room.name && !one.isHidden),
+      own,
+    ),
+  );
   let latestOwn = $derived(items.findLast((item) => item.kind === 'message' && item.key === page.chat?.me)?.index);
   /** Nobody knows which one it is while earlier ones are missing. */
-  let firstNew = $derived(room.firstNew === null || (room.hasEarlier && room.firstNew < room.lines.first) ? undefined : items[placeOf(items, room.firstNew)]?.index);
+  let firstNew = $derived(
+    room.firstNew === null || (room.hasEarlier && room.firstNew < room.lines.first)
+      ? undefined
+      : items[placeOf(items, room.firstNew)]?.index,
+  );
   let news = $derived(page.chat?.rooms.reading.newIn(room.name, room.lines.newest + 1) ?? 0);
 
   let resting: ReturnType<typeof setTimeout> | undefined;
@@ -133,7 +146,18 @@
   });
   $effect(() => {
     // Also once a page has come: it may have brought nothing that is seen.
-    void [viewport.shown, viewport.above, viewport.edge, viewport.height, width, pending, room.leaving, room.isLoading, room.error, visibility];
+    void [
+      viewport.shown,
+      viewport.above,
+      viewport.edge,
+      viewport.height,
+      width,
+      pending,
+      room.leaving,
+      room.isLoading,
+      room.error,
+      visibility,
+    ];
     untrack(() => {
       place();
       if (room.error === '') {
@@ -187,7 +211,8 @@
   }
 
   function keyed(event: KeyboardEvent) {
-    const isOnRow = event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['index'] !== undefined);
+    const isOnRow =
+      event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['index'] !== undefined);
     if (!isOnRow || event.ctrlKey || event.metaKey || event.altKey) {
       return;
     }
@@ -203,7 +228,8 @@
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
-        ...(page.version > 1 && !item.isDeleted && { r: () => room.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
+        ...(page.version > 1 &&
+          !item.isDeleted && { r: () => room.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
       }),
     };
     const action = actions[event.key];
@@ -288,12 +314,18 @@
 <!-- What is read aloud as it comes. The list itself changes with each scroll. -->
 <div class="sr" role="log" aria-label="Newest messages">
   {#each items.slice(-3) as item (item.index)}
-    {#if item.kind === 'message' && !item.isDeleted}<p>{page.chat?.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}</p>{/if}
+    {#if item.kind === 'message' && !item.isDeleted}<p>
+        {page.chat?.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}
+      </p>{/if}
   {/each}
 </div>
 {#if room.firstNew !== null && room.isLoaded && firstNew === undefined && items.length > 0}
   <div class="jump up"><button class="btn small" onclick={() => go(room.firstNew ?? 0)}>To the first new one</button></div>
 {/if}
 {#if !viewport.isAtEnd && items.length > 0}
-  <div class="jump"><button class="btn small" onclick={toEnd}><Icon name="down" small />{news > 0 ? plural(Math.min(news, 999), 'new', 'new') : 'To the newest'}</button></div>
+  <div class="jump">
+    <button class="btn small" onclick={toEnd}>
+      <Icon name="down" small />{news > 0 ? plural(Math.min(news, 999), 'new', 'new') : 'To the newest'}
+    </button>
+  </div>
 {/if}

@@ -37,8 +37,16 @@
     </div>
     <fieldset class="pick">
       <legend>Who can join?</legend>
-      <label><input type="radio" name="access" value="invite-only" bind:group={access} /><span><b>Only people I invite</b><small>Only they see it in their list of rooms.</small></span></label>
-      <label><input type="radio" name="access" value="public" bind:group={access} /><span><b>Everybody here</b><small>It stands in the list of rooms for all.</small></span></label>
+      <label>
+        <input type="radio" name="access" value="invite-only" bind:group={access} /><span>
+          <b>Only people I invite</b><small>Only they see it in their list of rooms.</small>
+        </span>
+      </label>
+      <label>
+        <input type="radio" name="access" value="public" bind:group={access} /><span>
+          <b>Everybody here</b><small>It stands in the list of rooms for all.</small>
+        </span>
+      </label>
     </fieldset>
     <p class="t13 dim">{readAlong(page.chat?.committee.n)}</p>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}

@@ -26,7 +26,13 @@
     muted: 'you may not write here for now',
     banned: 'you may not write here for now',
   };
-  let why = $derived(one.state.kind === 'rejected' ? (REASONS[one.state.code] ?? one.state.reason) : one.state.kind === 'unsent' ? one.state.why : '');
+  let why = $derived(
+    one.state.kind === 'rejected'
+      ? (REASONS[one.state.code] ?? one.state.reason)
+      : one.state.kind === 'unsent'
+        ? one.state.why
+        : '',
+  );
 
   function dismiss() {
     page.chat?.sender.dismiss(one);
@@ -61,9 +67,11 @@
     {:else if isOffline}
       <Icon name="clock" small />Leaves when you are back online
     {:else if trust?.isEnough === false && page.chat !== null}
-      <Icon name="clock" small />Waiting for a {ordinal(page.chat.committee.quorum)} machine. It will be sent once. <button class="link" onclick={dismiss}>Cancel</button>
+      <Icon name="clock" small />Waiting for a {ordinal(page.chat.committee.quorum)} machine. It will be sent once.
+      <button class="link" onclick={dismiss}>Cancel</button>
     {:else if one.state.kind === 'unproven'}
-      <Icon name="clock" small />One machine says so, and cannot prove it. The others are asked. <button class="link" onclick={dismiss}>Cancel</button>
+      <Icon name="clock" small />One machine says so, and cannot prove it. The others are asked.
+      <button class="link" onclick={dismiss}>Cancel</button>
     {:else if one.state.kind === 'pending'}
       <Icon name="clock" small />On its way. It will be sent once. <button class="link" onclick={dismiss}>Cancel</button>
     {/if}

@@ -20,7 +20,10 @@
   const WORDS = { owner: 'looks after this room', moderator: 'is a moderator of this room', member: 'is in this room' };
 
   $effect(() => {
-    page.chat?.source.people(room).then((found) => (people = found), () => undefined);
+    page.chat?.source.people(room).then(
+      (found) => (people = found),
+      () => undefined,
+    );
   });
 
   async function change(operation: Operation) {
@@ -34,7 +37,9 @@
 <Dialog title={page.chat?.people.shown(key) || name}>
   <div class="person">
     <Face {name} size="l" />
-    <p class="grow dim">{person === undefined || person.bannedUntilUs > 0 ? 'is not in this room now' : WORDS[roleIn(info, person)]}</p>
+    <p class="grow dim">
+      {person === undefined || person.bannedUntilUs > 0 ? 'is not in this room now' : WORDS[roleIn(info, person)]}
+    </p>
   </div>
   <PersonMenu
     {room}

@@ -7,7 +7,14 @@
   import { page } from '../state/page.svelte.ts';
   import { view } from '../state/view.svelte.ts';
 
-  type Props = { room: string; person: Person; role: Role; own: Role; isPublic: boolean; onchange: (operation: Operation) => void };
+  type Props = {
+    room: string;
+    person: Person;
+    role: Role;
+    own: Role;
+    isPublic: boolean;
+    onchange: (operation: Operation) => void;
+  };
   let { room, person, role, own, isPublic, onchange }: Props = $props();
   const HOUR_US = 3_600 * 1_000_000;
   const RANKS: readonly Role[] = ['member', 'moderator', 'owner'];
@@ -41,19 +48,34 @@
     <p class="t13 dim">
       {asked.about}
       <!-- They may know them. -->
-      {#if asked.isOut && page.chat !== null}{#await new Links(room, page.chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room end, too: make a new one.{/if}{/await}{/if}
+      {#if asked.isOut && page.chat !== null}{#await new Links(room, page.chat).isOpen() then isOpen}{#if isOpen}All invitation
+            links to this room end, too: make a new one.{/if}{/await}{/if}
     </p>
     <div class="ends">
       <button class="btn small" onclick={() => (asked = null)}>Cancel</button>
-      <button class="btn small" {@attach (button) => button.focus()} onclick={() => (asked?.act(), (asked = null))}>{asked.words}</button>
+      <button class="btn small" {@attach (button) => button.focus()} onclick={() => (asked?.act(), (asked = null))}>
+        {asked.words}
+      </button>
     </div>
   </div>
 {:else}
   <div class="menu grow" role="group" aria-label="What to do with {person.name}">
     {#if isNew}<button onclick={write}>Write to them<span>In a room for the two of you</span></button>{/if}
     {#if isNew && own === 'owner' && role !== 'owner'}
-      {#if role === 'member'}<button onclick={() => make('moderator')}>Make a moderator<span>Can mute and remove</span></button>{:else}<button onclick={() => make('member')}>Make a member<span>Like others</span></button>{/if}
-      <button onclick={() => (asked = { words: 'Make an owner', question: `Make ${name} an owner?`, about: 'They can do all that you can, and you cannot undo it.', act: () => make('owner') })}>Make an owner<span>Can do all that you can</span></button>
+      {#if role === 'member'}<button onclick={() => make('moderator')}>
+          Make a moderator<span>Can mute and remove</span>
+        </button>{:else}<button onclick={() => make('member')}>Make a member<span>Like others</span></button>{/if}
+      <button
+        onclick={() =>
+          (asked = {
+            words: 'Make an owner',
+            question: `Make ${name} an owner?`,
+            about: 'They can do all that you can, and you cannot undo it.',
+            act: () => make('owner'),
+          })}
+      >
+        Make an owner<span>Can do all that you can</span>
+      </button>
     {/if}
     {#if isAbove && isBanned}
       <button onclick={() => restrict('ban', 0)}>Let them come back<span>They are banned now</span></button>
@@ -63,14 +85,45 @@
       {:else if isNew}
         <button onclick={() => restrict('mute', 1)}>Mute for an hour<span>They read, and do not write</span></button>
       {/if}
-      {#if isNew}<button onclick={() => (asked = { words: 'Ban for a week', question: `Ban ${name} for a week?`, about: 'They are put out, and cannot come back before.', isOut: true, act: () => restrict('ban', 7 * 24) })}>Ban for a week<span>They cannot come back before</span></button>{/if}
-      {#if isNew || !isPublic}<button onclick={() => (asked = { words: 'Remove', question: `Remove ${name}?`, about: isPublic ? 'They can join again.' : 'They read and write here again once somebody invites them.', isOut: true, act: () => onchange({ kind: 'remove', room, member: key }) })}>Remove<span>{isPublic ? 'They can join again' : 'Until they are invited again'}</span></button>{/if}
+      {#if isNew}<button
+          onclick={() =>
+            (asked = {
+              words: 'Ban for a week',
+              question: `Ban ${name} for a week?`,
+              about: 'They are put out, and cannot come back before.',
+              isOut: true,
+              act: () => restrict('ban', 7 * 24),
+            })}
+        >
+          Ban for a week<span>They cannot come back before</span>
+        </button>{/if}
+      {#if isNew || !isPublic}<button
+          onclick={() =>
+            (asked = {
+              words: 'Remove',
+              question: `Remove ${name}?`,
+              about: isPublic ? 'They can join again.' : 'They read and write here again once somebody invites them.',
+              isOut: true,
+              act: () => onchange({ kind: 'remove', room, member: key }),
+            })}
+        >
+          Remove<span>{isPublic ? 'They can join again' : 'Until they are invited again'}</span>
+        </button>{/if}
     {/if}
     {#if !isNew && !isAbove}<span class="t13 dim">There is nothing that you could do.</span>{/if}
   </div>
 {/if}
 
 <style>
-  .asked { display: grid; gap: var(--s1); padding: var(--s2); }
-  .ends { display: flex; justify-content: flex-end; gap: var(--s2); margin-top: var(--s1); }
+  .asked {
+    display: grid;
+    gap: var(--s1);
+    padding: var(--s2);
+  }
+  .ends {
+    display: flex;
+    justify-content: flex-end;
+    gap: var(--s2);
+    margin-top: var(--s1);
+  }
 </style>

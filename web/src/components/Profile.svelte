@@ -30,7 +30,10 @@
     <summary><Icon name="next" small />Details</summary>
     <dl>
       <dt>Your public key</dt>
-      <dd><code>{page.chat?.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it. Proofs name it as the author of what you write.</dd>
+      <dd>
+        <code>{page.chat?.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it. Proofs name it as the author of what you
+        write.
+      </dd>
     </dl>
   </details>
 </Dialog>

@@ -17,7 +17,13 @@
   let author = $derived(item === undefined ? '' : page.chat?.people.shown(item.key, item.author));
   let n = $derived(page.chat?.committee.n ?? 4);
   let title = $derived(
-    check?.kind === 'absent' && check.isEarlier ? 'Agreed on before the move' : check?.kind !== 'checked' ? 'Not proven yet' : n === 1 ? 'Kept by one machine' : `Agreed by ${number(check.verdict.committers.length)} of ${number(n)}`,
+    check?.kind === 'absent' && check.isEarlier
+      ? 'Agreed on before the move'
+      : check?.kind !== 'checked'
+        ? 'Not proven yet'
+        : n === 1
+          ? 'Kept by one machine'
+          : `Agreed by ${number(check.verdict.committers.length)} of ${number(n)}`,
   );
 
   // Where nobody had a proof, somebody may have one by now.
@@ -30,8 +36,14 @@
 <Dialog {title}>
   {#if item?.kind === 'message'}
     <figure>
-      <blockquote class="bubble">{#if item.text === ''}{item.file?.name ?? 'Deleted'}{:else}<MessageText text={item.isEdited ? item.firstText : item.text} />{/if}</blockquote>
-      <figcaption class="t12 dim"><bdi>{author}</bdi>, {fullTime(item.timeUs)}{item.isEdited ? '. This is the first text: it was edited later.' : ''}</figcaption>
+      <blockquote class="bubble">
+        {#if item.text === ''}{item.file?.name ?? 'Deleted'}{:else}<MessageText
+            text={item.isEdited ? item.firstText : item.text}
+          />{/if}
+      </blockquote>
+      <figcaption class="t12 dim">
+        <bdi>{author}</bdi>, {fullTime(item.timeUs)}{item.isEdited ? '. This is the first text: it was edited later.' : ''}
+      </figcaption>
     </figure>
   {/if}
   {#if check?.kind === 'checked'}
@@ -47,9 +59,15 @@
       {/snippet}
     </Signatures>
   {:else if check?.kind === 'absent' && check.isEarlier}
-    <p>Other machines kept the chat when this was written. A proof that was saved then still holds, with the committee’s file of that time.</p>
+    <p>
+      Other machines kept the chat when this was written. A proof that was saved then still holds, with the committee’s file of
+      that time.
+    </p>
   {:else if check?.kind === 'failed' || check?.kind === 'absent'}
-    <p>No machine could prove this line so far{check.kind === 'absent' ? '' : `: ${escapeName(check.why)}`}. The page goes on asking.</p>
+    <p>
+      No machine could prove this line so far{check.kind === 'absent' ? '' : `: ${escapeName(check.why)}`}. The page goes on
+      asking.
+    </p>
   {:else}
     <p>The machines are asked for their signatures.</p>
   {/if}

@@ -15,7 +15,10 @@
       tabindex={isStop ? 0 : -1}
       aria-pressed={isMine(keys)}
       aria-label="{wordFor(symbol)}, {keys.length}{isMine(keys) ? ', one is yours' : ''}"
-      title={keys.map((key) => page.chat?.people.shown(key)).filter(Boolean).join(', ')}
+      title={keys
+        .map((key) => page.chat?.people.shown(key))
+        .filter(Boolean)
+        .join(', ')}
       onclick={() => react(room, item, symbol)}
     >
       <span aria-hidden="true">{symbol}</span>{keys.length}

@@ -15,6 +15,12 @@
 <Dialog {title}>
   {#if one !== undefined && state !== null}
     <blockquote class="bubble"><MessageText text={one.said.kind === 'text' ? one.said.text : ''} /></blockquote>
-    <Signatures verdict={state.verdict} receipt={state.receipt} about="They prove that this was refused, and why{page.chat?.committee.mode === 'federated' ? '' : ': no single machine did that'}." />
+    <Signatures
+      verdict={state.verdict}
+      receipt={state.receipt}
+      about="They prove that this was refused, and why{page.chat?.committee.mode === 'federated'
+        ? ''
+        : ': no single machine did that'}."
+    />
   {/if}
 </Dialog>

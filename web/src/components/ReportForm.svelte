@@ -29,10 +29,17 @@
       <input class="field" id="why" bind:this={field} bind:value={why} maxlength="500" autocomplete="off" />
       <button class="btn" disabled={phase === 'sending'}>Report</button>
     </div>
-    <p class="t13 dim" role="status">{phase === 'failed' ? 'That did not work. Try again in a moment.' : 'The moderators see the message, your words and your name.'}</p>
+    <p class="t13 dim" role="status">
+      {phase === 'failed'
+        ? 'That did not work. Try again in a moment.'
+        : 'The moderators see the message, your words and your name.'}
+    </p>
   </form>
 {/if}
 
 <style>
-  .report { display: grid; gap: var(--s1); }
+  .report {
+    display: grid;
+    gap: var(--s1);
+  }
 </style>

@@ -39,7 +39,10 @@
       return isEmpty(room) ? 'Nobody has written yet' : room.access === 'public' ? 'Open to everybody here' : 'By invitation';
     }
     const { key, author, content } = room.latest;
-    return previewOf(decodeContent(content), key === page.chat?.me ? 'You' : room.direct === null ? (page.chat?.people.shown(key, author) ?? '') : '');
+    return previewOf(
+      decodeContent(content),
+      key === page.chat?.me ? 'You' : room.direct === null ? (page.chat?.people.shown(key, author) ?? '') : '',
+    );
   }
 
   function move(event: KeyboardEvent) {
@@ -62,10 +65,16 @@
 
 <div class="rooms" role={isAlone ? 'main' : undefined}>
   <header class="bar" role={isAlone ? 'none' : undefined}>
-    <svelte:element this={isAlone ? 'h1' : 'h2'} class="brand"><Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote</svelte:element>
-    <button class="icon" aria-label="Your profile, {escapeName(name)}" onclick={() => (view.dialog = { kind: 'profile' })}><Face {name} size="s" /></button>
+    <svelte:element this={isAlone ? 'h1' : 'h2'} class="brand">
+      <Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote
+    </svelte:element>
+    <button class="icon" aria-label="Your profile, {escapeName(name)}" onclick={() => (view.dialog = { kind: 'profile' })}>
+      <Face {name} size="s" />
+    </button>
   </header>
-  <button class="find" onclick={() => (view.dialog = { kind: 'search' })}><Icon name="find" small />Search or jump to<kbd class="desk">Ctrl K</kbd></button>
+  <button class="find" onclick={() => (view.dialog = { kind: 'search' })}>
+    <Icon name="find" small />Search or jump to<kbd class="desk">Ctrl K</kbd>
+  </button>
   {#if rooms.lost !== ''}<p class="t13 lost" role="status">You are no longer in “<bdi>{rooms.lost}</bdi>”.</p>{/if}
   <!-- Arrows are a help on top of links that work by themselves. -->
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
@@ -95,12 +104,16 @@
             {:else if room.mentions > 0}
               <span class="count"><span class="sr">You are mentioned</span><span aria-hidden="true">@</span></span>
             {:else}
-              <span class={['count', { quiet: notices.level(room) === 'never' }]}>{unread > 99 ? '99+' : unread} <span class="sr">unread</span></span>
+              <span class={['count', { quiet: notices.level(room) === 'never' }]}>
+                {unread > 99 ? '99+' : unread} <span class="sr">unread</span>
+              </span>
             {/if}
           </a>
         </li>
       {/each}
     </ul>
   </nav>
-  <div class="foot"><button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button></div>
+  <div class="foot">
+    <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>
+  </div>
 </div>

@@ -25,18 +25,40 @@
   const fits = (text: string) => text.toLocaleLowerCase().includes(sought);
 
   let rooms = $derived(
-    (page.chat?.rooms.list ?? []).filter((room) => fits(shownTitle(room))).slice(0, MOST_ROOMS_FOUND).map((room): Hit => {
-      const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Only the two of you';
-      return { id: `room ${room.name}`, group: 'Rooms and people', name: shownTitle(room), kind: room.direct === null ? 'room' : 'person', text: shownTitle(room), about, go: () => page.open(room.name) };
-    }),
+    (page.chat?.rooms.list ?? [])
+      .filter((room) => fits(shownTitle(room)))
+      .slice(0, MOST_ROOMS_FOUND)
+      .map((room): Hit => {
+        const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Only the two of you';
+        return {
+          id: `room ${room.name}`,
+          group: 'Rooms and people',
+          name: shownTitle(room),
+          kind: room.direct === null ? 'room' : 'person',
+          text: shownTitle(room),
+          about,
+          go: () => page.open(room.name),
+        };
+      }),
   );
   let people = $derived(
     sought === '' || page.version === 1
       ? []
       : (page.chat?.people.all ?? [])
-          .filter(({ key, name }) => key !== page.chat?.me && fits(name) && !page.chat?.rooms.list.some((room) => room.direct?.key === key))
+          .filter(
+            ({ key, name }) =>
+              key !== page.chat?.me && fits(name) && !page.chat?.rooms.list.some((room) => room.direct?.key === key),
+          )
           .slice(0, MOST_PEOPLE)
-          .map(({ key, name }): Hit => ({ id: `person ${key}`, group: 'Rooms and people', name, kind: 'person', text: page.chat?.people.shown(key, name) ?? '', about: 'Write to them', go: () => write(key) })),
+          .map(({ key, name }): Hit => ({
+            id: `person ${key}`,
+            group: 'Rooms and people',
+            name,
+            kind: 'person',
+            text: page.chat?.people.shown(key, name) ?? '',
+            about: 'Write to them',
+            go: () => write(key),
+          })),
   );
   /** What this browser has shown at any visit. */
   let kept = $state.raw<readonly ReadMessage[]>([]);
@@ -62,7 +84,15 @@
             const title = shownTitle(page.chat?.rooms.info(room) ?? { name: room, direct: null });
             const about = `${name} in ${title}, ${fullTime(timeUs)}`;
             const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
-            return { id: `message ${room} ${index}`, group: 'Messages', name, kind: 'person', text: words, about, go: () => page.goTo(room, index) };
+            return {
+              id: `message ${room} ${index}`,
+              group: 'Messages',
+              name,
+              kind: 'person',
+              text: words,
+              about,
+              go: () => page.goTo(room, index),
+            };
           }),
   );
   /**
@@ -72,11 +102,31 @@
   let other = $derived.by((): Hit[] => {
     const [name, place] = [wanted.trim(), placeIn(wanted)];
     if (place !== null) {
-      return [{ id: 'other', group: 'Elsewhere', name: '', kind: 'room', text: 'Follow this link', about: 'To a room, or in by an invitation', go: () => page.open(place) }];
+      return [
+        {
+          id: 'other',
+          group: 'Elsewhere',
+          name: '',
+          kind: 'room',
+          text: 'Follow this link',
+          about: 'To a room, or in by an invitation',
+          go: () => page.open(place),
+        },
+      ];
     }
     return name === '' || (page.chat?.rooms.list.length ?? 0) < MOST_ROOMS || page.chat?.rooms.info(name) !== undefined
       ? []
-      : [{ id: 'other', group: 'Elsewhere', name, kind: 'room', text: `Open the room “${escapeName(name)}”`, about: 'If there is one, and it is open to you', go: () => page.open(name) }];
+      : [
+          {
+            id: 'other',
+            group: 'Elsewhere',
+            name,
+            kind: 'room',
+            text: `Open the room “${escapeName(name)}”`,
+            about: 'If there is one, and it is open to you',
+            go: () => page.open(name),
+          },
+        ];
   });
   let hits = $derived([...rooms, ...people, ...messages, ...other]);
 

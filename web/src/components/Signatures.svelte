@@ -20,7 +20,9 @@
   /** In which block each liar was caught first. */
   let lies = $derived.by(() => {
     const proven = page.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
-    return new Map(proven.sort((a, b) => Number(b.sequence - a.sequence)).map(({ accused, sequence }) => [accused, Number(sequence)]));
+    return new Map(
+      proven.sort((a, b) => Number(b.sequence - a.sequence)).map(({ accused, sequence }) => [accused, Number(sequence)]),
+    );
   });
   let author = $derived(page.chat?.people.nameOf(toHex(verdict.author)) ?? '');
   const SHAPES = {
@@ -61,7 +63,9 @@
       {@const word = wordFor(id)}
       {@const colour = word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad'}
       <li class={{ x: colour === 'bad' }} data-vote={word}>
-        <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true"><path d={SHAPES[word]} fill-rule="evenodd" /></svg>
+        <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
+          <path d={SHAPES[word]} fill-rule="evenodd" />
+        </svg>
         <b>{page.cluster.nameOf(id)}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
       </li>
     {/each}
@@ -84,7 +88,11 @@
       <dt>Key of the author</dt>
       <dd><code>{grouped(verdict.author)}</code></dd>
       <dt>Name</dt>
-      <dd>{page.chat?.people.isConfirmed(toHex(verdict.author)) ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say` : 'no part of the proof, and too few machines confirm it now'}</dd>
+      <dd>
+        {page.chat?.people.isConfirmed(toHex(verdict.author))
+          ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say`
+          : 'no part of the proof, and too few machines confirm it now'}
+      </dd>
     </dl>
   </details>
   <div class="ends">

@@ -39,20 +39,36 @@
   {#if phase === 'beginning'}
     <span class="t13 dim">The replicas begin again …</span>
   {:else if phase === 'asking'}
-    <span class="t13">The demonstration begins again with an empty chat, for everybody here: all messages, rooms and names go. You stay <bdi>{escapeName(page.name ?? '')}</bdi>.</span>
+    <span class="t13">
+      The demonstration begins again with an empty chat, for everybody here: all messages, rooms and names go. You stay <bdi>
+        {escapeName(page.name ?? '')}
+      </bdi>.
+    </span>
     <button class="btn small main" onclick={begin}>Start over</button>
     <button class="btn small" onclick={() => (phase = null)}>Not now</button>
   {:else}
     {#if trouble !== ''}<span class="t13">{escapeName(trouble)}.</span>{/if}
-    {#each mendable as replica (replica.id)}<button class="btn small" onclick={() => mend(replica)}>Mend {within(cluster.nameOf(replica.id))}</button>{/each}
+    {#each mendable as replica (replica.id)}<button class="btn small" onclick={() => mend(replica)}>
+        Mend {within(cluster.nameOf(replica.id))}
+      </button>{/each}
     {#if isLost && owner === null}
       <button class="btn small" onclick={() => (phase = 'asking')}>Start over</button>
     {:else if isLost}
-      <span class="t13">Only a new beginning brings a lost vote back. <bdi>{escapeName(page.chat?.people.nameOf(owner ?? '') || 'The owner of the Lobby')}</bdi> can start over.</span>
+      <span class="t13">
+        Only a new beginning brings a lost vote back. <bdi>
+          {escapeName(page.chat?.people.nameOf(owner ?? '') || 'The owner of the Lobby')}
+        </bdi> can start over.
+      </span>
     {/if}
   {/if}
 </div>
 
 <style>
-  .again { display: flex; flex-wrap: wrap; gap: var(--s2); align-items: center; margin-top: var(--s2); }
+  .again {
+    display: flex;
+    flex-wrap: wrap;
+    gap: var(--s2);
+    align-items: center;
+    margin-top: var(--s2);
+  }
 </style>

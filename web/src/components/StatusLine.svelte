@@ -14,11 +14,18 @@
   let isDemo = $derived(page.chat?.committee.demo === true);
   let lying = $derived(shown?.marks.filter((mark) => mark === 'lies').length ?? 0);
   /** Whom the page hears while its own machine is silent. */
-  let other = $derived(cluster.reporter === null || cluster.reporter.id === cluster.me ? 'another machine' : within(cluster.nameOf(cluster.reporter.id)));
+  let other = $derived(
+    cluster.reporter === null || cluster.reporter.id === cluster.me
+      ? 'another machine'
+      : within(cluster.nameOf(cluster.reporter.id)),
+  );
   /** While it is the latest, and nothing else waits or was refused. */
   let first = $derived.by(() => {
     const { agreed, chat } = page;
-    const isLatest = agreed?.room === room.name && agreed.index === room.items.at(-1)?.index && !chat?.sender.waiting.some((one) => one.room === room.name);
+    const isLatest =
+      agreed?.room === room.name &&
+      agreed.index === room.items.at(-1)?.index &&
+      !chat?.sender.waiting.some((one) => one.room === room.name);
     return agreed?.isFirst === true && isLatest ? agreed : null;
   });
   /** A machine that this page itself caught, the latest first. */
@@ -36,7 +43,10 @@
   {#if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write is kept, and sent once.
   {:else if shown?.isOwnSilent === true}
-    <span class="desk">{cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing is missing.</span>
+    <span class="desk">
+      {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing
+      is missing.
+    </span>
     <span class="phone">You read through {other} now.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if shown !== null && lying > (page.chat?.committee.f ?? 1)}
@@ -55,7 +65,9 @@
     <span>{cluster.nameOf(Number(caught[0]))} showed something wrong. The others set it right.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if first !== null}
-    <span class="desk">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.</span>
+    <span class="desk">
+      {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.
+    </span>
     <span class="phone">Agreed {first.tookMs} ms after you sent it.</span>
     {#if page.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
   {/if}

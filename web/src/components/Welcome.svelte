@@ -57,7 +57,8 @@
       return;
     }
     const { invitation } = arrival;
-    sending = invitation === null ? chat.sender.send({ kind: 'register', name: wanted }) : arrival.redeem(chat, invitation, wanted);
+    sending =
+      invitation === null ? chat.sender.send({ kind: 'register', name: wanted }) : arrival.redeem(chat, invitation, wanted);
     const end = await sending.end;
     const came = invitation === null ? null : arrival.take(end);
     if (came !== null) {
@@ -90,23 +91,42 @@
 
 <main class="hello">
   <p class="logo"><Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote</p>
-  <div class="tell" role="img" aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}>
+  <div
+    class="tell"
+    role="img"
+    aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}
+  >
     {#each isTrusting ? Array.from({ length: Math.min(4, committee?.n ?? 1) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
       <figure class:no={said === 'at 9'}>
         <span>{said}</span>
-        <svg width="56" height="36" viewBox="0 0 56 36" fill="none" stroke="var(--edge)" stroke-width="1.6" stroke-linecap="round" aria-hidden="true">
+        <svg
+          width="56"
+          height="36"
+          viewBox="0 0 56 36"
+          fill="none"
+          stroke="var(--edge)"
+          stroke-width="1.6"
+          stroke-linecap="round"
+          aria-hidden="true"
+        >
           <rect x="9" y="2" width="38" height="26" rx="4" /><path d="M3 33h50" />
         </svg>
       </figure>
     {/each}
   </div>
-  <h1>{isTrusting ? `A group chat on ${committee?.n === 1 ? 'one machine' : 'machines that trust each other'}` : 'A group chat that no single machine can rewrite'}</h1>
+  <h1>
+    {isTrusting
+      ? `A group chat on ${committee?.n === 1 ? 'one machine' : 'machines that trust each other'}`
+      : 'A group chat that no single machine can rewrite'}
+  </h1>
   {#if page.arrival.invitation !== null || page.arrival.trouble !== '' || page.isAnew}
     <p class="invited" role="status">
       {#if page.arrival.trouble !== ''}
         {escapeName(page.arrival.trouble)}
       {:else if inviter !== ''}
-        <bdi>{inviter}</bdi> invites you to {#if page.arrival.room === ''}a room in this chat{:else}<bdi>{escapeName(page.arrival.room)}</bdi>{/if}.
+        <bdi>{inviter}</bdi> invites you to {#if page.arrival.room === ''}a room in this chat{:else}<bdi>
+            {escapeName(page.arrival.room)}
+          </bdi>{/if}.
       {:else if page.isAnew}
         The demonstration was begun again, with an empty chat. Take your name anew.
       {/if}
@@ -125,15 +145,24 @@
       maxlength="64"
       required
     />
-    <button class={['btn', { main: page.arrival.trouble === '' }]} disabled={isBusy && (sending === null || sending.state.kind === 'sending')}>Start chatting</button>
+    <button
+      class={['btn', { main: page.arrival.trouble === '' }]}
+      disabled={isBusy && (sending === null || sending.state.kind === 'sending')}
+    >
+      Start chatting
+    </button>
   </form>
   <p class="answer" id="about-name" role="status">
     {#if taken !== ''}
       <bdi>{escapeName(taken)}</bdi> is taken.
       {#if free !== ''}How about <button class="link" onclick={() => take(free)}><bdi>{escapeName(free)}</bdi></button>?{/if}
       {#if others.length > 0}
-        <br /><span class="dim">If that is you, go on where you took the name:
-          {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">{new URL(url).host}</a>{/each}.</span>
+        <br /><span class="dim">
+          If that is you, go on where you took the name:
+          {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">
+              {new URL(url).host}
+            </a>{/each}.
+        </span>
       {/if}
     {:else if trouble !== ''}
       {escapeName(trouble)}
@@ -145,7 +174,9 @@
   </p>
   <small>{isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee?.n)}</small>
   {#if !isSecureContext}
-    <small>This address is not protected, so your browser keeps no safe key for it. Open the page over https, or on the machine itself.</small>
+    <small>
+      This address is not protected, so your browser keeps no safe key for it. Open the page over https, or on the machine itself.
+    </small>
   {:else if page.chat?.key.isLasting === false}
     <small>This window keeps nothing: with it your name is gone. Open the page in an ordinary window to keep it.</small>
   {/if}

@@ -31,7 +31,9 @@ const TWINS = {
   y: 'ΥγУу',
   z: 'Ζ',
 };
-const LATIN = new Map(Object.entries(TWINS).flatMap(([latin, others]) => Array.from(others, (letter) => [letter, latin] as const)));
+const LATIN = new Map(
+  Object.entries(TWINS).flatMap(([latin, others]) => Array.from(others, (letter) => [letter, latin] as const)),
+);
 /**
  * Accents on Latin, Greek and Cyrillic letters, which end at U+052F, are easily overlooked. In
  * other scripts marks are vowels, and make other names.

@@ -9,10 +9,26 @@ export type Behaviour = {
 };
 
 export const BEHAVIOURS: readonly Behaviour[] = [
-  { name: 'equivocate', does: 'tell two stories', about: 'Another line to some. Costs its vote for good', shows: 'Two stories will cost its vote for good. Write something, and see.' },
+  {
+    name: 'equivocate',
+    does: 'tell two stories',
+    about: 'Another line to some. Costs its vote for good',
+    shows: 'Two stories will cost its vote for good. Write something, and see.',
+  },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
-  { name: 'corrupt-answers', does: 'make up answers', about: 'Invents what was written', shows: 'It votes as before, and invents answers for whoever asks it. You see none: this page checks them, and asks the others.' },
-  { name: 'censor', does: 'ignore one person', about: 'Leaves out who writes next, when it leads', shows: 'It leaves out whoever writes next, while it leads. The others see the line wait, and choose another leader.' },
+  {
+    name: 'corrupt-answers',
+    does: 'make up answers',
+    about: 'Invents what was written',
+    shows:
+      'It votes as before, and invents answers for whoever asks it. You see none: this page checks them, and asks the others.',
+  },
+  {
+    name: 'censor',
+    does: 'ignore one person',
+    about: 'Leaves out who writes next, when it leads',
+    shows: 'It leaves out whoever writes next, while it leads. The others see the line wait, and choose another leader.',
+  },
 ];
 
 /** Found under "More". */

@@ -73,7 +73,8 @@ function takenApart(name: string): string {
  */
 export function escapeName(given: string): string {
   const name = takenApart(given);
-  const pictures = PICTURES !== null && (name.includes('\u200d') || name.includes('\ufe0f')) ? Array.from(name.matchAll(PICTURES)) : [];
+  const pictures =
+    PICTURES !== null && (name.includes('\u200d') || name.includes('\ufe0f')) ? Array.from(name.matchAll(PICTURES)) : [];
   return name.replace(UNSEEN, (character, at: number) => {
     const isBetween = at > 0 && at < name.length - 1 && name[at - 1] !== ' ';
     const isInPicture = pictures.some(({ index, 0: picture }) => at >= index && at < index + picture.length);

@@ -25,7 +25,8 @@ export function sizeOf(bytes: number): string {
 
 /** The file as it will be sent. Throws with a sentence if it is too large. */
 export async function prepare(file: File): Promise<Ready> {
-  const scaled = file.type.startsWith('image/') && file.type !== 'image/svg+xml' ? await scaledDown(file).catch(() => null) : null;
+  const scaled =
+    file.type.startsWith('image/') && file.type !== 'image/svg+xml' ? await scaledDown(file).catch(() => null) : null;
   if (scaled !== null) {
     return scaled;
   }
@@ -36,7 +37,15 @@ export async function prepare(file: File): Promise<Ready> {
 }
 
 function ready(bytes: Uint8Array, name: string, media: string, width: number, height: number): Ready {
-  return { bytes, file: toHex(digest(bytes)), size: bytes.length, name: name.slice(0, 80), media: media.slice(0, 120), width, height };
+  return {
+    bytes,
+    file: toHex(digest(bytes)),
+    size: bytes.length,
+    name: name.slice(0, 80),
+    media: media.slice(0, 120),
+    width,
+    height,
+  };
 }
 
 /**
@@ -51,7 +60,10 @@ async function scaledDown(file: File): Promise<Ready | null> {
   for (let side = MOST_SIDE; side > 100; side *= 0.7) {
     const scale = Math.min(1, side / Math.max(picture.width, picture.height));
     const canvas = document.createElement('canvas');
-    [canvas.width, canvas.height] = [Math.max(1, Math.round(picture.width * scale)), Math.max(1, Math.round(picture.height * scale))];
+    [canvas.width, canvas.height] = [
+      Math.max(1, Math.round(picture.width * scale)),
+      Math.max(1, Math.round(picture.height * scale)),
+    ];
     canvas.getContext('2d')?.drawImage(picture, 0, 0, canvas.width, canvas.height);
     // A browser that cannot write WebP writes PNG.
     const blob = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/webp', 0.8));

@@ -28,7 +28,11 @@ function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): Happe
     [isLying(now) && before.behaviour !== now.behaviour, 'behaviour', `was told to lie: ${now.behaviour}`],
     [isLying(before) && now.behaviour === 'honest', 'behaviour', 'keeps to the rules again'],
     [!before.observer && now.observer, 'vote', 'has lost its vote for good'],
-    [before.repairing !== now.repairing, 'data', now.repairing ? 'had other data than the rest, and fetches theirs' : 'has the same data as the others again'],
+    [
+      before.repairing !== now.repairing,
+      'data',
+      now.repairing ? 'had other data than the rest, and fetches theirs' : 'has the same data as the others again',
+    ],
   ];
   const so = found.filter(([isSo]) => isSo);
   return so.map(([, matter, what]) => ({ about: `${matter} ${now.id}`, text: `${name} ${what}.` }));

@@ -13,8 +13,7 @@ import { isValid } from './verify/ed25519.ts';
 ed25519.hashes.sha512 = sha512;
 
 type StoredKey =
-  | { kind: 'webcrypto'; publicKey: Uint8Array; key: CryptoKey }
-  | { kind: 'secret'; publicKey: Uint8Array; secret: Uint8Array };
+  { kind: 'webcrypto'; publicKey: Uint8Array; key: CryptoKey } | { kind: 'secret'; publicKey: Uint8Array; secret: Uint8Array };
 
 async function generateProtected(): Promise<StoredKey> {
   const pair = (await crypto.subtle.generateKey('Ed25519', false, ['sign', 'verify'])) as CryptoKeyPair;

@@ -26,9 +26,7 @@ export type OutboxEntry = {
 /** The first nonce that nothing else holds, from `next` on; `null` if too many wait. */
 export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: number): number | null {
   const taken = new Set(
-    entries
-      .filter((entry) => entry.payload !== null || nowMs - entry.reservedAtMs < RESERVATION_MS)
-      .map((entry) => entry.nonce),
+    entries.filter((entry) => entry.payload !== null || nowMs - entry.reservedAtMs < RESERVATION_MS).map((entry) => entry.nonce),
   );
   for (let nonce = next; nonce < next + WINDOW; nonce += 1) {
     if (!taken.has(nonce)) {

@@ -53,7 +53,10 @@ export class ReceiptChecker {
     { sequence, position }: { sequence: number; position: number },
     access: () => Promise<string>,
     contradicts: (verdict: Verdict) => string | null,
-    { from = this.#replicas.order(), isWanted }: { from?: readonly Origin[] | undefined; isWanted?: (() => boolean) | undefined } = {},
+    {
+      from = this.#replicas.order(),
+      isWanted,
+    }: { from?: readonly Origin[] | undefined; isWanted?: (() => boolean) | undefined } = {},
   ): Promise<Checked> {
     if (isWanted !== undefined) {
       await this.#pace();
@@ -70,11 +73,7 @@ export class ReceiptChecker {
     }
   }
 
-  async #ask(
-    path: string,
-    contradicts: (verdict: Verdict) => string | null,
-    from: readonly Origin[],
-  ): Promise<Checked> {
+  async #ask(path: string, contradicts: (verdict: Verdict) => string | null, from: readonly Origin[]): Promise<Checked> {
     const liars: Liar[] = [];
     let contradiction: string | undefined;
     let absent = 'no replica answers';
@@ -100,7 +99,9 @@ export class ReceiptChecker {
       }
     }
     const why = contradiction ?? liars[0]?.why;
-    return why === undefined ? { kind: 'absent', why: absent, isEarlier: refused >= this.#committee.weak } : { kind: 'failed', why, liars };
+    return why === undefined
+      ? { kind: 'absent', why: absent, isEarlier: refused >= this.#committee.weak }
+      : { kind: 'failed', why, liars };
   }
 
   async #pace(): Promise<void> {

@@ -84,7 +84,9 @@ export function originsIn(cluster: Json): Origin[] {
   const members = field(cluster, 'members');
   return (Array.isArray(members) ? members : []).flatMap((member) => {
     const [id, url] = [field(member, 'id'), field(member, 'http')];
-    return typeof id === 'bigint' && typeof url === 'string' && url !== '' ? [{ id: Number(id), url: url.replace(/\/$/, '') }] : [];
+    return typeof id === 'bigint' && typeof url === 'string' && url !== ''
+      ? [{ id: Number(id), url: url.replace(/\/$/, '') }]
+      : [];
   });
 }
 

@@ -22,7 +22,13 @@ export function requestBody(session: Uint8Array, nonce: bigint, payload: Uint8Ar
 }
 
 /** M10: an author signs for this place in this session, so that nobody can use it elsewhere. */
-async function authorOf(author: Signer, domain: Uint8Array, session: Uint8Array, nonce: bigint, payload: Uint8Array): Promise<Author> {
+async function authorOf(
+  author: Signer,
+  domain: Uint8Array,
+  session: Uint8Array,
+  nonce: bigint,
+  payload: Uint8Array,
+): Promise<Author> {
   const place = new Writer().fixed(session, 32).u64(nonce).u32(0).bool(false).bytes();
   const signature = await author.sign(signingBytes(domain, Kind.Operation, digest(place, digest(payload))));
   return { key: author.publicKey, signature };
@@ -37,7 +43,12 @@ export async function signRequest(
   author: Signer | null = null,
 ): Promise<SignedRequest> {
   const session = signer.publicKey;
-  const body = requestBody(session, nonce, payload, author === null ? null : await authorOf(author, domain, session, nonce, payload));
+  const body = requestBody(
+    session,
+    nonce,
+    payload,
+    author === null ? null : await authorOf(author, domain, session, nonce, payload),
+  );
   const identity = digest(body);
   const signature = await signer.sign(signingBytes(domain, Kind.Request, identity));
   return { nonce, digest: identity, payload, bytes: concat(body, signature) };

@@ -62,7 +62,10 @@ export class SearchIndex {
   async all(): Promise<ReadMessage[]> {
     const database = await this.#database;
     return new Promise((resolve) => {
-      const asked = database?.transaction(STORE).objectStore(STORE).getAll(this.#range([this.#cluster]));
+      const asked = database
+        ?.transaction(STORE)
+        .objectStore(STORE)
+        .getAll(this.#range([this.#cluster]));
       if (asked === undefined) {
         resolve([]);
       } else {

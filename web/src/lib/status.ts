@@ -93,7 +93,10 @@ export function readStatus(json: Json): Status | null {
   if (!Array.isArray(replicas)) {
     return null;
   }
-  const read = replicas.slice(0, MOST_REPLICAS).map(readReplica).filter((replica) => replica !== null);
+  const read = replicas
+    .slice(0, MOST_REPLICAS)
+    .map(readReplica)
+    .filter((replica) => replica !== null);
   const number = (name: string) => count(field(json, name)) ?? 0;
   const [n, me] = [number('n'), count(field(json, 'me'))];
   const own = read.find(({ id }) => id === me);
@@ -105,7 +108,9 @@ export function readStatus(json: Json): Status | null {
     f: number('f'),
     quorum: number('quorum'),
     view: own?.view ?? 0,
-    replicas: [...new Map<number, ReplicaStatus>(read.map((replica) => [replica.id, { ...replica, leader: leads(replica) }])).values()],
+    replicas: [
+      ...new Map<number, ReplicaStatus>(read.map((replica) => [replica.id, { ...replica, leader: leads(replica) }])).values(),
+    ],
     clocks_agree: field(json, 'clocks_agree') !== false,
     dated_us: count(field(json, 'dated_us')),
     evidence: (Array.isArray(evidence) ? evidence : []).map(readEvidence).filter((one) => one !== null),

@@ -143,7 +143,11 @@ export async function submit(
  * Asks the first one, then one more, then everybody else: each time as soon as those before have
  * nothing proven to say, or take their time. Says whether anybody had a proof.
  */
-async function askInWaves(order: readonly Origin[], handIn: (origin: Origin) => Promise<boolean>, allMs: number): Promise<boolean> {
+async function askInWaves(
+  order: readonly Origin[],
+  handIn: (origin: Origin) => Promise<boolean>,
+  allMs: number,
+): Promise<boolean> {
   const asked: Promise<boolean>[] = [];
   const proven = { is: false };
   const note = (isProven: boolean) => {

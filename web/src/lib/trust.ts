@@ -53,7 +53,12 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
     return { words: liars, short: liars, spoken: `${spokenLiars} believed`, isEnough: lying + agreeing >= quorum };
   }
   if (lying > f) {
-    return { words: liars, short: liars, spoken: `${spokenLiars} too many to be outvoted. New lines may wait, or the chat may split`, isEnough: false };
+    return {
+      words: liars,
+      short: liars,
+      spoken: `${spokenLiars} too many to be outvoted. New lines may wait, or the chat may split`,
+      isEnough: false,
+    };
   }
   if (agreeing < quorum) {
     const spoken = `${capital(agreeing)} of ${number(n)} machines agree. New lines wait for a ${ordinal(quorum)}`;

@@ -43,7 +43,18 @@ export function zip(files: readonly { name: string; text: string }[]): Uint8Arra
   let at = 0;
   for (const { name, text } of files) {
     const [called, bytes] = [utf8(name), utf8(text)];
-    const about = [[2, 20], [2, FLAGS], [2, 0], [2, 0], [2, FIRST_DAY], [4, crc32(bytes)], [4, bytes.length], [4, bytes.length], [2, called.length], [2, 0]] as const;
+    const about = [
+      [2, 20],
+      [2, FLAGS],
+      [2, 0],
+      [2, 0],
+      [2, FIRST_DAY],
+      [4, crc32(bytes)],
+      [4, bytes.length],
+      [4, bytes.length],
+      [2, called.length],
+      [2, 0],
+    ] as const;
     const head = fields([4, 0x04034b50], ...about);
     directory.push(fields([4, 0x02014b50], [2, 20], ...about, [2, 0], [2, 0], [2, 0], [4, 0], [4, at]), called);
     parts.push(head, called, bytes);

@@ -9,7 +9,14 @@
   import Shape from './Shape.svelte';
 
   /** What one replica told another: the message, its signature, and the rule that it keeps. */
-  type Props = { story: Story; votes: readonly Heard[]; to: number; line: { text: string; room: string; index: number } | null; isHere: boolean; onclose: () => void };
+  type Props = {
+    story: Story;
+    votes: readonly Heard[];
+    to: number;
+    line: { text: string; room: string; index: number } | null;
+    isHere: boolean;
+    onclose: () => void;
+  };
   let { story, votes, to, line, isHere, onclose }: Props = $props();
   let telling = $derived(tellingVotes(votes));
   let by = $derived(votes[0]?.by ?? 0);
@@ -24,7 +31,9 @@
     {#each telling as vote (vote.id)}
       {@const isLine = vote.word !== 'SUSPECT' && story.isLine(vote)}
       <li class="bubble">
-        <span class={{ ok: isLine, bad: !isLine && vote.word !== 'SUSPECT' }}><Shape shape={vote.word === 'SUSPECT' ? 'leader' : isLine ? 'line' : 'other'} /></span>
+        <span class={{ ok: isLine, bad: !isLine && vote.word !== 'SUSPECT' }}>
+          <Shape shape={vote.word === 'SUSPECT' ? 'leader' : isLine ? 'line' : 'other'} />
+        </span>
         {sentenceOf(vote, isLine ? claim : otherClaim(story), story)}
       </li>
     {/each}
@@ -37,7 +46,9 @@
       {#await signature}
         <p>It is being checked.</p>
       {:then { isChecked, words }}
-        <p data-checked={isChecked}>{#if isChecked}<span class="ok"><Icon name="check" small /></span>{/if}{words}</p>
+        <p data-checked={isChecked}>
+          {#if isChecked}<span class="ok"><Icon name="check" small /></span>{/if}{words}
+        </p>
       {:catch}
         <p>It cannot be checked now.</p>
       {/await}
@@ -52,13 +63,25 @@
   <details>
     <summary><Icon name="next" small />Details</summary>
     <dl>
-      {#each votes as vote (vote)}<dt>{vote.word}</dt><dd><code>view {vote.view}{vote.place < 0 ? '' : `, block ${vote.place}, ${vote.id}`}</code></dd>{/each}
+      {#each votes as vote (vote)}<dt>{vote.word}</dt>
+        <dd><code>view {vote.view}{vote.place < 0 ? '' : `, block ${vote.place}, ${vote.id}`}</code></dd>{/each}
     </dl>
   </details>
 </Dialog>
 
 <style>
-  ul { display: grid; gap: var(--s2); justify-items: start; }
-  li span { display: inline-block; margin-inline-end: var(--s1); }
-  p span { display: inline-block; vertical-align: -3px; margin-inline-end: var(--s1); }
+  ul {
+    display: grid;
+    gap: var(--s2);
+    justify-items: start;
+  }
+  li span {
+    display: inline-block;
+    margin-inline-end: var(--s1);
+  }
+  p span {
+    display: inline-block;
+    vertical-align: -3px;
+    margin-inline-end: var(--s1);
+  }
 </style>

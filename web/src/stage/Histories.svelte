@@ -16,7 +16,11 @@
       <b>Replica {id} keeps</b>
       <ol>
         {#each known.filter(({ by }) => by === id) as { place, isLine } (place)}
-          <li class={isLine ? 'ok' : 'bad'}><Shape shape={isLine ? 'line' : 'other'} /> line {places.indexOf(place) + 1}{#if !isLine}<span>, another version</span>{/if}</li>
+          <li class={isLine ? 'ok' : 'bad'}>
+            <Shape shape={isLine ? 'line' : 'other'} /> line {places.indexOf(place) + 1}{#if !isLine}<span>
+                , another version
+              </span>{/if}
+          </li>
         {/each}
       </ol>
     </div>
@@ -24,13 +28,36 @@
 </div>
 
 <style>
-  .histories { display: grid; grid-template-columns: 162px 162px; justify-content: space-between; font: var(--t12); min-height: 64px; align-items: start; }
-  .ok { color: var(--accent); }
-  .bad { color: var(--lie); font-weight: 600; }
-  @media (max-width: 719px) { .histories { grid-template-columns: 150px 150px; } }
+  .histories {
+    display: grid;
+    grid-template-columns: 162px 162px;
+    justify-content: space-between;
+    font: var(--t12);
+    min-height: 64px;
+    align-items: start;
+  }
+  .ok {
+    color: var(--accent);
+  }
+  .bad {
+    color: var(--lie);
+    font-weight: 600;
+  }
+  @media (max-width: 719px) {
+    .histories {
+      grid-template-columns: 150px 150px;
+    }
+  }
   @media (max-width: 719px), (max-height: 800px) {
-    .histories { min-height: 32px; }
-    ol { display: flex; gap: 6px; }
-    li span { display: none; }
+    .histories {
+      min-height: 32px;
+    }
+    ol {
+      display: flex;
+      gap: 6px;
+    }
+    li span {
+      display: none;
+    }
   }
 </style>

@@ -16,7 +16,9 @@
   function keyed(event: KeyboardEvent) {
     const items = [...(menu?.querySelectorAll<HTMLElement>('[role="menuitem"]') ?? [])];
     const at = items.findIndex((item) => item === document.activeElement);
-    const to = { ArrowDown: at + 1, ArrowRight: at + 1, ArrowUp: at - 1, ArrowLeft: at - 1, Home: 0, End: items.length - 1 }[event.key];
+    const to = { ArrowDown: at + 1, ArrowRight: at + 1, ArrowUp: at - 1, ArrowLeft: at - 1, Home: 0, End: items.length - 1 }[
+      event.key
+    ];
     if (event.key === 'Escape') {
       event.stopPropagation();
       onclose();
@@ -30,15 +32,29 @@
 <div class="pop menu" role="menu" aria-label="Replica {id} should" tabindex="-1" bind:this={menu} onkeydown={keyed}>
   <div class="h" role="presentation">Replica {id} should</div>
   {#if now !== undefined && isLying(now)}
-    <button role="menuitem" onclick={() => onchoose('honest')}>{againOf(now.behaviour)}<span>{aboutAgain(now.behaviour)}</span></button>
+    <button role="menuitem" onclick={() => onchoose('honest')}>
+      {againOf(now.behaviour)}<span>{aboutAgain(now.behaviour)}</span>
+    </button>
   {/if}
   {#each isMore ? [...BEHAVIOURS, ...MORE_BEHAVIOURS] : BEHAVIOURS as { name, does, about } (name)}
-    <button role="menuitem" class={{ now: now?.behaviour === name }} title={name} onclick={() => onchoose(name)}>{does}<span>{about}</span></button>
+    <button role="menuitem" class={{ now: now?.behaviour === name }} title={name} onclick={() => onchoose(name)}>
+      {does}<span>{about}</span>
+    </button>
   {/each}
   {#if !isMore}<button role="menuitem" onclick={() => (isMore = true)}>More</button>{/if}
 </div>
 
 <style>
-  .menu { inset-inline: 16px; width: auto; bottom: 76px; }
-  @media (max-width: 719px) { .menu { inset-inline: 8px; bottom: 8px; padding: var(--s2); } }
+  .menu {
+    inset-inline: 16px;
+    width: auto;
+    bottom: 76px;
+  }
+  @media (max-width: 719px) {
+    .menu {
+      inset-inline: 8px;
+      bottom: 8px;
+      padding: var(--s2);
+    }
+  }
 </style>

@@ -11,5 +11,11 @@
 <svg class="g" viewBox="0 0 10 10" aria-hidden="true"><path d={PATHS[shape]} /></svg>
 
 <style>
-  .g { width: 9px; height: 9px; fill: currentColor; display: inline-block; flex: none; }
+  .g {
+    width: 9px;
+    height: 9px;
+    fill: currentColor;
+    display: inline-block;
+    flex: none;
+  }
 </style>

@@ -10,5 +10,9 @@ const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [50 * 1024 * 1024, 16, 200];
 export async function storiesOfTrace(file: File): Promise<Story[]> {
   const heard = file.size > MOST_BYTES ? [] : readTrace(await file.text());
   const members = Math.max(3, ...heard.map(({ from, to }) => Math.max(from, to) + 1));
-  return members > MOST_MEMBERS ? [] : placesIn(heard).slice(0, MOST_STORIES).flatMap((place) => storyOf(heard, place, members) ?? []);
+  return members > MOST_MEMBERS
+    ? []
+    : placesIn(heard)
+        .slice(0, MOST_STORIES)
+        .flatMap((place) => storyOf(heard, place, members) ?? []);
 }

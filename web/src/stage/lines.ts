@@ -33,6 +33,10 @@ export function storiesOf(liar: number, ids: readonly string[]): Told[] | null {
     const whom = [...new Set(votes.filter(({ from, to }) => from === liar && to !== liar).map(({ to }) => to))].sort();
     const isLine = votes.some(story.isLine);
     const line = lineAt(story.place);
-    return { to: list(whom), what: !isLine ? otherClaim(story) : line === null ? 'a line of the chat' : `“${line.text}”`, isLine };
+    return {
+      to: list(whom),
+      what: !isLine ? otherClaim(story) : line === null ? 'a line of the chat' : `“${line.text}”`,
+      isLine,
+    };
   });
 }

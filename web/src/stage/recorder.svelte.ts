@@ -67,7 +67,9 @@ export class Recorder {
   #look(): void {
     this.#heard = this.#heard.sort((a, b) => a.atUs - b.atUs).slice(-MOST_HEARD);
     const isNew = (place: number) => !this.#told.has(`block ${place}`);
-    const stories = placesIn(this.#heard).filter(isNew).flatMap((place) => storyOf(this.#heard, place, this.#members) ?? []);
+    const stories = placesIn(this.#heard)
+      .filter(isNew)
+      .flatMap((place) => storyOf(this.#heard, place, this.#members) ?? []);
     stories.forEach((story) => {
       this.#told.add(`block ${story.place}`);
       this.#tellChange(story.record);

@@ -63,7 +63,11 @@ export async function show(room: Room, files: readonly Upload[], written: string
     if (ready !== null && !one.isStopped) {
       const { file, size, name, media, width, height } = ready;
       const { text, reply } = one;
-      keep(room, { text, reply }, write(room, { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null }, mentioned(text)));
+      keep(
+        room,
+        { text, reply },
+        write(room, { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null }, mentioned(text)),
+      );
       room.detach(one);
     }
   }
@@ -117,7 +121,13 @@ export async function report(room: Room, { index, key, text, author }: MessageIt
   const name = page.chat?.people.nameOf(key) || author;
   const said = `reports message ${index} of ${room.name}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
-  const content = encodeContent({ kind: 'text', text: wellFormed([said, why.trim()].filter(Boolean).join('\n')), reply: null, saidUs: null, reported });
+  const content = encodeContent({
+    kind: 'text',
+    text: wellFormed([said, why.trim()].filter(Boolean).join('\n')),
+    reply: null,
+    saidUs: null,
+    reported,
+  });
   let told = 0;
   for (const moderator of moderatorsOf(room)) {
     const direct = await directWith(moderator);

@@ -23,14 +23,28 @@ export async function exportRoom(room: Room, title: string, tell: (done: number)
     day = dayOf(item.timeUs);
     const name = page.chat?.people.nameOf(item.key) || item.author;
     const said = (item.isDeleted ? '(deleted)' : item.text || `(file ${item.file?.name ?? ''})`).split('\n');
-    return [...(isNewDay ? [`--- Day changed ${new Date(day).toDateString()}`] : []), ...said.map((line) => `[${clock(item.timeUs)}] <${name}> ${line}`)];
+    return [
+      ...(isNewDay ? [`--- Day changed ${new Date(day).toDateString()}`] : []),
+      ...said.map((line) => `[${clock(item.timeUs)}] <${name}> ${line}`),
+    ];
   });
   const messages = items.map((item) => {
     const entry = room.lines.at(item.index)?.entry;
     const { index, key, text } = item;
     const author = page.chat?.people.nameOf(key) || item.author;
     const place = { sequence: entry?.sequence, position: entry?.position };
-    return { index, ...place, room: room.name, author, key, time_us: item.timeUs, text, edited: item.isEdited, deleted: item.isDeleted, content: entry?.content };
+    return {
+      index,
+      ...place,
+      room: room.name,
+      author,
+      key,
+      time_us: item.timeUs,
+      text,
+      edited: item.isEdited,
+      deleted: item.isDeleted,
+      content: entry?.content,
+    };
   });
   const receipts: { name: string; text: string }[] = [];
   for (let start = 0; start < items.length; start += AT_ONCE) {

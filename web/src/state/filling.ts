@@ -50,7 +50,10 @@ export class Filling {
   /** What a replica shows there; `null` if it does not answer, which is no word on anything. */
   async #ask(asked: Origin, range: { after?: number; before?: number }, limit = PAGE): Promise<Entry[] | null> {
     const path = await this.#around.source.entriesPath(this.#room, { ...range, limit });
-    return this.#around.replicas.getFrom(asked, path).then((json) => readEntries(json, this.#room), () => null);
+    return this.#around.replicas.getFrom(asked, path).then(
+      (json) => readEntries(json, this.#room),
+      () => null,
+    );
   }
 
   /**
@@ -65,7 +68,10 @@ export class Filling {
     // Up to the entry behind the gap: who shows that one has those before it, too.
     const shown = (await this.#ask(origin, { after: gap.after, before: gap.before + 1 })) ?? [];
     const own = shown.filter(({ index }) => index > gap.after && index <= gap.before);
-    this.#lines.add(own.filter(({ index }) => index < gap.before), origin.id);
+    this.#lines.add(
+      own.filter(({ index }) => index < gap.before),
+      origin.id,
+    );
     // What stands behind the last one of its page is on its next page, and not held back.
     const edge = own.at(-1)?.index;
     const lacked = await this.#fillFromOthers({ after: gap.after, before: edge ?? gap.before }, origin, own);

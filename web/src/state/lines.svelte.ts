@@ -129,10 +129,12 @@ export class Lines {
    */
   trim(most: number): void {
     const first = this.items.at(-most)?.index ?? 0;
-    this.indexes.filter((index) => index < first).forEach((index) => {
-      this.#byIndex.delete(index);
-      this.timeline.drop(index);
-    });
+    this.indexes
+      .filter((index) => index < first)
+      .forEach((index) => {
+        this.#byIndex.delete(index);
+        this.timeline.drop(index);
+      });
     [this.#indexes, this.#newest] = [null, null];
     this.show();
   }

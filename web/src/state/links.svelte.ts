@@ -81,7 +81,10 @@ export class Links {
     if (this.trouble !== '') {
       return;
     }
-    lately.set(own.key, { room: this.#room, made: { ...terms, key: own.key, by: this.#chat.me, isOpen: true, isUsedUp: false, came: [] } });
+    lately.set(own.key, {
+      room: this.#room,
+      made: { ...terms, key: own.key, by: this.#chat.me, isOpen: true, isUsedUp: false, came: [] },
+    });
     this.#show(own, terms);
     // Another tab may have given it away.
     const isGiven = (link: OwnLink) => link.isGiven || this.#own.find(link.key)?.isGiven === true;

@@ -61,7 +61,12 @@ export class Notices {
   tell(room: RoomInfo, entry: Entry, me: string, open: () => void): void {
     const level = this.level(room);
     const isWanted = level === 'always' || (level === 'mentions' && entry.notify.includes(me));
-    if (!isWanted || document.visibilityState === 'visible' || !('Notification' in globalThis) || Notification.permission !== 'granted') {
+    if (
+      !isWanted ||
+      document.visibilityState === 'visible' ||
+      !('Notification' in globalThis) ||
+      Notification.permission !== 'granted'
+    ) {
       return;
     }
     const notice = new Notification(titleOf(room), {

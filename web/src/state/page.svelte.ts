@@ -135,10 +135,20 @@ export class Page {
     const checker = new ReceiptChecker(replicas, committee, blocksBefore(cluster));
     const names = new Names(replicas, committee.weak);
     const index = new SearchIndex(toHex(committee.cluster));
-    const rooms = new Rooms({ replicas, checker, cluster: this.cluster, source, index }, new Reading(toHex(committee.cluster)), me, (room, entry) =>
-      notices.tell(room, entry, me, () => this.open(room.name)),
+    const rooms = new Rooms(
+      { replicas, checker, cluster: this.cluster, source, index },
+      new Reading(toHex(committee.cluster)),
+      me,
+      (room, entry) => notices.tell(room, entry, me, () => this.open(room.name)),
     );
-    const sender = new Sender(key, committee, replicas, this.cluster, (outcome, sending) => this.#agreed(outcome, sending), clusterBefore(toHex(committee.cluster)));
+    const sender = new Sender(
+      key,
+      committee,
+      replicas,
+      this.cluster,
+      (outcome, sending) => this.#agreed(outcome, sending),
+      clusterBefore(toHex(committee.cluster)),
+    );
     const chat: Chat = { committee, key, me, replicas, source, people: new People(names), rooms, sender, index, cluster };
     this.name = localStorage.getItem(this.#namePlace(chat));
     // Nobody knows a key that was made just now.
@@ -300,7 +310,13 @@ export class Page {
       const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
       // The proof names as many as decide. The others came a moment later, if they could.
       const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
-      this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst: isFirst || this.agreed?.isFirst === true };
+      this.agreed = {
+        room: entry.room,
+        index: entry.index,
+        tookMs: sending.tookMs,
+        by,
+        isFirst: isFirst || this.agreed?.isFirst === true,
+      };
       localStorage.setItem('outvote.wrote', 'yes');
     }
     void room?.refresh();
@@ -330,7 +346,9 @@ export class Page {
   /** Other people's names that look like this one, in a replica's word. */
   async findAlike(name: string): Promise<string[]> {
     const found = await this.chat?.source.directory('', MOST_COMPARED).catch(() => []);
-    return (found ?? []).filter((other) => other.key !== this.chat?.me && other.name !== name && lookOf(other.name) === lookOf(name)).map((other) => other.name);
+    return (found ?? [])
+      .filter((other) => other.key !== this.chat?.me && other.name !== name && lookOf(other.name) === lookOf(name))
+      .map((other) => other.name);
   }
 
   /** The key of whom a text means: a key, or a name that is theirs, as enough replicas say. */

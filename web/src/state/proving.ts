@@ -72,13 +72,17 @@ export class Proving {
     line.check = { kind: 'checking' };
     const { entry, from } = line;
     const others: { verdict: Verdict; why: string }[] = [];
-    const check = await this.#receipt(entry, (verdict) => {
-      const why = contradiction(entry, verdict, this.#around.checker.blocksBefore);
-      if (why !== null) {
-        others.push({ verdict, why });
-      }
-      return why;
-    }, { isWanted });
+    const check = await this.#receipt(
+      entry,
+      (verdict) => {
+        const why = contradiction(entry, verdict, this.#around.checker.blocksBefore);
+        if (why !== null) {
+          others.push({ verdict, why });
+        }
+        return why;
+      },
+      { isWanted },
+    );
     if (check.kind === 'absent' && isWanted?.() === false) {
       line.check = line.check.kind === 'checking' ? { kind: 'waiting' } : line.check;
       return;
@@ -97,7 +101,10 @@ export class Proving {
       }, this.#againMs);
     }
     for (const liar of check.kind === 'absent' ? [] : (check.liars ?? [])) {
-      this.#around.cluster.catchLiar(liar.replica, `asked for the proof of a line of ${this.#room}, it sent what is none: ${liar.why}`);
+      this.#around.cluster.catchLiar(
+        liar.replica,
+        `asked for the proof of a line of ${this.#room}, it sent what is none: ${liar.why}`,
+      );
     }
     if (check.kind !== 'failed' || line.check !== check) {
       return;
@@ -117,7 +124,9 @@ export class Proving {
   async #compare({ entry, from }: Line, check: Checked): Promise<void> {
     const { replicas, source, cluster } = this.#around;
     const path = await source.entriesPath(this.#room, { after: entry.index - 1, before: entry.index + 1, limit: 1 });
-    const answers = (await replicas.getAll(path)).map(({ json }) => readEntries(json, this.#room).find(({ index }) => index === entry.index));
+    const answers = (await replicas.getAll(path)).map(({ json }) =>
+      readEntries(json, this.#room).find(({ index }) => index === entry.index),
+    );
     const weak = cluster.committee?.weak ?? 1;
     const like = (one: Entry) => answers.filter((other) => other !== undefined && isSame(one, other)).length;
     const backed = answers.find((one) => one !== undefined && like(one) >= weak);
@@ -171,7 +180,10 @@ export class Proving {
     const { replicas, source } = this.#around;
     const path = await source.entriesPath(this.#room, { after: entry.index - 1, before: entry.index + 1, limit: 1 });
     for (const origin of replicas.order().filter(({ id }) => id !== from)) {
-      const shown = await replicas.getFrom(origin, path).then((json) => readEntries(json, this.#room), () => []);
+      const shown = await replicas.getFrom(origin, path).then(
+        (json) => readEntries(json, this.#room),
+        () => [],
+      );
       if ((await this.prove(shown, origin)) > 0) {
         this.outvoted(from, entry.index);
         return;
@@ -217,7 +229,11 @@ export class Proving {
       if (this.#lines.at(entry.index)?.check.kind === 'checked') {
         continue;
       }
-      const check = await this.#receipt(entry, (verdict) => contradiction(entry, verdict, this.#around.checker.blocksBefore), from === undefined ? {} : { from: [from] });
+      const check = await this.#receipt(
+        entry,
+        (verdict) => contradiction(entry, verdict, this.#around.checker.blocksBefore),
+        from === undefined ? {} : { from: [from] },
+      );
       if (check.kind !== 'checked') {
         break;
       }

@@ -16,7 +16,12 @@ export class Reading {
    * The rooms were listed. On the first visit nothing is new; later, another tab may have read on.
    */
   take(rooms: readonly RoomInfo[]): void {
-    const begin = () => keepSeen(this.#cluster, localStorage, rooms.map(({ name, nextIndex }) => [name, nextIndex]));
+    const begin = () =>
+      keepSeen(
+        this.#cluster,
+        localStorage,
+        rooms.map(({ name, nextIndex }) => [name, nextIndex]),
+      );
     this.#seen = readSeen(this.#cluster, localStorage) ?? begin();
   }
 

@@ -107,7 +107,10 @@ export class Room {
   /** After a reload all that was not sent by then is being written again. */
   #keep(): void {
     const all = [...this.#held, ...this.leaving, { text: this.#draft, reply: this.#reply }];
-    const text = all.map((one) => one.text).filter(Boolean).join('\n');
+    const text = all
+      .map((one) => one.text)
+      .filter(Boolean)
+      .join('\n');
     keepDraft(this.name, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, sessionStorage);
   }
 
@@ -271,7 +274,7 @@ export class Room {
   /** Loads until this entry is there. Says whether there is anything. */
   async reach(index: number): Promise<boolean> {
     this.#reaching += 1;
-    for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MOST_FAILURES; ) {
+    for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MOST_FAILURES;) {
       await this.loadEarlier();
       failures = this.error === '' ? 0 : failures + 1;
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));

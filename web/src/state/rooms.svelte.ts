@@ -68,7 +68,9 @@ export class Rooms {
 
   async refresh(): Promise<void> {
     try {
-      const listed = await this.#source.rooms(this.list.length === 0 ? this.reading.places : this.list.map(({ name }) => [name, this.reading.next(name)]));
+      const listed = await this.#source.rooms(
+        this.list.length === 0 ? this.reading.places : this.list.map(({ name }) => [name, this.reading.next(name)]),
+      );
       const previewed = await (this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed));
       this.reading.take(previewed);
       const known = this.list.filter((room) => !previewed.some(({ name }) => name === room.name));
@@ -103,11 +105,15 @@ export class Rooms {
           return { ...room, latest: known.latest };
         }
         try {
-          const { json } = await this.#replicas.get(await this.#source.entriesPath(name, { after: latest.index - 1, limit: MOST_BEHIND }));
+          const { json } = await this.#replicas.get(
+            await this.#source.entriesPath(name, { after: latest.index - 1, limit: MOST_BEHIND }),
+          );
           const timeline = new Timeline();
           readEntries(json, name).forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
-          return item?.kind === 'message' && item.isEdited && item.file === null ? { ...room, latest: saying(latest, item.text) } : room;
+          return item?.kind === 'message' && item.isEdited && item.file === null
+            ? { ...room, latest: saying(latest, item.text) }
+            : room;
         } catch {
           return room;
         }
@@ -149,8 +155,18 @@ export class Rooms {
     const mentions = room.mentions + (isNews && entry.notify.includes(this.#me) ? 1 : 0);
     const unread = room.unread === null ? null : room.unread + (isNews ? 1 : 0);
     const { latest } = room;
-    const isChanged = content.kind === 'edit' && content.index === latest?.index && entry.key === latest.key && decodeContent(latest.content).kind === 'text';
-    const now = { ...room, nextIndex: entry.index + 1, latest: isMessage ? entry : isChanged ? saying(latest, content.text) : latest, unread, mentions };
+    const isChanged =
+      content.kind === 'edit' &&
+      content.index === latest?.index &&
+      entry.key === latest.key &&
+      decodeContent(latest.content).kind === 'text';
+    const now = {
+      ...room,
+      nextIndex: entry.index + 1,
+      latest: isMessage ? entry : isChanged ? saying(latest, content.text) : latest,
+      unread,
+      mentions,
+    };
     this.list = latestFirst(this.list.map((other) => (other === room ? now : other)));
     if (isMessage) {
       this.#tell(now, entry);

@@ -18,7 +18,9 @@ function whyTooMany(replica: number): string {
     return '';
   }
   const { n, f, quorum } = chat.committee;
-  const does = cluster.isLost(first) ? 'has lost its vote for good' : `${first.behaviour === 'mute' ? 'is silent' : 'lies'} already`;
+  const does = cluster.isLost(first)
+    ? 'has lost its vote for good'
+    : `${first.behaviour === 'mute' ? 'is silent' : 'lies'} already`;
   const bearable = `${capital(f)} that ${f === 1 ? 'fails or lies is' : 'fail or lie are'} the most that ${number(n)} can bear`;
   return n - 1 - others.length < quorum ? `${bearable}, and ${within(cluster.nameOf(first.id))} ${does}` : '';
 }

@@ -33,7 +33,14 @@ export class Upload {
     this.ready = ready;
     for (let number = 0; number * PIECE_BYTES < ready.size && !this.isStopped; number += 1) {
       const data = ready.bytes.slice(number * PIECE_BYTES, (number + 1) * PIECE_BYTES);
-      const operation = { kind: 'put-piece', room, file: fromHex(ready.file) ?? new Uint8Array(), size: ready.size, number, data } as const;
+      const operation = {
+        kind: 'put-piece',
+        room,
+        file: fromHex(ready.file) ?? new Uint8Array(),
+        size: ready.size,
+        number,
+        data,
+      } as const;
       const end = await page.chat?.sender.send(operation).end;
       if (end?.kind === 'rejected' || end?.kind === 'unsent') {
         throw new Error(end.kind === 'rejected' ? end.reason : end.why);

@@ -43,7 +43,10 @@ export class Viewport<T extends { index: number }> {
   /** Where the window begins among the rows, also before it is scrolled there. */
   edge = $derived.by(() => {
     const { items } = this.#layout;
-    const edge = this.#anchor === null ? this.#rows.height - this.height : this.#rows.top(placeOf(items, this.#anchor.index)) - this.#anchor.below;
+    const edge =
+      this.#anchor === null
+        ? this.#rows.height - this.height
+        : this.#rows.top(placeOf(items, this.#anchor.index)) - this.#anchor.below;
     return Math.max(0, edge);
   });
   /** The places of the rows in the document. */

@@ -14,9 +14,14 @@ export type Signature = { isChecked: boolean; words: string };
 /** The proof of a liar's two stories carries both signatures. */
 async function inEvidence({ by, id }: Heard): Promise<Signature | null> {
   const { evidence, committee } = page.cluster;
-  const shown = evidence.find(({ check, said }) => check?.kind === 'proven' && check.accused === by && storiesIn(said.proof)?.some((story) => story.startsWith(id)) === true);
+  const shown = evidence.find(
+    ({ check, said }) =>
+      check?.kind === 'proven' && check.accused === by && storiesIn(said.proof)?.some((story) => story.startsWith(id)) === true,
+  );
   const check = shown === undefined || committee === null ? null : await checkEvidence(shown.said.proof, committee);
-  return check?.kind === 'proven' ? { isChecked: true, words: `Your browser has just checked it: replica ${by} signed both stories.` } : null;
+  return check?.kind === 'proven'
+    ? { isChecked: true, words: `Your browser has just checked it: replica ${by} signed both stories.` }
+    : null;
 }
 
 /** The proof of a line carries the sealed votes that decided. */
@@ -39,12 +44,20 @@ async function inProof({ by, id }: Heard, line: { room: string; index: number })
     return { isChecked: false, words: 'The proof of the line holds as many others as decide, so this one was not kept.' };
   }
   const isThis = last !== undefined && toHex(headerId(last)).startsWith(id);
-  return { isChecked: true, words: `Your browser has just checked it with the key of replica ${by}: it holds.${isThis ? '' : ' It seals a later block, and this one with it.'}` };
+  return {
+    isChecked: true,
+    words: `Your browser has just checked it with the key of replica ${by}: it holds.${isThis ? '' : ' It seals a later block, and this one with it.'}`,
+  };
 }
 
 /** `line` is what the vote is about, if this page has it. */
 export async function signatureOf(vote: Heard, line: { room: string; index: number } | null): Promise<Signature> {
   const found = (await inEvidence(vote)) ?? (vote.word === 'COMMIT' && line !== null ? await inProof(vote, line) : null);
   const whose = vote.to === vote.by ? 'The others' : `Replica ${vote.to}`;
-  return found ?? { isChecked: false, words: `${whose} checked it before counting the vote. Only sealed votes are kept, in the proof of the line.` };
+  return (
+    found ?? {
+      isChecked: false,
+      words: `${whose} checked it before counting the vote. Only sealed votes are kept, in the proof of the line.`,
+    }
+  );
 }

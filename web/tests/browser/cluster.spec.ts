@@ -2,7 +2,22 @@
 
 import { expect, type Page } from '@playwright/test';
 import { Demo } from '../support/demo.ts';
-import { composer, createRoom, expectAnswers, expectUnanswered, lines, openMachines, openPage, openRoom, post, register, texts, title, waiting, write } from '../support/page.ts';
+import {
+  composer,
+  createRoom,
+  expectAnswers,
+  expectUnanswered,
+  lines,
+  openMachines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  texts,
+  title,
+  waiting,
+  write,
+} from '../support/page.ts';
 import { test } from '../support/real.ts';
 
 const checked = (page: Page) => page.locator('[data-check=checked]');
@@ -41,7 +56,10 @@ test('a taken name offers a free one', async ({ person, page, demo }) => {
   await expect(page.getByRole('button', { name: 'Your profile, unique2' })).toBeVisible();
 });
 
-test('a message is agreed, checked in the browser, and its saved receipt holds for the command line', async ({ person, demo }) => {
+test('a message is agreed, checked in the browser, and its saved receipt holds for the command line', async ({
+  person,
+  demo,
+}) => {
   const page = await person(0, 'ada');
   await post(page, 'good morning');
   await page.getByRole('button', { name: 'Agreed' }).click();
@@ -50,7 +68,10 @@ test('a message is agreed, checked in the browser, and its saved receipt holds f
   await expect(dialog.locator('[data-vote=signed]')).toHaveCount(3);
   await dialog.getByText('Details').click();
   await expect(dialog).toContainText('ada, as at least two machines say');
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Save the proof' }).click()]);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Save the proof' }).click(),
+  ]);
   const file = await download.path();
   await demo.run('receipt', 'verify', file, '--committee', `${demo.home}/committee.toml`);
 });
@@ -115,7 +136,9 @@ test('any text is shown as text', async ({ person }) => {
   expect(await page.locator('.log img, .log script, .log style, .log a').count()).toBe(0);
 });
 
-test('a closed room reads like none, an invitation by name opens it, and who is removed is refused with the reason', async ({ person }) => {
+test('a closed room reads like none, an invitation by name opens it, and who is removed is refused with the reason', async ({
+  person,
+}) => {
   const owner = await person(0, 'owner');
   const guest = await person(2, 'guest');
   await createRoom(owner, 'attic', 'invite-only');

@@ -7,7 +7,18 @@ import { type Browser, expect, type Page, test } from '@playwright/test';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { Gateways } from '../support/gateway.ts';
-import { closePages, composer, expectNoProblems, lines, openPage, post, register, texts, title, waiting } from '../support/page.ts';
+import {
+  closePages,
+  composer,
+  expectNoProblems,
+  lines,
+  openPage,
+  post,
+  register,
+  texts,
+  title,
+  waiting,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 let other: Page;
@@ -52,7 +63,8 @@ test('an answer quotes, a reaction is counted, and both are seen by all', async 
   await act(other, 'who is in?', 'Reply');
   await expect(composer(other)).toBeFocused();
   // What takes the quote away stands above what sends it.
-  const right = (name: string) => other.getByRole('button', { name, exact: true }).evaluate((button) => button.getBoundingClientRect().right);
+  const right = (name: string) =>
+    other.getByRole('button', { name, exact: true }).evaluate((button) => button.getBoundingClientRect().right);
   expect((await right('Send')) - (await right('Do not answer it'))).toBeLessThan(10);
   await other.keyboard.type('me');
   await other.keyboard.press('Enter');
@@ -138,7 +150,10 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   await other.keyboard.press('Escape');
   await chooser.setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('hello') });
   await composer(page).press('Enter');
-  const [download] = await Promise.all([other.waitForEvent('download'), lines(other, 'notes.txt').getByRole('button').first().click()]);
+  const [download] = await Promise.all([
+    other.waitForEvent('download'),
+    lines(other, 'notes.txt').getByRole('button').first().click(),
+  ]);
   expect(download.suggestedFilename()).toBe('notes.txt');
   await chooser.setInputFiles({ name: 'large.bin', mimeType: 'application/octet-stream', buffer: Buffer.alloc(1_100_000) });
   await expect(page.locator('.tray')).toContainText('Not sent: 1.1 MB are too many');
@@ -224,7 +239,10 @@ test('a letter to one person is read by the two alone', async ({ page }) => {
   // Whoever wrote a message is met by their name there, too.
   await page.locator('.room-row', { hasText: 'Lobby' }).click();
   await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
-  await page.getByRole('dialog', { name: 'grace' }).getByRole('button', { name: /^Write to them/ }).click();
+  await page
+    .getByRole('dialog', { name: 'grace' })
+    .getByRole('button', { name: /^Write to them/ })
+    .click();
   await expect(texts(page)).toHaveText('between us');
 });
 
@@ -251,7 +269,10 @@ test('a room is saved as a folder, with a receipt for each message', async ({ pa
   await post(page, 'one');
   await post(page, 'two');
   await title(page).click();
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Save the room as a folder' }).click()]);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Save the room as a folder' }).click(),
+  ]);
   expect(download.suggestedFilename()).toBe('Lobby.zip');
   const chunks: Buffer[] = [];
   for await (const chunk of await download.createReadStream()) {

@@ -3,7 +3,22 @@
 import { type BrowserContext, expect, type Page, test } from '@playwright/test';
 import { makeCluster } from '../support/cluster.ts';
 import { Gateways, type Status } from '../support/gateway.ts';
-import { closePages, expectAnswers, expectNoProblems, expectUnanswered, lines, openMachines, openPage, openRoom, post, register, texts, title, waiting, write } from '../support/page.ts';
+import {
+  closePages,
+  expectAnswers,
+  expectNoProblems,
+  expectUnanswered,
+  lines,
+  openMachines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  texts,
+  title,
+  waiting,
+  write,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -46,7 +61,9 @@ test('when its own replica dies the page says so, goes on with another one, and 
   await expect(lines(page, 'after').locator('[data-check=checked]')).toBeVisible();
   await write(other, 'seen elsewhere');
   await expect(lines(page, 'seen elsewhere')).toBeVisible();
-  await expect(page.locator('.slot')).toContainText(/does not answer\. You read through replica [123] now, and nothing is missing\./);
+  await expect(page.locator('.slot')).toContainText(
+    /does not answer\. You read through replica [123] now, and nothing is missing\./,
+  );
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
   await gateways.startOne(0);
   await expect(page.locator('.slot')).not.toContainText('does not answer');
@@ -239,13 +256,19 @@ test('two tabs share one key and never one nonce', async ({ context }) => {
     await expect(tab.locator('[data-check=checked]')).toHaveCount(2 * rounds);
     await expect(waiting(tab)).toHaveCount(0);
   }
-  const nonces = gateways.messages.map((message) => (JSON.parse(message.receipt.replace(/:(\d{17,})/g, ':"$1"')) as { operation: { nonce: number } }).operation.nonce);
+  const nonces = gateways.messages.map(
+    (message) =>
+      (JSON.parse(message.receipt.replace(/:(\d{17,})/g, ':"$1"')) as { operation: { nonce: number } }).operation.nonce,
+  );
   expect(new Set(nonces).size).toBe(nonces.length);
   expect(Math.max(...nonces) - Math.min(...nonces)).toBe(nonces.length - 1);
 });
 
 // Faults: K03
-test('eight tabs of one browser all hear what is new, also once the one that held the stream is closed', async ({ context, browser }) => {
+test('eight tabs of one browser all hear what is new, also once the one that held the stream is closed', async ({
+  context,
+  browser,
+}) => {
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(1));
   await register(other, 'grace');
@@ -330,13 +353,19 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
   await page.addInitScript(() => {
     AbortSignal.timeout = () => new AbortController().signal;
   });
-  await page.route((url) => url.origin === gateways.url(3) && /identities|sessions/.test(url.pathname), () => undefined);
+  await page.route(
+    (url) => url.origin === gateways.url(3) && /identities|sessions/.test(url.pathname),
+    () => undefined,
+  );
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
 
-test('a replica that hangs is left within two seconds, is not called honest, and nothing blinks before', async ({ page, browser }) => {
+test('a replica that hangs is left within two seconds, is not called honest, and nothing blinks before', async ({
+  page,
+  browser,
+}) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   const other = await (await browser.newContext()).newPage();
@@ -346,7 +375,10 @@ test('a replica that hangs is left within two seconds, is not called honest, and
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
   const words = await page.evaluateHandle(() => {
     const seen: string[] = [];
-    const look = () => seen.push(`${document.querySelector('.chip')?.textContent} ${document.querySelector('.slot')?.textContent}`.replace(/\s+/g, ' '));
+    const look = () =>
+      seen.push(
+        `${document.querySelector('.chip')?.textContent} ${document.querySelector('.slot')?.textContent}`.replace(/\s+/g, ' '),
+      );
     new MutationObserver(look).observe(document.body, { subtree: true, childList: true, characterData: true });
     return seen;
   });

@@ -8,7 +8,20 @@ import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { forged, Gateways, type Shown, type Status } from '../support/gateway.ts';
-import { closePages, ENTRIES, expectNoProblems, lines, openMachines, openPage, post, register, reload, texts, waiting, write } from '../support/page.ts';
+import {
+  closePages,
+  ENTRIES,
+  expectNoProblems,
+  lines,
+  openMachines,
+  openPage,
+  post,
+  register,
+  reload,
+  texts,
+  waiting,
+  write,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -145,10 +158,13 @@ async function hold(page: Page, replica: number, question: RegExp): Promise<() =
   const held = new Promise<void>((resolve) => {
     letGo = resolve;
   });
-  await page.route((url) => url.origin === gateways.url(replica) && question.test(url.href), (route) => {
-    asked.push(route.request());
-    return held.then(() => route.continue());
-  });
+  await page.route(
+    (url) => url.origin === gateways.url(replica) && question.test(url.href),
+    (route) => {
+      asked.push(route.request());
+      return held.then(() => route.continue());
+    },
+  );
   return async () => {
     letGo();
     await Promise.all(asked.map((request) => request.response().then((response) => response?.finished())));
@@ -159,7 +175,8 @@ test('a proven message stays, though the check of a lie in its place ends later'
   await ada(page);
   await sayUnheard(['one', 'two', 'three']);
   const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) => messages.map((message) => saying(message, { one: 'two', two: 'one' }[message.text] ?? message.text));
+  lie.messages = (messages) =>
+    messages.map((message) => saying(message, { one: 'two', two: 'one' }[message.text] ?? message.text));
   const letGo = await hold(page, 3, /receipts/);
   await reload(page);
   await expect(texts(page)).toHaveText(['two', 'one', 'three']);
@@ -217,7 +234,10 @@ test('a page that missed more than comes at once has all of it, and accuses nobo
 test('a replica that does not answer a question has withheld nothing', async ({ page }) => {
   await ada(page);
   await post(page, 'first');
-  await page.route((url) => url.origin === gateways.url(0) && url.pathname.endsWith('/ask'), (route) => route.abort());
+  await page.route(
+    (url) => url.origin === gateways.url(0) && url.pathname.endsWith('/ask'),
+    (route) => route.abort(),
+  );
   await sayUnheard(['missed']);
   await gateways.say('lobby', 'last');
   await expect(texts(page)).toHaveText(['first', 'missed', 'last']);
@@ -260,7 +280,11 @@ test('what one gateway makes up accuses no other one, takes no message’s place
   await post(page, 'one');
   const [one] = gateways.messages as [Shown];
   const lie = gateways.lies[3] ?? {};
-  lie.messages = (messages) => [...messages, { ...saying(one, 'never said'), index: 1 }, { ...saying(one, 'never said'), index: 2 ** 50 }];
+  lie.messages = (messages) => [
+    ...messages,
+    { ...saying(one, 'never said'), index: 1 },
+    { ...saying(one, 'never said'), index: 2 ** 50 },
+  ];
   await page.reload();
   await expect(texts(page)).toHaveText('one');
   // Longer than a replica may lag.
@@ -276,7 +300,10 @@ test('an absurd number scares nobody', async ({ page }) => {
   await post(page, 'one');
   const lie = gateways.lies[0] ?? {};
   lie.messages = (messages) => messages.flatMap((message) => [message, { ...saying(message, 'never said'), index: 2 ** 50 }]);
-  lie.status = (status) => ({ ...status, replicas: status.replicas.map((replica) => ({ ...replica, view: 2 ** 50, committed: 2 ** 50 })) });
+  lie.status = (status) => ({
+    ...status,
+    replicas: status.replicas.map((replica) => ({ ...replica, view: 2 ** 50, committed: 2 ** 50 })),
+  });
   await reload(page);
   await expect(texts(page)).toHaveText(['one']);
   await post(page, 'two');
@@ -284,9 +311,14 @@ test('an absurd number scares nobody', async ({ page }) => {
 });
 
 test('a report of any shape leaves the page whole', async ({ page }) => {
-  const evidence = [null, { id: 'ab', accused: 1, rule: {}, view: null, sequence: [], proof: '0100' }, { id: 'ab', accused: 1, proof: '0200' }];
+  const evidence = [
+    null,
+    { id: 'ab', accused: 1, rule: {}, view: null, sequence: [], proof: '0100' },
+    { id: 'ab', accused: 1, proof: '0200' },
+  ];
   for (const lie of gateways.lies) {
-    lie.status = (status) => ({ ...status, replicas: [null, 7, ...status.replicas, ...status.replicas], evidence }) as unknown as Status;
+    lie.status = (status) =>
+      ({ ...status, replicas: [null, 7, ...status.replicas, ...status.replicas], evidence }) as unknown as Status;
   }
   await ada(page);
   const machines = await openMachines(page);

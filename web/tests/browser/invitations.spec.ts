@@ -58,7 +58,10 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await expect(title(kim)).toHaveText('Lobby');
   await expect(kim.locator('.room-row', { hasText: ROOM })).toHaveCount(0);
   // One link right after another asks, too.
-  await kim.evaluate((hashes) => hashes.forEach((hash) => (location.hash = hash)), [first, link].map((one) => new URL(one).hash));
+  await kim.evaluate(
+    (hashes) => hashes.forEach((hash) => (location.hash = hash)),
+    [first, link].map((one) => new URL(one).hash),
+  );
   await expect(question).toBeVisible();
   await kim.keyboard.press('Enter');
   await expect(title(kim)).toHaveText(ROOM);
@@ -101,7 +104,10 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
 /** The same link in the name of somebody else, which nothing in it forbids. */
 async function inTheNameOf(page: Page, name: string, link: string): Promise<string> {
   const read = readInvitation(new URL(link).hash.slice(1));
-  const key = await page.evaluate(async (name) => ((await (await fetch(`/api/v1/names/${name}`)).json()) as { key: string }).key, name);
+  const key = await page.evaluate(
+    async (name) => ((await (await fetch(`/api/v1/names/${name}`)).json()) as { key: string }).key,
+    name,
+  );
   const inviter = fromHex(key);
   if (read === null || inviter === null) {
     throw new Error('no link, or no key');

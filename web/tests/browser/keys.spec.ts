@@ -44,7 +44,15 @@ const keptKeys = (page: Page) =>
       asked.onsuccess = () => resolve(asked.result);
     });
     return Promise.all(
-      stored.map(async ({ kind, key }) => [kind, key?.extractable, key && (await crypto.subtle.exportKey('pkcs8', key).then(() => 'read', () => 'refused'))]),
+      stored.map(async ({ kind, key }) => [
+        kind,
+        key?.extractable,
+        key &&
+          (await crypto.subtle.exportKey('pkcs8', key).then(
+            () => 'read',
+            () => 'refused',
+          )),
+      ]),
     );
   });
 
@@ -60,19 +68,16 @@ for (const [what, lose] of [
   ['loses', () => null],
 ] as const) {
   test(`a browser that ${what} such a key keeps one of the other kind, and the name with it`, async ({ page }) => {
-    await page.addInitScript(
-      (refuses) => {
-        const put = IDBObjectStore.prototype.put;
-        IDBObjectStore.prototype.put = function (this: IDBObjectStore, value: { key?: unknown }, key?: IDBValidKey) {
-          const isKey = value?.key instanceof CryptoKey;
-          if (isKey && refuses) {
-            throw new DOMException('The object can not be cloned.', 'DataCloneError');
-          }
-          return put.call(this, isKey ? { ...value, key: null } : value, key);
-        } as typeof put;
-      },
-      lose() !== null,
-    );
+    await page.addInitScript((refuses) => {
+      const put = IDBObjectStore.prototype.put;
+      IDBObjectStore.prototype.put = function (this: IDBObjectStore, value: { key?: unknown }, key?: IDBValidKey) {
+        const isKey = value?.key instanceof CryptoKey;
+        if (isKey && refuses) {
+          throw new DOMException('The object can not be cloned.', 'DataCloneError');
+        }
+        return put.call(this, isKey ? { ...value, key: null } : value, key);
+      } as typeof put;
+    }, lose() !== null);
     await openPage(page, gateways.url(0));
     await register(page, 'ada');
     await post(page, 'hello');
@@ -85,7 +90,10 @@ for (const [what, lose] of [
 
 test('who comes back to an earlier demonstration is who they were there', async ({ page }) => {
   const { port } = gateways;
-  const [first, second] = ['first', 'second'].map((seed) => new Gateways(makeCluster(seed, 4, true), port)) as [Gateways, Gateways];
+  const [first, second] = ['first', 'second'].map((seed) => new Gateways(makeCluster(seed, 4, true), port)) as [
+    Gateways,
+    Gateways,
+  ];
   const visit = async (next: Gateways) => {
     // A page that stays open is loaded anew at a time of its own.
     await page.goto('about:blank');
@@ -97,7 +105,9 @@ test('who comes back to an earlier demonstration is who they were there', async 
   await visit(first);
   await register(page, 'ada');
   await visit(second);
-  await expect(page.locator('.invited')).toHaveText('The demonstration was begun again, with an empty chat. Take your name anew.');
+  await expect(page.locator('.invited')).toHaveText(
+    'The demonstration was begun again, with an empty chat. Take your name anew.',
+  );
   await visit(first);
   await expect(page.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
   await expect(title(page)).toHaveText('Lobby');
@@ -107,7 +117,10 @@ test('who comes back to an earlier demonstration is who they were there', async 
 test('a window that keeps nothing says so, and the chat works while it is open', async ({ page }) => {
   await page.addInitScript(() => {
     IDBFactory.prototype.open = () => {
-      throw new DOMException('A mutation operation was attempted on a database that did not allow mutations.', 'InvalidStateError');
+      throw new DOMException(
+        'A mutation operation was attempted on a database that did not allow mutations.',
+        'InvalidStateError',
+      );
     };
   });
   await openPage(page, gateways.url(0));

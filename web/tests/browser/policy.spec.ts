@@ -41,7 +41,10 @@ const origins = (demo: Demo) => [0, 1, 2, 3].map((id) => demo.url(id));
 const breaches = (page: Page) => page.evaluate(() => (window as unknown as { breaches: string[] }).breaches);
 
 // Faults: W05, W06
-test('the page comes with a policy that lets nothing run but its own scripts, and no way around it is found', async ({ page, demo }) => {
+test('the page comes with a policy that lets nothing run but its own scripts, and no way around it is found', async ({
+  page,
+  demo,
+}) => {
   await page.addInitScript(() => {
     const seen: string[] = [];
     Object.assign(window, { breaches: seen, hits: 0 });
@@ -89,7 +92,11 @@ test('the page comes with a policy that lets nothing run but its own scripts, an
     // What the browser's own console asks for may evaluate; what the page does later may not.
     await new Promise((resolve) =>
       setTimeout(() => {
-        for (const attempt of [() => eval('hits += 1'), () => new Function('hits += 1')(), () => setTimeout('hits += 1' as never)]) {
+        for (const attempt of [
+          () => eval('hits += 1'),
+          () => new Function('hits += 1')(),
+          () => setTimeout('hits += 1' as never),
+        ]) {
           try {
             attempt();
           } catch {
@@ -102,11 +109,27 @@ test('the page comes with a policy that lets nothing run but its own scripts, an
     return thrown;
   }, evilUrl);
   // Trusted types stop these where they are written down, before the policy for scripts is asked.
-  for (const what of ['a script of another site', 'a script in a data URL', 'a handler in an attribute', 'an object', 'a worker', 'text as HTML']) {
+  for (const what of [
+    'a script of another site',
+    'a script in a data URL',
+    'a handler in an attribute',
+    'an object',
+    'a worker',
+    'text as HTML',
+  ]) {
     expect(refused).toContain(what);
   }
   expect(refused.filter((what) => what === 'evaluation').length).toBe(3);
-  for (const directive of ['script-src-elem', 'frame-src', 'img-src', 'style-src-elem', 'form-action', 'base-uri', 'connect-src', 'require-trusted-types-for']) {
+  for (const directive of [
+    'script-src-elem',
+    'frame-src',
+    'img-src',
+    'style-src-elem',
+    'form-action',
+    'base-uri',
+    'connect-src',
+    'require-trusted-types-for',
+  ]) {
     await expect.poll(() => breaches(page)).toContain(directive);
   }
   await expect.poll(async () => (await breaches(page)).length).toBeGreaterThanOrEqual(12);
@@ -137,7 +160,14 @@ test('another site cannot show the page in a frame', async ({ page, demo }) => {
     frame.src = url;
     document.body.append(frame);
   }, demo.url(0));
-  await expect.poll(() => page.frames().map((frame) => frame.url()).join(' ')).toContain('chrome-error:');
+  await expect
+    .poll(() =>
+      page
+        .frames()
+        .map((frame) => frame.url())
+        .join(' '),
+    )
+    .toContain('chrome-error:');
 });
 
 // Faults: W03, W04
@@ -160,7 +190,11 @@ test('another site can neither read from a replica, nor listen to it, nor make i
     await submit('text/plain');
     await submit('application/x-www-form-urlencoded');
     const wish = JSON.stringify({ replica: 0, behaviour: 'mute' });
-    const called = async (path: string, init: RequestInit) => fetch(url + path, init).then((r) => r.type, () => 'refused');
+    const called = async (path: string, init: RequestInit) =>
+      fetch(url + path, init).then(
+        (r) => r.type,
+        () => 'refused',
+      );
     return {
       read: await called('/api/v1/rooms', {}),
       asked: await called('/api/v1/traitor', { method: 'POST', body: wish, headers: { 'content-type': 'application/json' } }),
@@ -192,7 +226,12 @@ test('the page asks its committee and nobody else, and keeps no session', async 
   // What was agreed was signed; who merely calls, with everything that a browser would send along,
   // is nobody.
   const answer = await page.evaluate(() =>
-    fetch('/api/v1/submit', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"request":"00"}', credentials: 'include' }).then((r) => r.status),
+    fetch('/api/v1/submit', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: '{"request":"00"}',
+      credentials: 'include',
+    }).then((r) => r.status),
   );
   expect(answer).toBe(400);
 });

@@ -18,12 +18,24 @@ const last = (entries: Entry[]) => entries.at(-1) as Entry;
 
 /** What the proxy does to each page of entries, and whether that convicts the replica behind it. */
 const LIES: Record<string, { lie: Lie; isCaught: boolean }> = {
-  'swapped messages': { lie: (all) => all.map((one, at) => ({ ...one, content: (all[[1, 0][at] ?? at] ?? one).content })), isCaught: true },
-  'a changed message': { lie: (all) => all.map((one) => (one.index === 1 ? { ...one, content: invented } : one)), isCaught: true },
+  'swapped messages': {
+    lie: (all) => all.map((one, at) => ({ ...one, content: (all[[1, 0][at] ?? at] ?? one).content })),
+    isCaught: true,
+  },
+  'a changed message': {
+    lie: (all) => all.map((one) => (one.index === 1 ? { ...one, content: invented } : one)),
+    isCaught: true,
+  },
   'a withheld message': { lie: (all) => all.filter(({ index }) => index !== 1), isCaught: true },
   'renumbered messages': { lie: (all) => all.map((one) => ({ ...one, index: one.index + 7 })), isCaught: false },
-  'an invented message': { lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: last(all).index + 1, content: invented }]), isCaught: false },
-  'an absurd number': { lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: 2 ** 50, content: invented }]), isCaught: false },
+  'an invented message': {
+    lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: last(all).index + 1, content: invented }]),
+    isCaught: false,
+  },
+  'an absurd number': {
+    lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: 2 ** 50, content: invented }]),
+    isCaught: false,
+  },
 };
 
 async function tamper(route: Route, lie: Lie): Promise<void> {
@@ -68,7 +80,10 @@ test('whatever a proxy makes of the messages, the page shows what was agreed on'
 
 test('a stream that says nothing is left for another one', async ({ person, demo }) => {
   const [friend, page] = [await person(1, 'friend'), await person(0, 'listener')];
-  await page.route((url) => url.origin === demo.url(0) && url.pathname.endsWith('/events'), () => undefined);
+  await page.route(
+    (url) => url.origin === demo.url(0) && url.pathname.endsWith('/events'),
+    () => undefined,
+  );
   await page.reload();
   await post(friend, 'listen');
   await expect(lines(page, 'listen').locator('[data-check=checked]')).toBeVisible();
@@ -80,7 +95,10 @@ test('a tampered proof is asked for elsewhere, and who sent it is named', async 
     (url) => url.origin === demo.url(0) && url.pathname.endsWith('/receipts'),
     async (route) => {
       const response = await route.fetch();
-      const forged = (await response.text()).replace(/("signature": ?")(..)/, (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'));
+      const forged = (await response.text()).replace(
+        /("signature": ?")(..)/,
+        (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'),
+      );
       await route.fulfill({ response, body: forged });
     },
   );

@@ -5,7 +5,20 @@ import { toHex } from '../../src/lib/bytes.ts';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { Gateways, type Shown } from '../support/gateway.ts';
-import { closePages, composer, createRoom, expectNoProblems, lines, openPage, openRoom, post, register, texts, title, write } from '../support/page.ts';
+import {
+  closePages,
+  composer,
+  createRoom,
+  expectNoProblems,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  texts,
+  title,
+  write,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -89,7 +102,15 @@ test('what the stream skips is there once its replica reports that it has gone o
 test('a hundred thousand messages are read without a click, and only what is in view is in the document', async ({ page }) => {
   const count = 100_000;
   const messages = Array.from({ length: count }, (_, index): Shown => {
-    return { index, sequence: index + 1, room: 'lobby', author: 'grace', key: 'ab'.repeat(32), text: `line ${index}`, receipt: '' };
+    return {
+      index,
+      sequence: index + 1,
+      room: 'lobby',
+      author: 'grace',
+      key: 'ab'.repeat(32),
+      text: `line ${index}`,
+      receipt: '',
+    };
   });
   gateways.chat.messages.push(...messages);
   await page.reload();
@@ -130,7 +151,16 @@ test('messages are read however much is done to them, before and while a page is
   const react = toHex(encodeContent({ kind: 'reaction', index: said - 1, symbol: '👍', isOn: true }));
   const entry = (index: number): Shown => {
     const content = index < said ? {} : { content: react };
-    return { index, sequence: index + 1, room: 'lobby', author: 'grace', key: index.toString(16).padStart(64, '0'), text: `line ${index}`, receipt: '', ...content };
+    return {
+      index,
+      sequence: index + 1,
+      room: 'lobby',
+      author: 'grace',
+      key: index.toString(16).padStart(64, '0'),
+      text: `line ${index}`,
+      receipt: '',
+      ...content,
+    };
   };
   gateways.chat.messages.push(...Array.from({ length: said + done }, (_, index) => entry(index)));
   await page.reload();
@@ -252,7 +282,8 @@ test('on a phone there is the list, the room, and the way back; Enter breaks the
   await expect(composer(page)).toBeFocused();
   // A finger that rests on a message asks for more, and presses nothing there when it is lifted.
   const devtools = await page.context().newCDPSession(page);
-  const touch = (type: 'touchStart' | 'touchEnd', touchPoints: { x: number; y: number }[]) => devtools.send('Input.dispatchTouchEvent', { type, touchPoints });
+  const touch = (type: 'touchStart' | 'touchEnd', touchPoints: { x: number; y: number }[]) =>
+    devtools.send('Input.dispatchTouchEvent', { type, touchPoints });
   const { x = 0, y = 0 } = (await texts(page).boundingBox()) ?? {};
   await touch('touchStart', [{ x: x + 5, y: y + 5 }]);
   await expect(page.getByRole('dialog')).toBeVisible();
@@ -277,7 +308,11 @@ test('in a small window the newest message stays in sight', async ({ page }) => 
   for (const name of ['a', 'b', 'c', 'last']) {
     await post(page, `${name} ${'and so on '.repeat(60)}`);
   }
-  for (const [width, height] of [[900, 900], [1280, 300], [360, 740]] as const) {
+  for (const [width, height] of [
+    [900, 900],
+    [1280, 300],
+    [360, 740],
+  ] as const) {
     await page.setViewportSize({ width, height });
     await expect.poll(() => left(page)).toBeLessThan(2);
   }

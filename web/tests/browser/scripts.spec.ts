@@ -39,8 +39,14 @@ async function watch(page: Page): Promise<void> {
     const count = (name: string) => () => {
       watched.hits.push(name);
     };
-    Object.assign(window, { watched }, ...['hit', 'alert', 'confirm', 'prompt', 'print', 'open'].map((name) => ({ [name]: count(name) })));
-    document.addEventListener('securitypolicyviolation', (event) => watched.breaches.push(`${event.violatedDirective} ${event.sample}`));
+    Object.assign(
+      window,
+      { watched },
+      ...['hit', 'alert', 'confirm', 'prompt', 'print', 'open'].map((name) => ({ [name]: count(name) })),
+    );
+    document.addEventListener('securitypolicyviolation', (event) =>
+      watched.breaches.push(`${event.violatedDirective} ${event.sample}`),
+    );
   });
 }
 
@@ -48,8 +54,11 @@ async function watch(page: Page): Promise<void> {
 function found(page: Page) {
   return page.evaluate(() => {
     const { watched } = window as unknown as { watched: Watch };
-    const made = 'script:not([src]), iframe, object, embed, img, image, svg:not([aria-hidden=true]), math, video, audio, a:not(.room-row), link[rel=import], base, meta[http-equiv], marquee, details:not(.pop details)';
-    const attributes = [...document.querySelectorAll('*')].flatMap((element) => element.getAttributeNames().filter((name) => name.startsWith('on')));
+    const made =
+      'script:not([src]), iframe, object, embed, img, image, svg:not([aria-hidden=true]), math, video, audio, a:not(.room-row), link[rel=import], base, meta[http-equiv], marquee, details:not(.pop details)';
+    const attributes = [...document.querySelectorAll('*')].flatMap((element) =>
+      element.getAttributeNames().filter((name) => name.startsWith('on')),
+    );
     return { ...watched, made: [...document.querySelectorAll(made)].map((element) => element.outerHTML), attributes };
   });
 }
@@ -59,11 +68,22 @@ const NOTHING = { hits: [], breaches: [], made: [], attributes: [] };
 /** Messages whose author, key and text are payloads; every replica shows the same. */
 function messagesOf(batch: string[], room: string): Shown[] {
   const at = (index: number) => batch[index % batch.length] ?? '';
-  return batch.map((text, index) => ({ index, sequence: index + 1, room, author: at(index + 1), key: at(index + 2), text, receipt: '' }));
+  return batch.map((text, index) => ({
+    index,
+    sequence: index + 1,
+    room,
+    author: at(index + 1),
+    key: at(index + 2),
+    text,
+    receipt: '',
+  }));
 }
 
 /** What a text looks like: the signs around its code are gone. */
-const seen = (text: string) => blocks(beginning(text), new Set()).map((block) => (block.kind === 'code' ? block.text : block.pieces.map((piece) => piece.text).join('')));
+const seen = (text: string) =>
+  blocks(beginning(text), new Set()).map((block) =>
+    block.kind === 'code' ? block.text : block.pieces.map((piece) => piece.text).join(''),
+  );
 
 /**
  * Shows a batch of payloads as messages, authors, keys and rooms, and answers with the texts that
@@ -72,7 +92,10 @@ const seen = (text: string) => blocks(beginning(text), new Set()).map((block) =>
 async function show(page: Page, batch: string[]): Promise<string[]> {
   for (const lie of gateways.lies) {
     lie.messages = () => messagesOf(batch, 'lobby');
-    lie.rooms = (rooms) => [...rooms, ...batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: room }))];
+    lie.rooms = (rooms) => [
+      ...rooms,
+      ...batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: room })),
+    ];
   }
   await page.goto('about:blank');
   await page.goto(`${gateways.url(0)}/#lobby`);
@@ -84,9 +107,12 @@ async function show(page: Page, batch: string[]): Promise<string[]> {
     log?.scrollTo({ top: log.scrollHeight });
     const frame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
     await frame();
-    for (let still = 0; log !== null && still < 3; ) {
+    for (let still = 0; log !== null && still < 3;) {
       for (const row of log.querySelectorAll<HTMLElement>('li[data-index]')) {
-        texts.set(Number(row.dataset['index']), [...row.querySelectorAll('.words')].map((element) => element.textContent ?? ''));
+        texts.set(
+          Number(row.dataset['index']),
+          [...row.querySelectorAll('.words')].map((element) => element.textContent ?? ''),
+        );
       }
       still = log.scrollTop === 0 ? still + 1 : 0;
       log.scrollTop -= log.clientHeight / 2;
@@ -115,7 +141,9 @@ test.describe.configure({ mode: 'parallel' });
 
 // Faults: W01
 for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
-  test(`ten thousand payloads in messages, names and rooms are shown as text and run nothing, with the policy and without: part ${part + 1} of ${PARTS}`, async ({ page }) => {
+  test(`ten thousand payloads in messages, names and rooms are shown as text and run nothing, with the policy and without: part ${part + 1} of ${PARTS}`, async ({
+    page,
+  }) => {
     // Many messages are in view at once.
     await page.setViewportSize({ width: 1_280, height: 8_000 });
     const all = payloads();
@@ -127,7 +155,8 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
     // to show them.
     await page.addInitScript(() => {
       const ask = window.fetch.bind(window);
-      window.fetch = (url, init) => (/receipts|identities/.test(String(url)) ? Promise.reject(new TypeError('not asked')) : ask(url, init));
+      window.fetch = (url, init) =>
+        /receipts|identities/.test(String(url)) ? Promise.reject(new TypeError('not asked')) : ask(url, init);
     });
     for (let start = part * BATCH; start < all.length; start += PARTS * BATCH) {
       // The policy is the second line of defence: without it the first one stands alone.

@@ -22,7 +22,11 @@ async function openStage(page: Page): Promise<void> {
 async function stepTo(page: Page, words: string | RegExp): Promise<void> {
   const moment = page.getByRole('slider', { name: 'Moment' });
   await moment.press('Home');
-  for (let left = Number(await moment.getAttribute('max')); left > 0 && !new RegExp(words).test((await says(page).textContent()) ?? ''); left -= 1) {
+  for (
+    let left = Number(await moment.getAttribute('max'));
+    left > 0 && !new RegExp(words).test((await says(page).textContent()) ?? '');
+    left -= 1
+  ) {
     await moment.press('ArrowRight');
   }
   await expect(says(page)).toContainText(words);
@@ -47,7 +51,10 @@ test('the five scenes play on four real replicas, and nobody needs a terminal', 
   // The browser itself checks the votes that the proof carries.
   const checked: (string | null)[] = [];
   for (const by of [0, 1, 2, 3]) {
-    await page.getByRole('group', { name: 'Votes that replica 0 has' }).getByRole('button', { name: `From ${by}: the line` }).click();
+    await page
+      .getByRole('group', { name: 'Votes that replica 0 has' })
+      .getByRole('button', { name: `From ${by}: the line` })
+      .click();
     await expect(page.getByRole('dialog')).toContainText('I seal: “Who has the rope?”');
     await expect(page.getByRole('dialog')).toContainText(`Replica ${by} keeps it.`);
     checked.push(await page.getByRole('dialog').locator('[data-checked]').getAttribute('data-checked'));
@@ -67,12 +74,17 @@ test('the five scenes play on four real replicas, and nobody needs a terminal', 
   await expect(past(page)).toContainText(/Replica \d fell silent\. Replica \d led after .* Nothing was lost\./);
   await expect(texts(page).last()).toHaveText('Does this still arrive?');
   const silent = /Replica (\d) fell/.exec((await past(page).textContent()) ?? '')?.[1] ?? '';
-  await page.locator('.rep').getByRole('button', { name: `Replica ${silent}` }).click();
+  await page
+    .locator('.rep')
+    .getByRole('button', { name: `Replica ${silent}` })
+    .click();
   await expect(page.getByRole('menuitem').first()).toHaveText(/^speak again/);
   await page.keyboard.press('Escape');
   // It is in the way of another one, and mended with one press.
   await button(page, 'Let one lie').click();
-  await expect(says(page)).toContainText(`One that fails or lies is the most that four can bear, and replica ${silent} is silent already.`);
+  await expect(says(page)).toContainText(
+    `One that fails or lies is the most that four can bear, and replica ${silent} is silent already.`,
+  );
   await expect(button(page, 'Start over')).toHaveCount(0);
   await button(page, `Mend replica ${silent}`).click();
   await expect(says(page)).toContainText('keeps to the rules again.');
@@ -91,7 +103,10 @@ test('the five scenes play on four real replicas, and nobody needs a terminal', 
   await expect(page.locator('.legend')).toContainText('lied: crossed out');
   await button(page, 'See both signatures').click();
   await expect(page.getByRole('dialog')).toContainText('signed both');
-  await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([/To \d.*“Does this still arrive\?”/, /To \d.*a line that nobody wrote/]);
+  await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([
+    /To \d.*“Does this still arrive\?”/,
+    /To \d.*a line that nobody wrote/,
+  ]);
   await button(page, 'Close').click();
 
   // A second one would end the chat: that is a recording.
@@ -213,7 +228,8 @@ test('machines that trust each other keep two histories after one lie', async ({
   await button(page, 'Next').click();
   await expect(says(page)).toContainText('enough when all machines are yours.');
   await page.setViewportSize({ width: 1366, height: 700 });
-  const edge = async (place: Locator, side: 'top' | 'bottom') => place.evaluate((element, side) => element.getBoundingClientRect()[side], side);
+  const edge = async (place: Locator, side: 'top' | 'bottom') =>
+    place.evaluate((element, side) => element.getBoundingClientRect()[side], side);
   expect(await edge(kept(2).last(), 'bottom')).toBeLessThanOrEqual(await edge(page.locator('.told'), 'top'));
   for (const width of [390, 1440]) {
     await page.setViewportSize({ width, height: 900 });

@@ -21,7 +21,18 @@ const LATE_MS = 1.5 * (1_000 / 60);
 const STILL_MS = 100;
 const CATEGORIES = ['devtools.timeline', 'disabled-by-default-devtools.timeline', 'disabled-by-default-devtools.timeline.frame'];
 /** Script, style and layout. What is within another one of these counts once. */
-const WORK = ['EventDispatch', 'FunctionCall', 'TimerFire', 'FireAnimationFrame', 'FireIdleCallback', 'RunMicrotasks', 'MinorGC', 'MajorGC', 'UpdateLayoutTree', 'Layout'];
+const WORK = [
+  'EventDispatch',
+  'FunctionCall',
+  'TimerFire',
+  'FireAnimationFrame',
+  'FireIdleCallback',
+  'RunMicrotasks',
+  'MinorGC',
+  'MajorGC',
+  'UpdateLayoutTree',
+  'Layout',
+];
 
 /** In microseconds; `tdur` without what other threads did meanwhile. */
 type TraceEvent = { name: string; pid: number; tid: number; ts: number; dur?: number; tdur?: number };
@@ -85,7 +96,9 @@ const browser = await chromium.launch({ ...(executablePath === undefined ? {} : 
 
 const plain = await browser.newPage({ viewport: SIZE });
 const rows = texts.map((text) => `<div>${text}</div>`).join('');
-await plain.setContent(`<body style="margin: 0"><div style="height: 100vh; overflow: auto; background: #fff; font: 15px/24px sans-serif">${rows}</div>`);
+await plain.setContent(
+  `<body style="margin: 0"><div style="height: 100vh; overflow: auto; background: #fff; font: 15px/24px sans-serif">${rows}</div>`,
+);
 await measure(browser, plain, `Scrolling a plain list of ${MESSAGES} lines`, () => scroll(plain, WAY_DOWN));
 await plain.close();
 
@@ -96,7 +109,9 @@ await page.goto(gateways.url(0));
 await register(page, 'ada');
 const key = 'ab'.repeat(32);
 gateways.chat.names.set(key, 'grace');
-gateways.chat.messages.push(...texts.map((text, index): Shown => ({ index, sequence: index + 1, room: 'lobby', author: 'grace', key, text, receipt: '' })));
+gateways.chat.messages.push(
+  ...texts.map((text, index): Shown => ({ index, sequence: index + 1, room: 'lobby', author: 'grace', key, text, receipt: '' })),
+);
 // Nobody signed these.
 await page.route(/receipts/, (route) => route.abort());
 await page.reload();

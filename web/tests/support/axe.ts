@@ -16,6 +16,9 @@ export async function complaints(page: Page): Promise<string[]> {
     const { axe } = globalThis as unknown as { axe: { run(): Promise<Found> } };
     const { violations } = await axe.run();
     const isTooWide = document.documentElement.scrollWidth > innerWidth;
-    return [...violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}`)), ...(isTooWide ? ['wider than its window'] : [])];
+    return [
+      ...violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}`)),
+      ...(isTooWide ? ['wider than its window'] : []),
+    ];
   });
 }

@@ -64,12 +64,20 @@ export class Chat {
     switch (number) {
       case 0:
         if ([...this.names].some(([key, other]) => other === name && key !== author)) {
-          return { answer: { refused: { code: 'name-taken', message: `the name "${name}" belongs to another key: take another name` } }, message: null };
+          return {
+            answer: { refused: { code: 'name-taken', message: `the name "${name}" belongs to another key: take another name` } },
+            message: null,
+          };
         }
         this.names.set(author, name);
         return done;
       case 1:
-        this.rooms.set(name, { access: reader.u8() === 0 ? 'public' : 'invite-only', owner: author, members: new Set([author]), direct: false });
+        this.rooms.set(name, {
+          access: reader.u8() === 0 ? 'public' : 'invite-only',
+          owner: author,
+          members: new Set([author]),
+          direct: false,
+        });
         return done;
       case 2:
         room?.members.add(author);
@@ -105,8 +113,20 @@ export class Chat {
   #openDirect(author: string, person: string): Outcome {
     const [smaller, larger] = [author, person].sort();
     const room = `@${toHex(digest(new TextEncoder().encode('outvote direct'), fromHex(smaller ?? '') ?? new Uint8Array(), fromHex(larger ?? '') ?? new Uint8Array()))}`;
-    this.rooms.set(room, this.rooms.get(room) ?? { access: 'invite-only', owner: '', members: new Set([author, person]), direct: true });
-    return { answer: { done: new Writer().u8(19).string(room).fixed(fromHex(person) ?? new Uint8Array(), 32).bytes() }, message: null };
+    this.rooms.set(
+      room,
+      this.rooms.get(room) ?? { access: 'invite-only', owner: '', members: new Set([author, person]), direct: true },
+    );
+    return {
+      answer: {
+        done: new Writer()
+          .u8(19)
+          .string(room)
+          .fixed(fromHex(person) ?? new Uint8Array(), 32)
+          .bytes(),
+      },
+      message: null,
+    };
   }
 
   #posted(said: Omit<Shown, 'index' | 'receipt'> & { timeUs: bigint }): Outcome {
@@ -143,7 +163,11 @@ export class Chat {
     }
     if (number === 13) {
       const start = reader.string(1024);
-      return { kind: 'directory', people: [...this.names].filter(([, name]) => name.startsWith(start)).map(([key, name]) => ({ key, name })), next: null };
+      return {
+        kind: 'directory',
+        people: [...this.names].filter(([, name]) => name.startsWith(start)).map(([key, name]) => ({ key, name })),
+        next: null,
+      };
     }
     const name = reader.string(1024);
     const room = this.rooms.get(name);
@@ -160,7 +184,18 @@ export class Chat {
         return { kind: 'entries', entries: entries.map(asJson), next_index: this.next(name) };
       }
       case 12:
-        return { kind: 'people', people: [...room.members].map((key) => ({ key, name: this.names.get(key) ?? '', role: key === room.owner ? 'owner' : 'member', since_us: 1, muted_until_us: 0, banned_until_us: 0 })), next: null };
+        return {
+          kind: 'people',
+          people: [...room.members].map((key) => ({
+            key,
+            name: this.names.get(key) ?? '',
+            role: key === room.owner ? 'owner' : 'member',
+            since_us: 1,
+            muted_until_us: 0,
+            banned_until_us: 0,
+          })),
+          next: null,
+        };
       case 14: {
         reader.fixed(32);
         const bytes = concat(...(this.#files.get(toHex(reader.fixed(32))) ?? []));

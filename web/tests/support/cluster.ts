@@ -70,7 +70,13 @@ export function path(leaves: Uint8Array[], index: number): Step[] {
 /** JSON as a plain structure that tests may change at will. */
 export type Loose = { [name: string]: any } & any[]; // eslint-disable-line
 
-function header(cluster: TestCluster, sequence: bigint, parent: Uint8Array, payloadRoot: Uint8Array, timeUs = 1_790_000_000_000_000n + sequence): Header {
+function header(
+  cluster: TestCluster,
+  sequence: bigint,
+  parent: Uint8Array,
+  payloadRoot: Uint8Array,
+  timeUs = 1_790_000_000_000_000n + sequence,
+): Header {
   return {
     epoch: cluster.committee.epoch,
     view: 5n,
@@ -114,7 +120,10 @@ export function sign(cluster: TestCluster, kind: Kind, replica: number, body: Ui
 
 function blockProof(cluster: TestCluster, headers: Header[]) {
   const last = headers.at(-1) as Header;
-  const signers = Array.from({ length: cluster.committee.quorum }, (_, id) => id + cluster.committee.n - cluster.committee.quorum);
+  const signers = Array.from(
+    { length: cluster.committee.quorum },
+    (_, id) => id + cluster.committee.n - cluster.committee.quorum,
+  );
   const commits = signers.map((id) => sign(cluster, Kind.Commit, id, commitDigest(last, headerId(last), id)));
   return { headers: headers.map(headerJson), commits };
 }
@@ -172,10 +181,7 @@ export function makeReceipt(cluster: TestCluster, wish: ReceiptWish): string {
     payload_path: steps(path(payloadLeaves, position)),
     ordered: blockProof(cluster, ordered),
     released: released === null ? null : blockProof(cluster, released),
-    result: {
-      kind,
-      answer: 'done' in answer ? { done: toHex(answer.done) } : answer,
-    },
+    result: { kind, answer: 'done' in answer ? { done: toHex(answer.done) } : answer },
     result_path: steps(path(resultLeaves, position)),
     replies: replies.slice(0, cluster.committee.weak),
   });

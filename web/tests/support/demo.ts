@@ -10,7 +10,16 @@ import { freePorts } from './ports.ts';
 const START_MS = 60_000;
 const STOP_MS = 15_000;
 
-export type ReplicaStatus = { id: number; pid: number; leader: boolean; reachable: boolean; view: number; committed: number; behaviour: string; observer: boolean };
+export type ReplicaStatus = {
+  id: number;
+  pid: number;
+  leader: boolean;
+  reachable: boolean;
+  view: number;
+  committed: number;
+  behaviour: string;
+  observer: boolean;
+};
 
 export class Demo {
   readonly home: string;
@@ -21,7 +30,9 @@ export class Demo {
   private constructor(home: string, port: number, program: string, more: readonly string[]) {
     this.home = home;
     this.#port = port;
-    this.#child = spawn(program, ['demo', '--home', home, '--port', String(port), ...more], { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn(program, ['demo', '--home', home, '--port', String(port), ...more], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (data: Buffer) => {
         this.#output = (this.#output + data.toString()).slice(-20_000);
@@ -102,7 +113,10 @@ export class Demo {
 
   /** With an empty chat, whose Lobby belongs to whoever comes first. */
   async startOver(): Promise<void> {
-    const cluster = () => fetch(`${this.url(0)}/api/v1/cluster`).then((r) => r.json() as Promise<{ cluster: string }>).catch(() => null);
+    const cluster = () =>
+      fetch(`${this.url(0)}/api/v1/cluster`)
+        .then((r) => r.json() as Promise<{ cluster: string }>)
+        .catch(() => null);
     const before = await cluster();
     // A replica does the same for an owner of the Lobby.
     await writeFile(join(this.home, '.start-over'), '');
@@ -120,7 +134,14 @@ export class Demo {
   }
 
   async #isReady(): Promise<boolean> {
-    const ready = await Promise.all([0, 1, 2, 3].map((id) => fetch(`${this.url(id)}/readyz`).then((r) => r.ok, () => false)));
+    const ready = await Promise.all(
+      [0, 1, 2, 3].map((id) =>
+        fetch(`${this.url(id)}/readyz`).then(
+          (r) => r.ok,
+          () => false,
+        ),
+      ),
+    );
     return ready.every((isReady) => isReady);
   }
 

@@ -162,7 +162,9 @@ export class Gateways {
     const told = [...this.#streams].filter(([, id]) => this.lies[id]?.isSilent !== true && !this.#hanging.has(id));
     // What stands in a closed room is told to nobody: its members ask for it.
     const isClosed = this.version > 1 && this.chat.rooms.get(message.room)?.access === 'invite-only';
-    const event = isClosed ? `event: room\ndata: ${write({ room: message.room })}` : `event: message\ndata: ${write(asJson(message))}`;
+    const event = isClosed
+      ? `event: room\ndata: ${write({ room: message.room })}`
+      : `event: message\ndata: ${write(asJson(message))}`;
     for (const [stream] of told) {
       stream.write(`${event}\n\n`);
     }
@@ -177,7 +179,12 @@ export class Gateways {
   async act(secret: Uint8Array, operation: Operation): Promise<void> {
     const sign = (bytes: Uint8Array) => Promise.resolve(signNatively(bytes, secret));
     const signer = { publicKey: ed25519.getPublicKey(secret), sign };
-    const request = await signRequest(signer, this.#cluster.committee.clientDomain, BigInt(this.#sequence + 1), encodeOperation(operation));
+    const request = await signRequest(
+      signer,
+      this.#cluster.committee.clientDomain,
+      BigInt(this.#sequence + 1),
+      encodeOperation(operation),
+    );
     this.#submit(request.bytes);
   }
 
@@ -228,14 +235,24 @@ export class Gateways {
 
   #status(id: number): Status {
     const replicas = [0, 1, 2, 3].map((other) => ({
-      id: other, reachable: true, leader: other === 1, view: 5, committed: this.#sequence, executed: this.#sequence, sitting_out: false,
-      observer: false, repairing: false, behaviour: 'honest',
+      id: other,
+      reachable: true,
+      leader: other === 1,
+      view: 5,
+      committed: this.#sequence,
+      executed: this.#sequence,
+      sitting_out: false,
+      observer: false,
+      repairing: false,
+      behaviour: 'honest',
     }));
     return (this.lies[id]?.status ?? ((same) => same))({ me: id, n: 4, f: 1, quorum: 3, replicas, evidence: [] });
   }
 
   #get(id: number, url: URL): string {
-    const [, , , what = '', name = '', part = ''] = url.pathname.split('/').map((part) => decodeURIComponent(part).replace(/^\u0001/, ''));
+    const [, , , what = '', name = '', part = ''] = url.pathname
+      .split('/')
+      .map((part) => decodeURIComponent(part).replace(/^\u0001/, ''));
     const missing = '{"error":{"code":"not-found","message":"there is no such thing","hint":""}}';
     const { committee, bytes } = this.#cluster;
     switch (what) {
@@ -250,7 +267,13 @@ export class Gateways {
         return this.#ask(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array());
       case 'rooms': {
         const listed = [...this.chat.rooms].filter(([, { access }]) => access === 'public' || this.version === 1);
-        const own = listed.map(([room, { access, owner, members }]) => ({ room, access, owner, members: members.size, next_index: this.chat.next(room) }));
+        const own = listed.map(([room, { access, owner, members }]) => ({
+          room,
+          access,
+          owner,
+          members: members.size,
+          next_index: this.chat.next(room),
+        }));
         const rooms = (this.lies[id]?.rooms ?? ((same) => same))(own);
         if (name === '') {
           return write({ rooms });
@@ -269,7 +292,9 @@ export class Gateways {
         return key === undefined ? missing : write({ name, key });
       }
       case 'identities':
-        return (this.lies[id]?.identity ?? String)(this.chat.names.has(name) ? write({ name: this.chat.names.get(name), key: name }) : missing);
+        return (this.lies[id]?.identity ?? String)(
+          this.chat.names.has(name) ? write({ name: this.chat.names.get(name), key: name }) : missing,
+        );
       case 'sessions':
         return write({ next_nonce: 1 });
       case 'receipts': {
@@ -323,7 +348,10 @@ export class Gateways {
     const operation: OperationPart = { ...entry, index: 0, author: entry.session, query: false };
     const kind = 'refused' in answer ? 'refused' : 'applied';
     const receipt = makeReceipt(this.#cluster, { operation, answer, kind, sequence, position: POSITION, timeUs });
-    const said = 'refused' in answer ? `"outcome":"rejected","code":"${answer.refused.code}"` : `"outcome":"committed","sequence":${sequence},"answer":{}`;
+    const said =
+      'refused' in answer
+        ? `"outcome":"rejected","code":"${answer.refused.code}"`
+        : `"outcome":"committed","sequence":${sequence},"answer":{}`;
     const outcome = `{${said},"receipt":${receipt}}`;
     this.#outcomes.set(toHex(entry.request), outcome);
     if (message !== null) {
@@ -337,6 +365,8 @@ export class Gateways {
 
 /** Bytes that look signed and are not. */
 export function forged(receipt: string): string {
-  return receipt.replace(/("replies":\[\{"replica":\d+,"signature":")(..)/, (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'));
+  return receipt.replace(
+    /("replies":\[\{"replica":\d+,"signature":")(..)/,
+    (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'),
+  );
 }
-

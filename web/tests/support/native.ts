@@ -17,9 +17,18 @@ function key(prefix: Buffer, bytes: Uint8Array, make: (der: Buffer) => KeyObject
 }
 
 export function signNatively(bytes: Uint8Array, secret: Uint8Array): Uint8Array {
-  return sign(null, bytes, key(SECRET, secret, (der) => createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })));
+  return sign(
+    null,
+    bytes,
+    key(SECRET, secret, (der) => createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })),
+  );
 }
 
 export function verifyNatively(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
-  return verify(null, bytes, key(PUBLIC, publicKey, (der) => createPublicKey({ key: der, format: 'der', type: 'spki' })), signature);
+  return verify(
+    null,
+    bytes,
+    key(PUBLIC, publicKey, (der) => createPublicKey({ key: der, format: 'der', type: 'spki' })),
+    signature,
+  );
 }

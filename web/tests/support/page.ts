@@ -11,7 +11,8 @@ const DIST = '../apps/chat/dist';
 
 /** Answers in place of the program, which may hold an older page. */
 async function serveCheckout(page: Page): Promise<void> {
-  const isPage = ({ hostname, pathname }: URL) => hostname === '127.0.0.1' && (pathname === '/' || pathname.startsWith('/assets/'));
+  const isPage = ({ hostname, pathname }: URL) =>
+    hostname === '127.0.0.1' && (pathname === '/' || pathname.startsWith('/assets/'));
   await page.context().route(isPage, (route) => {
     const { pathname } = new URL(route.request().url());
     return route.fulfill({ path: DIST + (pathname === '/' ? '/index.html' : pathname) });
@@ -70,7 +71,8 @@ export async function closePages(browser: Browser): Promise<void> {
 
 export const composer = (page: Page): Locator => page.getByRole('textbox', { name: /^Message / });
 /** The messages that are in the document, without those that wait. */
-export const lines = (page: Page, text?: string): Locator => page.locator('li[data-index]', text === undefined ? {} : { hasText: text });
+export const lines = (page: Page, text?: string): Locator =>
+  page.locator('li[data-index]', text === undefined ? {} : { hasText: text });
 export const texts = (page: Page): Locator => page.locator('li[data-index] .words');
 /** What the visitor wrote and nobody has agreed on yet. */
 export const waiting = (page: Page): Locator => page.locator('li[data-state]');

@@ -79,7 +79,8 @@ const PLACES: [string, string][] = [
   ['`>', '`'],
 ];
 
-const entities = (text: string, write: (code: number) => string) => [...text].map((c) => (/[<>"'=()]/.test(c) ? write(c.codePointAt(0) ?? 0) : c)).join('');
+const entities = (text: string, write: (code: number) => string) =>
+  [...text].map((c) => (/[<>"'=()]/.test(c) ? write(c.codePointAt(0) ?? 0) : c)).join('');
 
 /** How a payload may be spelt. */
 const SPELLINGS: ((text: string) => string)[] = [

@@ -24,7 +24,13 @@ class Evening {
     this.#daysAgo = daysAgo;
   }
 
-  async at(time: string, name: Name, room: string, content: Parameters<typeof encodeContent>[0], notify: Name[] = []): Promise<void> {
+  async at(
+    time: string,
+    name: Name,
+    room: string,
+    content: Parameters<typeof encodeContent>[0],
+    notify: Name[] = [],
+  ): Promise<void> {
     const [hours = 0, minutes = 0] = time.split(':').map(Number);
     const date = new Date();
     date.setHours(hours, minutes, 0, 0);
@@ -48,12 +54,21 @@ export async function tell(gateways: Gateways): Promise<void> {
   for (const name of NAMES) {
     await gateways.act(secretOf(name), { kind: 'register', name });
   }
-  for (const [room, owner] of [['lobby', 'Jonas'], ['Lost and found', 'Kim'], ['Hut weekend', 'Tove'], ['Book club', 'Noor'], [ROOM, 'Jonas']] as const) {
+  for (const [room, owner] of [
+    ['lobby', 'Jonas'],
+    ['Lost and found', 'Kim'],
+    ['Hut weekend', 'Tove'],
+    ['Book club', 'Noor'],
+    [ROOM, 'Jonas'],
+  ] as const) {
     const access = room === 'lobby' || room === 'Lost and found' ? 'public' : 'invite-only';
     await gateways.act(secretOf(owner), { kind: 'create-room', room, access });
     for (const name of NAMES.filter((other) => other !== owner && (room === ROOM || !['Ola', 'Kim'].includes(other)))) {
       const member = ed25519.getPublicKey(secretOf(name));
-      await gateways.act(secretOf(access === 'public' ? name : owner), access === 'public' ? { kind: 'join', room } : { kind: 'invite', room, member });
+      await gateways.act(
+        secretOf(access === 'public' ? name : owner),
+        access === 'public' ? { kind: 'join', room } : { kind: 'invite', room, member },
+      );
     }
   }
   const before = new Evening(gateways, 2);
@@ -73,7 +88,8 @@ export async function tell(gateways: Gateways): Promise<void> {
   }
   await today.react('Kim', 1, '👍');
   await today.react('Ola', 1, '👍');
-  const code = 'Then petrol is shared. I even wrote `petrol.py` for it:\n```\ncost, people = 64, 4\nprint(cost / people)   # 16.0\n```';
+  const code =
+    'Then petrol is shared. I even wrote `petrol.py` for it:\n```\ncost, people = 64, 4\nprint(cost / people)   # 16.0\n```';
   await today.say('18:40', 'Tove', code, { reply: 1 });
   const at = gateways.messages.filter(({ room }) => room === ROOM).length;
   await today.say('18:52', 'Mira', 'In! The long route.');
@@ -88,7 +104,12 @@ export async function tell(gateways: Gateways): Promise<void> {
 }
 
 /** Makes the browser Mira's, who has read all but this many entries of each room. */
-export async function becomeMira(page: Page, gateways: Gateways, { committee }: TestCluster, unread: Record<string, number>): Promise<void> {
+export async function becomeMira(
+  page: Page,
+  gateways: Gateways,
+  { committee }: TestCluster,
+  unread: Record<string, number>,
+): Promise<void> {
   const cluster = toHex(committee.cluster);
   const rooms = [...gateways.chat.rooms.keys()].map((room) => [room, gateways.chat.next(room) - (unread[room] ?? 0)]);
   await page.goto(`${gateways.url(0)}/icon.svg`);

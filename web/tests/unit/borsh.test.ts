@@ -19,7 +19,12 @@ test('strings, lists and options carry their length or their presence', () => {
 });
 
 test('what is written is read back', () => {
-  const bytes = new Writer().u64(2n ** 64n - 1n).string('lobby').blob(utf8('x')).bool(false).bytes();
+  const bytes = new Writer()
+    .u64(2n ** 64n - 1n)
+    .string('lobby')
+    .blob(utf8('x'))
+    .bool(false)
+    .bytes();
   const reader = new Reader(bytes);
   assert.equal(reader.u64(), 2n ** 64n - 1n);
   assert.equal(reader.string(10), 'lobby');

@@ -21,7 +21,8 @@ import { signingBytes } from '../../src/lib/verify/signing.ts';
 const key = (byte: number) => new Uint8Array(32).fill(byte);
 const read = (name: string) => parseJson(readFileSync(`../apps/chat/vectors/${name}.json`, 'utf8'));
 const list = (json: Json | undefined) => (Array.isArray(json) ? json : []);
-const numbers = (json: Json) => JSON.parse(JSON.stringify(json, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value))) as unknown;
+const numbers = (json: Json) =>
+  JSON.parse(JSON.stringify(json, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value))) as unknown;
 
 /** A row as the vectors write it. */
 function written(item: Item, entry: Entry | undefined) {
@@ -42,7 +43,10 @@ function written(item: Item, entry: Entry | undefined) {
     is_deleted: item.isDeleted,
     deleted_by: item.deletedBy,
     reply: item.reply,
-    file: file === null ? null : { file: file.file, size: file.size, name: file.name, media: file.media, width: file.width, height: file.height },
+    file:
+      file === null
+        ? null
+        : { file: file.file, size: file.size, name: file.name, media: file.media, width: file.width, height: file.height },
     reactions: item.reactions,
     notify: item.notify,
     is_unknown: item.isUnknown,
@@ -58,7 +62,9 @@ test('a room looks the same in the page and in the terminal', () => {
     const entries = list(field(room, 'entries')).map((entry) => readEntry(entry, 'lobby'));
     const timeline = new Timeline();
     entries.forEach((entry) => entry !== null && timeline.take(entry));
-    const items = timeline.items().map((item) => written(item, entries.find((entry) => entry?.index === item.index) ?? undefined));
+    const items = timeline
+      .items()
+      .map((item) => written(item, entries.find((entry) => entry?.index === item.index) ?? undefined));
     assert.deepEqual(items, numbers(field(room, 'items') ?? null), String(field(room, 'name') ?? ''));
   }
 });
@@ -78,7 +84,10 @@ test('operations, contents and questions have the bytes that the chat reads', ()
     ['Restrict', { kind: 'restrict', room, person: key(2), what: 'ban', untilUs: 9 }],
     ['ClaimRoom', { kind: 'claim-room', room }],
   ];
-  assert.deepEqual(operations.map(([name, operation]) => [name, toHex(encodeOperation(operation))]), bytesOf('operations'));
+  assert.deepEqual(
+    operations.map(([name, operation]) => [name, toHex(encodeOperation(operation))]),
+    bytesOf('operations'),
+  );
   for (const [name, bytes] of bytesOf('contents')) {
     const content = decodeContent(String(bytes));
     assert.ok(content.kind !== 'unknown' && content.kind !== 'hidden' && content.kind !== 'changed', String(name));
@@ -92,7 +101,10 @@ test('operations, contents and questions have the bytes that the chat reads', ()
     ['File', { kind: 'file', room, author: two, file: toHex(five), from: 8 }],
     ['Summary', { kind: 'summary', room, next: 4 }],
   ];
-  assert.deepEqual(questions.map(([name, question]) => [name, toHex(encodeQuestion(question))]), bytesOf('questions').slice(1));
+  assert.deepEqual(
+    questions.map(([name, question]) => [name, toHex(encodeQuestion(question))]),
+    bytesOf('questions').slice(1),
+  );
 });
 
 test('a question is signed as the replicas check it', () => {

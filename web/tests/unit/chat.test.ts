@@ -56,7 +56,13 @@ function posted(index: bigint): Uint8Array {
 }
 
 test('the answer to a post says where it landed', () => {
-  assert.deepEqual(readPosted(posted(7n)), { room: 'lobby', index: 7, sequence: 12n, position: 2, timeUs: 1_790_000_000_000_000n });
+  assert.deepEqual(readPosted(posted(7n)), {
+    room: 'lobby',
+    index: 7,
+    sequence: 12n,
+    position: 2,
+    timeUs: 1_790_000_000_000_000n,
+  });
   assert.equal(readPosted(Uint8Array.of(5)), null);
   assert.equal(readPosted(Uint8Array.from([...posted(7n), 0])), null);
 });
@@ -86,7 +92,10 @@ test('rooms that stand behind a thousand of others’ own are listed, each once,
   };
   const lobby = '{"room":"lobby","access":"public"}';
   const pages = answering((after) => (after === null ? '{"rooms":[],"next":"a & b"}' : `{"rooms":[${lobby}],"next":null}`));
-  assert.deepEqual((await pages.rooms([])).map(({ name }) => name), ['lobby']);
+  assert.deepEqual(
+    (await pages.rooms([])).map(({ name }) => name),
+    ['lobby'],
+  );
   assert.deepEqual(asked.splice(0), ['null', 'a & b']);
   const endless = answering(() => `{"rooms":[${lobby}],"next":"a"}`);
   assert.equal((await endless.rooms([])).length, 1);
@@ -95,7 +104,10 @@ test('rooms that stand behind a thousand of others’ own are listed, each once,
 
 test('a page of messages is sorted by index and drops what is no message', () => {
   const page = parseJson(`{"messages":[${json.replace('"index":7', '"index":9')},null,${json}],"next":10}`);
-  assert.deepEqual(readEntries(page, 'lobby').map((message) => message.index), [7, 9]);
+  assert.deepEqual(
+    readEntries(page, 'lobby').map((message) => message.index),
+    [7, 9],
+  );
   assert.deepEqual(readEntries(parseJson('{"messages":7}'), 'lobby'), []);
   assert.deepEqual(readEntries(parseJson('null'), 'lobby'), []);
 });
@@ -112,7 +124,16 @@ test('a gap in the dense index is found, and its size', () => {
 test('rooms are read in either form', () => {
   const room = '{"room":"lobby","access":"invite-only","owner":"ab","next_index":3,"members":2}';
   const rest = { direct: null, role: null, latest: null, unread: null, mentions: 0 };
-  const read = { name: 'lobby', access: 'invite-only', owner: 'ab', moderators: ['ab'], nextIndex: 3, members: 2, createdUs: 0, ...rest };
+  const read = {
+    name: 'lobby',
+    access: 'invite-only',
+    owner: 'ab',
+    moderators: ['ab'],
+    nextIndex: 3,
+    members: 2,
+    createdUs: 0,
+    ...rest,
+  };
   assert.deepEqual(readRooms(parseJson(`{"rooms":[${room},7,{}]}`)), [read]);
   assert.deepEqual(readRooms(parseJson(`{"rooms":[{"room":${room}}]}`)), [read]);
   assert.deepEqual(readRooms(parseJson(`{"rooms":[${room},${room}]}`)), [read], 'each once');
@@ -121,8 +142,15 @@ test('rooms are read in either form', () => {
 test('rooms stand by their latest message, or else by their beginning', () => {
   const room = (name: string, created: number, time: number | null) =>
     `{"room":"${name}","created_us":${created},"latest":${time === null ? 'null' : json.replace(/"time_us":\d+/, `"time_us":${time}`)}}`;
-  const rooms = readRooms(parseJson(`{"rooms":[${[room('b', 1, null), room('old', 0, 2), room('a', 1, null), room('new', 0, 4), room('just made', 5, null)].join()}]}`));
-  assert.deepEqual(latestFirst(rooms).map(({ name }) => name), ['just made', 'new', 'old', 'a', 'b']);
+  const rooms = readRooms(
+    parseJson(
+      `{"rooms":[${[room('b', 1, null), room('old', 0, 2), room('a', 1, null), room('new', 0, 4), room('just made', 5, null)].join()}]}`,
+    ),
+  );
+  assert.deepEqual(
+    latestFirst(rooms).map(({ name }) => name),
+    ['just made', 'new', 'old', 'a', 'b'],
+  );
 });
 
 test('members are read, and what lacks a field is none', () => {

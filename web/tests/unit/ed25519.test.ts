@@ -44,7 +44,8 @@ test('the native verification refuses some of them: its no must not decide', asy
     const imported = await crypto.subtle.importKey('raw', key.slice(), 'Ed25519', false, ['verify']).catch(() => null);
     const signature = concat(SMALL_ORDER[10] as Uint8Array, ZERO);
     const holds =
-      imported !== null && (await crypto.subtle.verify('Ed25519', imported, signature.slice(), utf8('Zcash').slice()).catch(() => false));
+      imported !== null &&
+      (await crypto.subtle.verify('Ed25519', imported, signature.slice(), utf8('Zcash').slice()).catch(() => false));
     refused += holds ? 0 : 1;
   }
   assert.ok(refused > 0);

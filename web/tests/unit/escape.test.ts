@@ -30,7 +30,9 @@ test('names that can be seen are shown as they are', () => {
 
 // Faults: W11
 test('the page and the terminal write the same out in names', () => {
-  const lines = readFileSync('../apps/chat/tests/unseen.txt', 'utf8').split('\n').filter((line) => /^[0-9a-f]/.test(line));
+  const lines = readFileSync('../apps/chat/tests/unseen.txt', 'utf8')
+    .split('\n')
+    .filter((line) => /^[0-9a-f]/.test(line));
   const unseen = new Set(
     lines.flatMap((line) => {
       const [first = 0, last = 0] = line.split(' ').map((digits) => Number.parseInt(digits, 16));

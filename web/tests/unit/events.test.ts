@@ -36,7 +36,11 @@ function listen(replicas: number): Events {
   Object.assign(globalThis, { EventSource: Source });
   Source.all.length = 0;
   const origins = Array.from({ length: replicas }, (_, id) => ({ id, url: `http://0.0.0.${id}` }));
-  return new Events(origins, () => Promise.resolve('/events'), () => undefined);
+  return new Events(
+    origins,
+    () => Promise.resolve('/events'),
+    () => undefined,
+  );
 }
 
 /** The connections that stand. */

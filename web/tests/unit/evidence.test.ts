@@ -37,9 +37,23 @@ function votes(one: Vote, two: Vote, signer?: number): string {
 /** The canonical bytes of a signed header, written out by hand. */
 function signedHeader(time: bigint, leader = 2, epoch = 0n): Uint8Array {
   const body = new Writer()
-    .u64(epoch).u64(6n).u64(9n).fixed(digest(utf8('parent')), 32).u64(time).u16(leader)
-    .list([1], (w) => w.u16(2).u64(4n).fixed(digest(utf8('batch')), 32).u32(1).u32(200))
-    .fixed(digest(utf8('root')), 32).u8(0).u8(0)
+    .u64(epoch)
+    .u64(6n)
+    .u64(9n)
+    .fixed(digest(utf8('parent')), 32)
+    .u64(time)
+    .u16(leader)
+    .list([1], (w) =>
+      w
+        .u16(2)
+        .u64(4n)
+        .fixed(digest(utf8('batch')), 32)
+        .u32(1)
+        .u32(200),
+    )
+    .fixed(digest(utf8('root')), 32)
+    .u8(0)
+    .u8(0)
     .bytes();
   const { signature } = sign(cluster, Kind.Header, leader, digest(body));
   return Uint8Array.from([...body, ...(fromHex(signature) as Uint8Array)]);
@@ -58,7 +72,10 @@ test('two proposals prove who made them whatever epoch they name, as replicas ha
 });
 
 test('two votes for one slot prove who gave them', async () => {
-  for (const [phase, rule] of [[PREPARE_PHASE, /two PREPARE/], [COMMIT_PHASE, /two COMMIT/]] as const) {
+  for (const [phase, rule] of [
+    [PREPARE_PHASE, /two PREPARE/],
+    [COMMIT_PHASE, /two COMMIT/],
+  ] as const) {
     const check = await checkEvidence(votes(vote('a', { phase }), vote('b', { phase })), committee);
     assert.ok(check.kind === 'proven' && check.accused === 2);
     assert.match(check.rule, rule);

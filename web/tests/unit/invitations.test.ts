@@ -22,7 +22,11 @@ type Vectors = {
 };
 const vectors = JSON.parse(readFileSync('../apps/chat/vectors/invitations.json', 'utf8')) as Vectors;
 const bytes = (hex: string) => fromHex(hex) ?? new Uint8Array();
-const [cluster, seed, inviter] = [vectors.link.cluster, vectors.link.seed, vectors.link.inviter].map(bytes) as [Uint8Array, Uint8Array, Uint8Array];
+const [cluster, seed, inviter] = [vectors.link.cluster, vectors.link.seed, vectors.link.inviter].map(bytes) as [
+  Uint8Array,
+  Uint8Array,
+  Uint8Array,
+];
 const ticket = ticketOf(seed);
 const redeem = encodeOperation({ kind: 'redeem-ticket', name: 'kim' });
 
@@ -58,12 +62,22 @@ test('who looks for people tells nobody a link that was pasted', async () => {
     await source.directory(wanted, 10);
     await names.keyOf(wanted);
   }
-  assert.deepEqual(asked.map((url) => new URL(url).pathname), ['/api/v1/ask', '/api/v1/names/ola']);
+  assert.deepEqual(
+    asked.map((url) => new URL(url).pathname),
+    ['/api/v1/ask', '/api/v1/names/ola'],
+  );
 });
 
 test('what is left of a link is told from the name of a room', () => {
   const { text } = vectors.link;
-  for (const broken of [text.slice(0, -1), `${text}0`, `${text.slice(0, -1)}u`, text.slice(0, 20), text.slice(0, 70), text.replace(/^./, '-')]) {
+  for (const broken of [
+    text.slice(0, -1),
+    `${text}0`,
+    `${text.slice(0, -1)}u`,
+    text.slice(0, 20),
+    text.slice(0, 70),
+    text.replace(/^./, '-'),
+  ]) {
     assert.equal(readInvitation(broken), null, broken);
     assert.equal(isInvitation(broken, cluster), true, broken);
   }
@@ -75,15 +89,32 @@ test('what is left of a link is told from the name of a room', () => {
   for (const part of [text.slice(52, 103), `https://x.org/#${text.slice(0, -20)}`, text.slice(60, 92).toUpperCase()]) {
     assert.ok(isPart(part) && isInvitation(part, inviter), part);
   }
-  for (const room of ['', ...vectors.names, toHex(inviter), encodeURIComponent('é'.repeat(32)), `@${'0'.repeat(64)}`, encodeURIComponent(`@${'0'.repeat(64)}`)]) {
+  for (const room of [
+    '',
+    ...vectors.names,
+    toHex(inviter),
+    encodeURIComponent('é'.repeat(32)),
+    `@${'0'.repeat(64)}`,
+    encodeURIComponent(`@${'0'.repeat(64)}`),
+  ]) {
     assert.equal(isInvitation(room, cluster), false, room);
   }
 });
 
 test('operations and the question have the bytes that the chat reads', () => {
-  const create = encodeOperation({ kind: 'create-ticket', key: ticket.publicKey, room: 'attic', uses: 5, untilUs: 9, label: 'For the hut' });
+  const create = encodeOperation({
+    kind: 'create-ticket',
+    key: ticket.publicKey,
+    room: 'attic',
+    uses: 5,
+    untilUs: 9,
+    label: 'For the hut',
+  });
   const made = [create, redeem, encodeOperation({ kind: 'revoke', key: ticket.publicKey })];
-  assert.deepEqual(made.map(toHex), vectors.operations.map((one) => one.bytes));
+  assert.deepEqual(
+    made.map(toHex),
+    vectors.operations.map((one) => one.bytes),
+  );
   assert.equal(toHex(encodeQuestion({ kind: 'tickets', room: 'attic' })), vectors.question);
 });
 

@@ -19,7 +19,11 @@ const localStorage = {
     kept.set(name, value);
   },
 };
-Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), localStorage, document: { baseURI: 'https://chat.example.org/' } });
+Object.assign(globalThis, {
+  $state: Object.assign(plain, { raw: plain }),
+  localStorage,
+  document: { baseURI: 'https://chat.example.org/' },
+});
 const { page } = await import('../../src/state/page.svelte.ts');
 const { Links, usualTerms } = await import('../../src/state/links.svelte.ts');
 
@@ -34,7 +38,13 @@ function links() {
     return { end: Promise.resolve({ kind: 'agreed' }) };
   };
   const [cluster, publicKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
-  const chat = { committee: { cluster }, key: { publicKey }, source: { tickets: () => Promise.resolve([]) }, sender: { send }, rooms: { refresh: plain } };
+  const chat = {
+    committee: { cluster },
+    key: { publicKey },
+    source: { tickets: () => Promise.resolve([]) },
+    sender: { send },
+    rooms: { refresh: plain },
+  };
   page.chat = chat as unknown as typeof page.chat;
   const revoked = () => asked.flatMap((one) => (one.kind === 'revoke' ? [toHex(one.key)] : []));
   const open = () => new Links(room, page.chat as NonNullable<typeof page.chat>);

@@ -6,10 +6,14 @@ import { zip } from '../../src/lib/zip.ts';
 const names = new Set(['Mira', 'Mira Two', '<b>']);
 /** The text in short: each piece with the first letter of its kind. */
 const short = (text: string) =>
-  blocks(text, names).map((block) => (block.kind === 'code' ? `CODE ${block.text}` : block.pieces.map((piece) => `${piece.kind[0]}:${piece.text}`).join('|')));
+  blocks(text, names).map((block) =>
+    block.kind === 'code' ? `CODE ${block.text}` : block.pieces.map((piece) => `${piece.kind[0]}:${piece.text}`).join('|'),
+  );
 
 test('a text is code, links, mentions, and the rest as it is', () => {
-  assert.deepEqual(short('see `a b` at https://example.org/x, @Mira'), ['t:see |c:a b|t: at |l:https://example.org/x|t:, |m:@Mira']);
+  assert.deepEqual(short('see `a b` at https://example.org/x, @Mira'), [
+    't:see |c:a b|t: at |l:https://example.org/x|t:, |m:@Mira',
+  ]);
   assert.deepEqual(short('one\n```js\nlet a = `1`;\n\n```\ntwo'), ['t:one', 'CODE let a = `1`;\n', 't:two']);
   assert.deepEqual(short('```\na\n```'), ['CODE a']);
   assert.deepEqual(short('``` no fence'), ['t:``` no fence']);
@@ -17,14 +21,27 @@ test('a text is code, links, mentions, and the rest as it is', () => {
 });
 
 test('a text that is taken for plain is one piece', () => {
-  const texts = ['hello', ' a_b *c* <b> ', 'http: and // do not link', 'see https://example.org', 'a `b`', '@Mira', 'two\nlines', ''];
+  const texts = [
+    'hello',
+    ' a_b *c* <b> ',
+    'http: and // do not link',
+    'see https://example.org',
+    'a `b`',
+    '@Mira',
+    'two\nlines',
+    '',
+  ];
   assert.deepEqual(texts.filter(isPlain), texts.slice(0, 2));
   texts.filter(isPlain).forEach((text) => assert.deepEqual(short(text), [`t:${text}`]));
 });
 
 test('the longest name is meant, as a word of its own', () => {
   assert.deepEqual(short('@Mira Two and @Miranda, mail@Mira'), ['m:@Mira Two|t: and @Miranda, mail@Mira']);
-  const people = [{ key: 'a', name: 'Mira' }, { key: 'b', name: '<b>' }, { key: 'c', name: 'Ola' }];
+  const people = [
+    { key: 'a', name: 'Mira' },
+    { key: 'b', name: '<b>' },
+    { key: 'c', name: 'Ola' },
+  ];
   assert.deepEqual(mentionsIn('@<b> @Mira `@Ola`', people), ['a', 'b']);
   assert.deepEqual(mentionsIn('@Mira · 00951', [...people, { key: 'd', name: 'Mira · 00951' }]), ['a']);
 });

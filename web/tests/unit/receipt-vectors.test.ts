@@ -19,7 +19,8 @@ type Vector = { about: string; committee: Written; receipt: Written; holds: bool
 
 const vectors: Vector[] = JSON.parse(readFileSync('../docs/receipt-vectors.json', 'utf8'));
 
-const joined = (pieces: Piece[]) => pieces.map((piece) => (typeof piece === 'string' ? piece : piece[0].repeat(piece[1]))).join('');
+const joined = (pieces: Piece[]) =>
+  pieces.map((piece) => (typeof piece === 'string' ? piece : piece[0].repeat(piece[1]))).join('');
 
 /** The whole texts, each made from an earlier one. */
 function texts(of: (vector: Vector) => Written): string[] {

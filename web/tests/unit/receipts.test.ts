@@ -20,13 +20,30 @@ function checker(answers: string[]): ReceiptChecker {
 
 // Faults: R20
 test('who proves what stands in a place is no liar if somebody else showed another thing there', async () => {
-  const check = await checker([sound, forged, sound]).check({ sequence: 12, position: 2 }, () => Promise.resolve(''), () => 'the proof shows another text');
+  const check = await checker([sound, forged, sound]).check(
+    { sequence: 12, position: 2 },
+    () => Promise.resolve(''),
+    () => 'the proof shows another text',
+  );
   assert.equal(check.kind === 'failed' && check.why, 'the proof shows another text');
   assert.deepEqual(check.kind === 'failed' && check.liars.map((liar) => liar.replica), [1]);
 });
 
 test('the first sound proof ends the search', async () => {
-  assert.equal((await checker([forged, sound]).check({ sequence: 12, position: 2 }, () => Promise.resolve(''), () => null)).kind, 'checked');
-  const failed = await checker([forged]).check({ sequence: 12, position: 2 }, () => Promise.resolve(''), () => null);
+  assert.equal(
+    (
+      await checker([forged, sound]).check(
+        { sequence: 12, position: 2 },
+        () => Promise.resolve(''),
+        () => null,
+      )
+    ).kind,
+    'checked',
+  );
+  const failed = await checker([forged]).check(
+    { sequence: 12, position: 2 },
+    () => Promise.resolve(''),
+    () => null,
+  );
   assert.ok(failed.kind === 'failed' && /another cluster/.test(failed.why));
 });

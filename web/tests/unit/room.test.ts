@@ -28,7 +28,15 @@ const reaction = toHex(encodeContent({ kind: 'reaction', index: 0, symbol: 'x', 
 /** Entries that say something, or react to the first one. */
 function entries(from: number, end: number, content = (index: number) => toHex(contentOfText(`line ${index}`))): Entry[] {
   const shown = Array.from({ length: end - from }, (_, at) => {
-    return { index: from + at, sequence: from + at + 1, position: 0, author: 'ada', key: `${from + at}`, time_us: 1, content: content(from + at) };
+    return {
+      index: from + at,
+      sequence: from + at + 1,
+      position: 0,
+      author: 'ada',
+      key: `${from + at}`,
+      time_us: 1,
+      content: content(from + at),
+    };
   });
   return readEntries(parseJson(JSON.stringify({ messages: shown })), 'lobby');
 }
@@ -41,7 +49,9 @@ function opened(stored: readonly Entry[]) {
     const query = new URL(url).searchParams;
     const before = Number(query.get('before') ?? stored.length);
     const page = stored.slice(Math.max(0, before - Number(query.get('limit'))), before);
-    return Promise.resolve(new Response(JSON.stringify({ messages: page.map(({ timeUs, ...entry }) => ({ ...entry, time_us: timeUs })) })));
+    return Promise.resolve(
+      new Response(JSON.stringify({ messages: page.map(({ timeUs, ...entry }) => ({ ...entry, time_us: timeUs })) })),
+    );
   });
   const signer = { publicKey: new Uint8Array(32), sign: () => Promise.resolve(new Uint8Array(64)) };
   const source = new Source(replicas, signer, new Uint8Array(32));

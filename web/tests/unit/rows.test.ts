@@ -33,13 +33,19 @@ test('heights are kept when earlier rows come, and what is measured again change
   assert.equal(rows.measured(5, 50), true);
   assert.equal(rows.measured(5, 50.2), false);
   rows.lay(list(3, 4, 5, 6));
-  assert.deepEqual([0, 1, 2, 3, 4].map((place) => rows.top(place)), [0, 32, 64, 114, 146]);
+  assert.deepEqual(
+    [0, 1, 2, 3, 4].map((place) => rows.top(place)),
+    [0, 32, 64, 114, 146],
+  );
   rows.lay([]);
   assert.deepEqual([rows.height, rows.at(10), rows.top(3)], [0, 0, 0]);
 });
 
 test('the place of an index that is not there is that of the next one', () => {
-  assert.deepEqual([0, 3, 4, 5, 9].map((index) => placeOf(list(3, 5, 8), index)), [0, 0, 1, 1, 3]);
+  assert.deepEqual(
+    [0, 3, 4, 5, 9].map((index) => placeOf(list(3, 5, 8), index)),
+    [0, 0, 1, 1, 3],
+  );
 });
 
 test('the row that keeps its place is one whose height is known, if any in sight is', () => {

@@ -19,10 +19,32 @@ function makeStore(most = Infinity) {
 test('how far a room was read is kept for each cluster, and never goes back', () => {
   const store = makeStore();
   assert.equal(readSeen('ab', store), null);
-  keepSeen('ab', store, [['lobby', 3], ['__proto__', 1]]);
-  assert.deepEqual([...keepSeen('ab', store, [['lobby', 2]])], [['__proto__', 1], ['lobby', 3]], 'what was read last stands last');
-  assert.deepEqual([...keepSeen('ab', store, [['lobby', 5]])], [['__proto__', 1], ['lobby', 5]]);
-  assert.deepEqual([...(readSeen('ab', store) ?? [])], [['__proto__', 1], ['lobby', 5]]);
+  keepSeen('ab', store, [
+    ['lobby', 3],
+    ['__proto__', 1],
+  ]);
+  assert.deepEqual(
+    [...keepSeen('ab', store, [['lobby', 2]])],
+    [
+      ['__proto__', 1],
+      ['lobby', 3],
+    ],
+    'what was read last stands last',
+  );
+  assert.deepEqual(
+    [...keepSeen('ab', store, [['lobby', 5]])],
+    [
+      ['__proto__', 1],
+      ['lobby', 5],
+    ],
+  );
+  assert.deepEqual(
+    [...(readSeen('ab', store) ?? [])],
+    [
+      ['__proto__', 1],
+      ['lobby', 5],
+    ],
+  );
   assert.equal(readSeen('cd', store), null);
 });
 

@@ -28,27 +28,40 @@ const says = (text: string): Operation => ({ kind: 'post', room: 'lobby', text }
 /** A browser with its own key, in which b and c wait since the chat went on; a was executed. */
 async function browser(seed: number) {
   const secret = new Uint8Array(32).fill(seed);
-  const key = { publicKey: ed25519.getPublicKey(secret), isExtractable: true, isLasting: true, isNew: false, sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)) };
+  const key = {
+    publicKey: ed25519.getPublicKey(secret),
+    isExtractable: true,
+    isLasting: true,
+    isNew: false,
+    sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
+  };
   /** How many replicas answer. */
   const up = { count: 4 };
-  const heard = new Map<TestCluster, Set<string>>([[before, new Set()], [after, new Set()], [unmoved, new Set()]]);
+  const heard = new Map<TestCluster, Set<string>>([
+    [before, new Set()],
+    [after, new Set()],
+    [unmoved, new Set()],
+  ]);
   /** The numbers of the requests that are agreed on. */
   const agreed = new Set<number>();
   const tab = (cluster: TestCluster, sign = key.sign) => {
-    const replicas = new Replicas([0, 1, 2, 3].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` })), (url, init) => {
-      if (Number(new URL(url).port) - 4000 >= up.count) {
-        return Promise.reject(new Error('refused'));
-      }
-      if (init.method === 'POST') {
-        const { request } = JSON.parse(String(init.body)) as { request: string };
-        heard.get(cluster)?.add(request.slice(0, -128));
-        const body = fromHex(request.slice(0, -128)) as Uint8Array;
-        if (cluster === after && agreed.has(Number(body[32]))) {
-          return Promise.resolve(new Response(committed(key.publicKey, body)));
+    const replicas = new Replicas(
+      [0, 1, 2, 3].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` })),
+      (url, init) => {
+        if (Number(new URL(url).port) - 4000 >= up.count) {
+          return Promise.reject(new Error('refused'));
         }
-      }
-      return Promise.resolve(new Response('{"next_nonce":2,"outcome":"pending"}'));
-    });
+        if (init.method === 'POST') {
+          const { request } = JSON.parse(String(init.body)) as { request: string };
+          heard.get(cluster)?.add(request.slice(0, -128));
+          const body = fromHex(request.slice(0, -128)) as Uint8Array;
+          if (cluster === after && agreed.has(Number(body[32]))) {
+            return Promise.resolve(new Response(committed(key.publicKey, body)));
+          }
+        }
+        return Promise.resolve(new Response('{"next_nonce":2,"outcome":"pending"}'));
+      },
+    );
     const from = cluster === after ? toHex(before.committee.cluster) : null;
     return new Sender({ ...key, sign }, cluster.committee, replicas, {} as Cluster, () => undefined, from);
   };
@@ -63,7 +76,15 @@ async function browser(seed: number) {
 
 /** That this request was agreed on, and its proof. */
 function committed(session: Uint8Array, body: Uint8Array): string {
-  const operation = { session, nonce: BigInt(body[32] ?? 0), index: 0, request: digest(body), author: session, query: false, payload: body.slice(PAYLOAD_AT) };
+  const operation = {
+    session,
+    nonce: BigInt(body[32] ?? 0),
+    index: 0,
+    request: digest(body),
+    author: session,
+    query: false,
+    payload: body.slice(PAYLOAD_AT),
+  };
   return `{"outcome":"committed","sequence":12,"answer":{},"receipt":${makeReceipt(after, { operation, answer: { done: new Uint8Array() } })}}`;
 }
 
@@ -106,7 +127,9 @@ test('a tab that is closed before it has signed leaves what waits to the next on
 
 test('what could not be signed is there at the next visit', async () => {
   const { tab, sent } = await browser(23);
-  await tab(after, () => Promise.reject(new Error('no key'))).resume().catch(() => undefined);
+  await tab(after, () => Promise.reject(new Error('no key')))
+    .resume()
+    .catch(() => undefined);
   await tab(after).resume();
   await until(() => sent().length >= 2);
   assert.deepEqual(sent(), numbered('b', 'c'));

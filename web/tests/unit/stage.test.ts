@@ -20,7 +20,10 @@ const seats = (story: Story, at: number) => story.steps[at]?.seats.map((one) => 
 
 test('lines are read as the simulator and the replicas write them', () => {
   const commit = readLine('41 10002383 2 0 COMMIT v0 s1 d08a1a8c by 2');
-  assert.deepEqual([commit?.atUs, commit?.from, commit?.to, commit?.word, commit?.place, commit?.id, commit?.by], [10002383, 2, 0, 'COMMIT', 1, 'd08a1a8c', 2]);
+  assert.deepEqual(
+    [commit?.atUs, commit?.from, commit?.to, commit?.word, commit?.place, commit?.id, commit?.by],
+    [10002383, 2, 0, 'COMMIT', 1, 'd08a1a8c', 2],
+  );
   assert.equal(readLine('136 10532537 0 2 PROPOSE v0 s4 29e6d64a batches 1/1')?.hasLines, true);
   assert.equal(readLine('22 10000903 0 3 PROPOSE v0 s1 40054797 batches 0/0')?.hasLines, false);
   const entered = readLine('30 10500383 3 3 note Entered { view: View(1), leader: ReplicaId(1) }');
@@ -55,7 +58,12 @@ test('a leader that leaves a line out is told from one that died', () => {
   const story = storyOf(readTrace(`${readFileSync('src/stage/recordings/dies.txt', 'utf8')}\n${speaks}`), 1);
   assert.ok(story !== null);
   assert.deepEqual([story.scene, story.silent, story.steps[0]?.ms], ['dies', [], 0]);
-  assert.deepEqual(says(story), ['Replica 0 leads, and passes nothing on.', 'The others miss your line.', 'Three gave up on replica 0, so replica 1 leads now.', 'Your line arrived, once.']);
+  assert.deepEqual(says(story), [
+    'Replica 0 leads, and passes nothing on.',
+    'The others miss your line.',
+    'Three gave up on replica 0, so replica 1 leads now.',
+    'Your line arrived, once.',
+  ]);
   assert.equal(summary(story), 'Replica 0 passed nothing on. Replica 1 led after 501 ms. Nothing was lost.');
 });
 
@@ -73,7 +81,10 @@ test('one lies: the others count three equal votes without it', () => {
 
 test('a liar that led until shortly before did not lie as the leader', () => {
   const lies = readFileSync('src/stage/recordings/lies.txt', 'utf8').replaceAll(' v0 ', ' v3 ');
-  const change = [0, 1, 3].map((by) => `2 8500000 ${by} ${(by + 1) % 4} SUSPECT v2 by ${by}\n3 8500900 ${by} ${by} note Entered { view: View(3), leader: ReplicaId(3) }`);
+  const change = [0, 1, 3].map(
+    (by) =>
+      `2 8500000 ${by} ${(by + 1) % 4} SUSPECT v2 by ${by}\n3 8500900 ${by} ${by} note Entered { view: View(3), leader: ReplicaId(3) }`,
+  );
   const story = storyOf(readTrace([...change, lies].join('\n')), 1);
   assert.deepEqual([story?.scene, story?.liars, story?.firstLeader, story?.steps[0]?.leader], ['lies', [2], 3, 3]);
 });
@@ -81,7 +92,10 @@ test('a liar that led until shortly before did not lie as the leader', () => {
 test('the leader lies: it is compared, and replaced', () => {
   const story = recorded('leader', 2);
   assert.deepEqual([story.scene, story.liars, story.isOtherKnown], ['leader', [0], true]);
-  assert.deepEqual(story.steps.map(({ moment }) => moment), ['versions', 'compared', 'leads', 'all']);
+  assert.deepEqual(
+    story.steps.map(({ moment }) => moment),
+    ['versions', 'compared', 'leads', 'all'],
+  );
   assert.deepEqual(seats(story, 3), ['liar or silent', '-sss', '-sss', '-sss']);
 });
 
@@ -97,7 +111,10 @@ test('two lie: both sides count three equal votes, for different lines', () => {
 test('machines that trust each other: one liar splits them', () => {
   const story = recorded('trust', 4, 3);
   assert.deepEqual([story.scene, story.liars, story.quorum], ['trust', [0], 2]);
-  assert.deepEqual(story.steps.map(({ moment }) => moment), ['versions', 'believed', 'apart', 'late']);
+  assert.deepEqual(
+    story.steps.map(({ moment }) => moment),
+    ['versions', 'believed', 'apart', 'late'],
+  );
   assert.equal(says(story)[story.telling], 'One liar splits them.');
   const last = story.steps.at(-1);
   assert.ok(last !== undefined);
@@ -123,11 +140,18 @@ test('a replica that is late changes nothing in the order in which things are to
     assert.deepEqual(momentsOf('dies', 1, late), ['silent', 'missed', 'leads', 'all']);
   }
   // What a liar says too late is told after the votes that decided.
-  assert.deepEqual([momentsOf('lies', 1), momentsOf('lies', 1, 2)], [['heard', 'told', 'stands', 'caught'], ['heard', 'stands', 'told', 'caught']]);
+  assert.deepEqual(
+    [momentsOf('lies', 1), momentsOf('lies', 1, 2)],
+    [
+      ['heard', 'told', 'stands', 'caught'],
+      ['heard', 'stands', 'told', 'caught'],
+    ],
+  );
 });
 
 test('the rule is always in sight, and what it leaves with one liar and with two', () => {
-  const leaves = (scene: Scene, place: number, members?: number) => Object.values(ruleIn(recorded(scene, place, members))).join(' ');
+  const leaves = (scene: Scene, place: number, members?: number) =>
+    Object.values(ruleIn(recorded(scene, place, members))).join(' ');
   assert.equal(leaves('agree', 2), 'Three equal votes decide. Four vote, one to spare.');
   assert.equal(leaves('dies', 1), 'Three equal votes decide. Three left, none to spare.');
   assert.equal(leaves('lies', 1), 'Three equal votes decide. Three honest, none to spare.');
@@ -136,12 +160,22 @@ test('the rule is always in sight, and what it leaves with one liar and with two
   // Why two might is said before they do.
   const lies = recorded('lies', 1);
   const why = lies.steps.map((step) => tell(lies, step, 'your line').why);
-  assert.match(why[1] ?? '', /^Its other story has one vote, and it takes three\. Two liars would have two, and need to mislead only one replica\.$/);
+  assert.match(
+    why[1] ?? '',
+    /^Its other story has one vote, and it takes three\. Two liars would have two, and need to mislead only one replica\.$/,
+  );
   assert.match(why[2] ?? '', /the others still count three\. Two liars would leave one too few\.$/);
 });
 
 test('no sentence of the narrator is longer than people read', () => {
-  for (const [scene, place, members] of [['agree', 2], ['dies', 1], ['lies', 1], ['leader', 2], ['two', 4], ['trust', 4, 3]] as const) {
+  for (const [scene, place, members] of [
+    ['agree', 2],
+    ['dies', 1],
+    ['lies', 1],
+    ['leader', 2],
+    ['two', 4],
+    ['trust', 4, 3],
+  ] as const) {
     const story = recorded(scene, place, members);
     for (const step of story.steps) {
       const { what, why } = tell(story, step, 'your line');
@@ -159,7 +193,8 @@ test('a record that lacks too much makes no story', () => {
 });
 
 test('a card says what its signer said, and which rule that keeps or breaks', () => {
-  const votesOf = (story: Story, at: number, to: number, by: number) => tellingVotes((story.steps[at]?.votes[to] ?? []).filter((vote) => vote.by === by));
+  const votesOf = (story: Story, at: number, to: number, by: number) =>
+    tellingVotes((story.steps[at]?.votes[to] ?? []).filter((vote) => vote.by === by));
   const agree = recorded('agree', 2);
   const [sealed] = votesOf(agree, agree.steps.length - 1, 0, 3);
   assert.ok(sealed !== undefined);
@@ -185,7 +220,10 @@ test('who was told to lie or to be silent is drawn so before anybody writes', ()
   assert.ok(first !== undefined);
   const silent = quiet(agree, first, { id: 0, does: 'silent' }, 0);
   assert.deepEqual([silent.story.silent, silent.story.liars, silent.step.flights], [[0], [], []]);
-  assert.deepEqual(silent.step.seats.map((had) => had?.join('') ?? 'silent'), ['silent', '....', '....', '....']);
+  assert.deepEqual(
+    silent.step.seats.map((had) => had?.join('') ?? 'silent'),
+    ['silent', '....', '....', '....'],
+  );
   assert.deepEqual(quiet(agree, first, { id: 3, does: 'lies' }, 0).story.liars, [3]);
   const mended = quiet(agree, first, { id: 3, does: 'agrees' }, 0);
   assert.deepEqual([mended.story.liars, mended.step.seats.map((had) => had?.join(''))], [[], ['....', '....', '....', '....']]);

@@ -60,7 +60,8 @@ function receipt(answer: Answer, of = cluster, wanted = request, kind: 'applied'
 const done = { done: utf8('done') };
 const committed = (proof: string) => `{"outcome":"committed","sequence":12,"answer":{},"receipt":${proof}}`;
 const dead: Gateway = () => Promise.reject(new Error('refused'));
-const mute: Gateway = (init) => new Promise((_, reject) => init.signal?.addEventListener('abort', () => reject(new Error('late'))));
+const mute: Gateway = (init) =>
+  new Promise((_, reject) => init.signal?.addEventListener('abort', () => reject(new Error('late'))));
 /**
  * The same, and it does not hear that nobody waits any more: only the patience that the test
  * measures ends then.
@@ -100,7 +101,10 @@ test('a forged receipt is not believed, whatever the gateway says', async () => 
   const { replicas: all } = replicas([() => forged, dead, dead, dead]);
   const { outcome, liars } = await submit(all, committee, session, request);
   assert.equal(outcome.kind, 'unproven');
-  assert.deepEqual(liars.map((liar) => liar.replica), [0]);
+  assert.deepEqual(
+    liars.map((liar) => liar.replica),
+    [0],
+  );
 });
 
 test('a sound receipt of another operation is not believed', async () => {
@@ -143,7 +147,10 @@ test('when a gateway lies the next one is asked with the same bytes, and the lia
   const { replicas: all, asked } = replicas([() => forged, () => committed(receipt(done)), dead, dead]);
   const { outcome, liars } = await submit(all, committee, session, request);
   assert.equal(outcome.kind, 'agreed');
-  assert.deepEqual(liars.map((liar) => liar.replica), [0]);
+  assert.deepEqual(
+    liars.map((liar) => liar.replica),
+    [0],
+  );
   assert.equal(new Set(asked.map((line) => line.slice(2))).size, 1);
 });
 
@@ -154,7 +161,12 @@ test('when a gateway hangs the next one is asked after 300 ms, and then everybod
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { replicas: all, asked } = replicas([silent, silent, () => committed(receipt(done)), silent]);
   const report = submit(all, committee, session, request);
-  for (const [ms, count] of [[299, 1], [1, 2], [1_999, 2], [1, 4]] as const) {
+  for (const [ms, count] of [
+    [299, 1],
+    [1, 2],
+    [1_999, 2],
+    [1, 4],
+  ] as const) {
     context.mock.timers.tick(ms);
     await heard();
     assert.equal(asked.length, count);
@@ -207,10 +219,16 @@ test('a replica found silent is asked last, a refusal counts only if nobody has 
   });
   assert.equal((await all.get('/x')).origin.id, 1);
   all.mark({ id: 1, url: '' }, false);
-  assert.deepEqual(all.order().map((origin) => origin.id), [0, 2, 1]);
+  assert.deepEqual(
+    all.order().map((origin) => origin.id),
+    [0, 2, 1],
+  );
   assert.equal((await all.get('/x')).origin.id, 1);
   const others = all.order().filter((origin) => origin.id !== 1);
-  await assert.rejects(all.get('/x', others), (error: unknown) => error instanceof Refusal && error.status === 404 && error.message === 'm');
+  await assert.rejects(
+    all.get('/x', others),
+    (error: unknown) => error instanceof Refusal && error.status === 404 && error.message === 'm',
+  );
   await assert.rejects(all.getFrom({ id: 0, url: 'http://127.0.0.1:4000' }, '/x'), Refusal);
   const none = new Replicas(origins, () => Promise.reject(new Error('refused')));
   await assert.rejects(none.get('/x'), Unreachable);
@@ -308,7 +326,8 @@ test('a visitor is sent to the replica’s own address only if it is another nam
 });
 
 test('a page that several members name is asked once, and alone it is no agreement', async () => {
-  const named = (...pages: string[]) => originsIn(parseJson(`{"members":[${pages.map((http, id) => `{"id":${id},"http":${http}}`).join()}]}`));
+  const named = (...pages: string[]) =>
+    originsIn(parseJson(`{"members":[${pages.map((http, id) => `{"id":${id},"http":${http}}`).join()}]}`));
   const one = different(named('"http://127.0.0.1:4000"', '"http://127.0.0.1:4000/"', 'null'));
   assert.deepEqual(one, [{ id: 0, url: 'http://127.0.0.1:4000' }]);
   const says = (url: string) => Promise.resolve(new Response(url.includes(':4000') ? '{"name":"ada"}' : '{"name":"eve"}'));

@@ -14,7 +14,16 @@ test('addresses become links, without the sentence around them', () => {
 
 // Faults: W01
 test('nothing but an address becomes a link, and no character is lost', () => {
-  for (const text of ['', 'http://', 'http://...', 'xhttp://y', 'javascript:alert(1)//x', 'data:text/html,x', 'ftp://x.org', ...payloads()]) {
+  for (const text of [
+    '',
+    'http://',
+    'http://...',
+    'xhttp://y',
+    'javascript:alert(1)//x',
+    'data:text/html,x',
+    'ftp://x.org',
+    ...payloads(),
+  ]) {
     assert.deepEqual(splitLinks(text), [text]);
   }
 });
@@ -42,7 +51,10 @@ test('what was found is shown with whole words before it', () => {
 
 test('what is new grows old while a page is open', () => {
   const nowMs = new Date(2026, 11, 21, 12).valueOf();
-  const after = (minutes: number) => [shortTime(nowMs * 1_000, nowMs + minutes * 60_000), dayName(nowMs * 1_000, nowMs + minutes * 60_000)];
+  const after = (minutes: number) => [
+    shortTime(nowMs * 1_000, nowMs + minutes * 60_000),
+    dayName(nowMs * 1_000, nowMs + minutes * 60_000),
+  ];
   assert.deepEqual(after(0), ['now', 'Today']);
   assert.match(after(2)[0] ?? '', /12/);
   assert.notEqual(after(24 * 60)[1], 'Today');

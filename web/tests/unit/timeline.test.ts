@@ -15,7 +15,12 @@ function entry(index: number, key: string, content: Writable | Uint8Array, hours
   return { ...place, author: key, key, notify: [], content: toHex(bytes), isHidden: false };
 }
 
-const text = (said: string, reply: number | null = null): Content & Writable => ({ kind: 'text', text: said, reply, saidUs: null });
+const text = (said: string, reply: number | null = null): Content & Writable => ({
+  kind: 'text',
+  text: said,
+  reply,
+  saidUs: null,
+});
 const react = (index: number, symbol: string, isOn = true): Writable => ({ kind: 'reaction', index, symbol, isOn });
 const hidden = (index: number) => new Writer().u8(128).u64(BigInt(index)).bytes();
 
@@ -57,7 +62,10 @@ test('reactions stand in the order of those that count', () => {
     entry(6, 'd', react(0, 'z'.repeat(33))),
     entry(7, 'd', react(9, 'x')),
   ]);
-  assert.deepEqual(one?.reactions, [{ symbol: 'y', keys: ['b'] }, { symbol: 'x', keys: ['c'] }]);
+  assert.deepEqual(one?.reactions, [
+    { symbol: 'y', keys: ['b'] },
+    { symbol: 'x', keys: ['c'] },
+  ]);
 });
 
 test('a row is made once, however much was done to it before somebody looks', () => {
@@ -74,13 +82,23 @@ test('a row is made once, however much was done to it before somebody looks', ()
 
 test('what was done to something that was done to it in turn is no row, and ends', () => {
   assert.deepEqual(rows([entry(0, 'a', react(1, 'x')), entry(1, 'a', react(0, 'x')), entry(2, 'a', react(2, 'x'))]), []);
-  const [one] = rows([entry(0, 'a', text('one')), entry(1, 'b', react(0, 'x')), entry(2, 'c', react(0, 'y')), entry(3, 'b', hidden(1))]);
+  const [one] = rows([
+    entry(0, 'a', text('one')),
+    entry(1, 'b', react(0, 'x')),
+    entry(2, 'c', react(0, 'y')),
+    entry(3, 'b', hidden(1)),
+  ]);
   assert.deepEqual(one?.reactions, [{ symbol: 'y', keys: ['c'] }]);
 });
 
 test('what was hidden is gone for good, whatever comes', () => {
   const note = entry(1, 'b', hidden(0));
-  const [one] = rows([entry(0, 'a', text('one')), note, entry(2, 'a', { kind: 'edit', index: 0, text: 'back' }), entry(3, 'a', react(0, 'x'))]);
+  const [one] = rows([
+    entry(0, 'a', text('one')),
+    note,
+    entry(2, 'a', { kind: 'edit', index: 0, text: 'back' }),
+    entry(3, 'a', react(0, 'x')),
+  ]);
   assert.deepEqual([one?.text, one?.firstText, one?.isDeleted, one?.deletedBy, one?.reactions], ['', '', true, 'b', []]);
   const said = { ...entry(0, 'a', text('one')), content: '00', isHidden: true };
   assert.deepEqual([rows([said])[0]?.isDeleted, rows([said])[0]?.deletedBy], [true, null]);
@@ -96,7 +114,12 @@ test('a reply keeps its index, and changes among people are rows', () => {
 
 test('what a later version writes is no error: notes are left out, and fields behind the known ones ignored', () => {
   const longer = Uint8Array.from([...encodeContent(text('hello')), 1, 2, 3]);
-  const [one, two] = rows([entry(0, 'a', longer), entry(1, 'a', Uint8Array.of(77, 1)), entry(2, 'a', Uint8Array.of(200)), entry(3, 'a', Uint8Array.of(0, 9))]);
+  const [one, two] = rows([
+    entry(0, 'a', longer),
+    entry(1, 'a', Uint8Array.of(77, 1)),
+    entry(2, 'a', Uint8Array.of(200)),
+    entry(3, 'a', Uint8Array.of(0, 9)),
+  ]);
   assert.deepEqual([one?.text, one?.isUnknown, two?.isUnknown], ['hello', false, true]);
   assert.deepEqual(decodeContent(''), { kind: 'unknown', isNote: false });
 });

@@ -47,7 +47,8 @@ test('the chip says in a few words how many agree', () => {
 
 test('where machines trust each other, nobody promises that a liar is outvoted', () => {
   const sizes = (n: number) => ({ mode: 'federated', n, f: 0, quorum: Math.floor(n / 2) + 1 }) as const;
-  const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) => trust(all(changes).slice(0, n).map(sideOf), sizes(n));
+  const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) =>
+    trust(all(changes).slice(0, n).map(sideOf), sizes(n));
   assert.deepEqual([some(3, {}).words, some(1, {}).words], ['All agree', 'Here']);
   assert.equal(some(3, { 1: { reachable: false } }).words, '2 of 3 here');
   assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).words, 'Waiting for a second');
@@ -60,7 +61,11 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
 });
 
 test('liars are counted in one and the same words', () => {
-  const spoken = (count: number, sizes: Parameters<typeof trust>[1]) => trust(all().map((_, id) => (id < count ? 'lies' : 'agrees')), sizes).spoken;
+  const spoken = (count: number, sizes: Parameters<typeof trust>[1]) =>
+    trust(
+      all().map((_, id) => (id < count ? 'lies' : 'agrees')),
+      sizes,
+    ).spoken;
   assert.equal(spoken(1, four), 'One machine lies and is outvoted');
   assert.equal(spoken(2, four), 'Two machines lie and are too many to be outvoted. New lines may wait, or the chat may split');
   assert.equal(spoken(2, { ...four, mode: 'federated', f: 0 }), 'Two machines lie and are believed');
@@ -70,7 +75,9 @@ test('whoever lost its vote, or has a wrong clock, is not counted on', () => {
   assert.deepEqual(told({ 2: { observer: true } }), ['3 of 4 vote', '3 of 4', true]);
   assert.deepEqual(told({ 2: { clock_wrong: true } }), ['3 of 4 vote', '3 of 4', true]);
   assert.deepEqual(told({ 1: { clock_wrong: true }, 2: { observer: true } }), ['Waiting for a third', 'Waits', false]);
-  const report = readStatus(parseJson('{"replicas":[{"id":1,"reachable":true,"may_vote":false},{"id":2,"reachable":true,"may_vote":null}]}'));
+  const report = readStatus(
+    parseJson('{"replicas":[{"id":1,"reachable":true,"may_vote":false},{"id":2,"reachable":true,"may_vote":null}]}'),
+  );
   assert.deepEqual(report?.replicas.map(sideOf), ['voteless', 'agrees']);
 });
 
@@ -87,13 +94,19 @@ test('what happened between two reports is told once, in words', () => {
   assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Replica 1 does not answer any more.']);
   const lying = status(0, { 2: { behaviour: 'equivocate' } });
   assert.deepEqual(told(status(0), lying), ['Replica 2 was told to lie: equivocate.']);
-  assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), ['Replica 2 keeps to the rules again.', 'Replica 2 has lost its vote for good.']);
+  assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), [
+    'Replica 2 keeps to the rules again.',
+    'Replica 2 has lost its vote for good.',
+  ]);
 });
 
 test('who leads follows from the reporter’s own view, whatever it heard of the others', () => {
   const one = (id: number, view: number, leader: boolean) => `{"id":${id},"reachable":true,"view":${view},"leader":${leader}}`;
   const report = (me: string) => `{${me}"n":4,"replicas":[${one(0, 0, true)},${one(1, 5, false)},${one(2, 9, false)}]}`;
-  const leaders = (text: string) => readStatus(parseJson(text))?.replicas.filter(({ leader }) => leader).map(({ id }) => id);
+  const leaders = (text: string) =>
+    readStatus(parseJson(text))
+      ?.replicas.filter(({ leader }) => leader)
+      .map(({ id }) => id);
   assert.deepEqual(leaders(report('"me":1,')), [1]);
   assert.deepEqual(leaders(report('')), [0]);
 });

@@ -81,7 +81,13 @@ function read(kind: number, reader: Reader): Content {
     case FIRST_NOTE:
       return { kind: 'hidden', index: number(reader) };
     case FIRST_NOTE + 1:
-      return { kind: 'changed', person: toHex(reader.fixed(32)), name: text(reader), change: reader.u8(), untilUs: number(reader) };
+      return {
+        kind: 'changed',
+        person: toHex(reader.fixed(32)),
+        name: text(reader),
+        change: reader.u8(),
+        untilUs: number(reader),
+      };
     default:
       return { kind: 'unknown', isNote: kind >= FIRST_NOTE };
   }
@@ -114,7 +120,10 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
     case 'reaction':
       return index(new Writer().u8(2), content.index).string(content.symbol).bool(content.isOn).bytes();
     case 'file': {
-      const writer = new Writer().u8(3).fixed(fromHex(content.file) ?? new Uint8Array(), 32).u32(content.size);
+      const writer = new Writer()
+        .u8(3)
+        .fixed(fromHex(content.file) ?? new Uint8Array(), 32)
+        .u32(content.size);
       writer.string(content.name).string(content.media).u16(content.width).u16(content.height).string(content.text);
       return writer.option(content.reply, index).option(content.saidUs, index).bytes();
     }

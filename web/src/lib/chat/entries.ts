@@ -34,10 +34,15 @@ const MOST_ROOM_BYTES = 1024;
  * each entry.
  */
 export function readEntry(json: Json, inRoom?: string): Entry | null {
-  const [index, sequence, position, timeUs] = ['index', 'sequence', 'position', 'time_us'].map((name) => count(field(json, name)));
-  const [room = inRoom, author, key, text, content] = ['room', 'author', 'key', 'text', 'content'].map((name) => field(json, name));
+  const [index, sequence, position, timeUs] = ['index', 'sequence', 'position', 'time_us'].map((name) =>
+    count(field(json, name)),
+  );
+  const [room = inRoom, author, key, text, content] = ['room', 'author', 'key', 'text', 'content'].map((name) =>
+    field(json, name),
+  );
   const isHidden = field(json, 'hidden') === true;
-  const said = typeof content === 'string' ? content : typeof text === 'string' ? toHex(contentOfText(text)) : isHidden ? '' : null;
+  const said =
+    typeof content === 'string' ? content : typeof text === 'string' ? toHex(contentOfText(text)) : isHidden ? '' : null;
   const notify = field(json, 'notify');
   const isWhole =
     typeof index === 'number' &&

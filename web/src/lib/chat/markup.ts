@@ -36,11 +36,15 @@ export function isPlain(text: string): boolean {
 }
 
 function pieces(text: string, names: ReadonlySet<string>): Piece[] {
-  return text.split(INLINE).flatMap((part, at): Piece[] =>
-    at % 2 === 1
-      ? [{ kind: 'code', text: part }]
-      : splitLinks(part).flatMap((rest, place): Piece[] => (place % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names))),
-  );
+  return text
+    .split(INLINE)
+    .flatMap((part, at): Piece[] =>
+      at % 2 === 1
+        ? [{ kind: 'code', text: part }]
+        : splitLinks(part).flatMap((rest, place): Piece[] =>
+            place % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names),
+          ),
+    );
 }
 
 /** The longest name that stands behind an `@`. */
@@ -61,7 +65,9 @@ function mentions(text: string, names: ReadonlySet<string>): Piece[] {
 
 /** "Ben · 7f3a" is Ben, whoever is registered so. */
 function mentioned(rest: string, names: ReadonlySet<string>): string | undefined {
-  const fits = [...names].filter((name) => rest.startsWith(name) && !/^[\p{L}\p{N}]/u.test(rest.slice(name.length)) && !looksTagged(name));
+  const fits = [...names].filter(
+    (name) => rest.startsWith(name) && !/^[\p{L}\p{N}]/u.test(rest.slice(name.length)) && !looksTagged(name),
+  );
   return fits.sort((a, b) => b.length - a.length)[0];
 }
 
@@ -69,7 +75,9 @@ function mentioned(rest: string, names: ReadonlySet<string>): string | undefined
 export function mentionsIn(text: string, people: readonly { key: string; name: string }[]): string[] {
   const names = new Set(people.map(({ name }) => name));
   const said = new Set(
-    blocks(text, names).flatMap((block) => (block.kind === 'code' ? [] : block.pieces.filter(({ kind }) => kind === 'mention').map((piece) => piece.text))),
+    blocks(text, names).flatMap((block) =>
+      block.kind === 'code' ? [] : block.pieces.filter(({ kind }) => kind === 'mention').map((piece) => piece.text),
+    ),
   );
   return people.filter(({ name }) => said.has(`@${name}`)).map(({ key }) => key);
 }

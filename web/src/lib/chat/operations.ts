@@ -65,7 +65,16 @@ export function encodeOperation(operation: Operation): Uint8Array {
       return writer.fixed(operation.person, 32).bytes();
     case 'create-ticket': {
       const { key, room, uses, untilUs, label } = operation;
-      return writer.fixed(key, 32).u8(0).string(room).fixed(NONE, 32).u64(0n).u16(uses).u64(BigInt(untilUs)).string(label).bytes();
+      return writer
+        .fixed(key, 32)
+        .u8(0)
+        .string(room)
+        .fixed(NONE, 32)
+        .u64(0n)
+        .u16(uses)
+        .u64(BigInt(untilUs))
+        .string(label)
+        .bytes();
     }
     default:
       writer.string(operation.room);
@@ -97,7 +106,10 @@ export function encodeOperation(operation: Operation): Uint8Array {
       writer.fixed(operation.person, 32).u8(ROLES.indexOf(operation.role));
       break;
     case 'restrict':
-      writer.fixed(operation.person, 32).u8(operation.what === 'mute' ? 0 : 1).u64(BigInt(operation.untilUs));
+      writer
+        .fixed(operation.person, 32)
+        .u8(operation.what === 'mute' ? 0 : 1)
+        .u64(BigInt(operation.untilUs));
       break;
     default:
   }

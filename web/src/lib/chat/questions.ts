@@ -29,8 +29,14 @@ export function encodeQuestion(question: Question): Uint8Array {
         .u32(question.limit)
         .bytes();
     case 'entries': {
-      const writer = new Writer().u8(11).string(question.room).option(question.before ?? null, place);
-      return writer.option(question.after ?? null, place).u32(question.limit).bytes();
+      const writer = new Writer()
+        .u8(11)
+        .string(question.room)
+        .option(question.before ?? null, place);
+      return writer
+        .option(question.after ?? null, place)
+        .u32(question.limit)
+        .bytes();
     }
     case 'people':
       return new Writer()
@@ -40,9 +46,20 @@ export function encodeQuestion(question: Question): Uint8Array {
         .u32(question.limit)
         .bytes();
     case 'directory':
-      return new Writer().u8(13).string(question.startsWith).option(null, () => undefined).u32(question.limit).bytes();
+      return new Writer()
+        .u8(13)
+        .string(question.startsWith)
+        .option(null, () => undefined)
+        .u32(question.limit)
+        .bytes();
     case 'file':
-      return new Writer().u8(14).string(question.room).fixed(key(question.author), 32).fixed(key(question.file), 32).u16(question.from).bytes();
+      return new Writer()
+        .u8(14)
+        .string(question.room)
+        .fixed(key(question.author), 32)
+        .fixed(key(question.file), 32)
+        .u16(question.from)
+        .bytes();
     case 'summary':
       return new Writer().u8(15).string(question.room).u64(BigInt(question.next)).bytes();
     case 'tickets':

@@ -44,7 +44,13 @@ function readPerson(json: Json): Person | null {
   const time = (what: string) => count(field(json, what)) ?? 0;
   return key === null || name === null
     ? null
-    : { key, name, role: readRole(field(json, 'role')) ?? 'member', mutedUntilUs: time('muted_until_us'), bannedUntilUs: time('banned_until_us') };
+    : {
+        key,
+        name,
+        role: readRole(field(json, 'role')) ?? 'member',
+        mutedUntilUs: time('muted_until_us'),
+        bannedUntilUs: time('banned_until_us'),
+      };
 }
 
 /** The room in a replica's JSON; `null` if it is none. */
@@ -63,7 +69,10 @@ export function readRoom(json: Json): RoomInfo | null {
     access: field(json, 'access') === 'invite-only' ? 'invite-only' : 'public',
     direct: direct === undefined ? null : readPerson(direct),
     owner: text(field(json, 'owner')) ?? text(field(owners[0], 'key')),
-    moderators: [field(json, 'owner'), ...[...owners, ...list(field(json, 'moderators'))].map((one) => field(one, 'key'))].flatMap((key) => text(key) ?? []),
+    moderators: [
+      field(json, 'owner'),
+      ...[...owners, ...list(field(json, 'moderators'))].map((one) => field(one, 'key')),
+    ].flatMap((key) => text(key) ?? []),
     nextIndex: count(field(json, 'next_index')) ?? 0,
     members: count(field(json, 'members')) ?? 0,
     createdUs: count(field(json, 'created_us')) ?? 0,
@@ -99,9 +108,9 @@ export function readPeople(json: Json): Person[] {
     const person = readPerson(one);
     return person === null ? null : { ...person, bannedUntilUs: count(field(one, 'until_us')) ?? 0 };
   });
-  return [...new Map([...banned, ...people].filter((person) => person !== null).map((person) => [person.key, person])).values()].sort(
-    (a, b) => Number(a.bannedUntilUs > 0) - Number(b.bannedUntilUs > 0),
-  );
+  return [
+    ...new Map([...banned, ...people].filter((person) => person !== null).map((person) => [person.key, person])).values(),
+  ].sort((a, b) => Number(a.bannedUntilUs > 0) - Number(b.bannedUntilUs > 0));
 }
 
 /** Rooms by their newest message; one where nothing was said yet by its beginning. */

@@ -98,7 +98,13 @@ export class Source {
   /** Where a page of entries is to be had, at any replica. */
   async entriesPath(room: string, { before, after, limit }: Range): Promise<string> {
     if (this.version > 1) {
-      return this.#path({ kind: 'entries', room, limit, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) });
+      return this.#path({
+        kind: 'entries',
+        room,
+        limit,
+        ...(before === undefined ? {} : { before }),
+        ...(after === undefined ? {} : { after }),
+      });
     }
     const range = `${before === undefined ? '' : `&before=${before}`}${after === undefined ? '' : `&after=${after}`}`;
     return `/api/v1/rooms/${segment(room)}/messages?reader=${this.#reader}&limit=${limit}${range}`;
@@ -113,11 +119,14 @@ export class Source {
 
   /** What a replica wants to see of who deletes a demonstration's chat. */
   async wishToStartOver(): Promise<{ question?: string }> {
-    return this.version > 1 ? { question: await this.#question({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER }) } : {};
+    return this.version > 1
+      ? { question: await this.#question({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER }) }
+      : {};
   }
 
   async eventsPath(): Promise<string> {
-    const about = this.version > 1 ? `question=${await this.#question({ kind: 'my-rooms', seen: [], limit: 1 })}` : `reader=${this.#reader}`;
+    const about =
+      this.version > 1 ? `question=${await this.#question({ kind: 'my-rooms', seen: [], limit: 1 })}` : `reader=${this.#reader}`;
     return `/api/v1/events?${about}`;
   }
 
@@ -129,7 +138,9 @@ export class Source {
       return this.#listed();
     }
     const listed = this.#listed().catch(() => []);
-    const { json } = await this.#replicas.get(await this.#path({ kind: 'my-rooms', seen: seen.slice(0, MOST_SEEN), limit: MOST_ROOMS }));
+    const { json } = await this.#replicas.get(
+      await this.#path({ kind: 'my-rooms', seen: seen.slice(0, MOST_SEEN), limit: MOST_ROOMS }),
+    );
     const own = readSummaries(json);
     const isOwn = new Set(own.map(({ name }) => name));
     return [...own, ...(await listed).filter(({ name }) => !isOwn.has(name))];
@@ -186,12 +197,18 @@ export class Source {
     const { json } = await this.#replicas.get(await this.#path({ kind: 'ticket', key: ticket.publicKey }, ticket));
     const answer = field(field(json, 'answer'), 'ticket');
     const text = (value: Json | undefined) => (typeof value === 'string' ? value : '');
-    return { state: text(field(answer, 'state')), room: text(field(answer, 'room')), by: text(field(field(answer, 'by'), 'key')) };
+    return {
+      state: text(field(answer, 'state')),
+      room: text(field(answer, 'room')),
+      by: text(field(field(answer, 'by'), 'key')),
+    };
   }
 
   /** A part of a file's bytes, from this piece on. */
   async file(room: string, author: string, file: string, from: number, at: readonly Origin[]): Promise<Json> {
-    return field((await this.#replicas.get(await this.#path({ kind: 'file', room, author, file, from }), at)).json, 'answer') ?? null;
+    return (
+      field((await this.#replicas.get(await this.#path({ kind: 'file', room, author, file, from }), at)).json, 'answer') ?? null
+    );
   }
 }
 

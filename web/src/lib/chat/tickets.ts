@@ -30,7 +30,10 @@ export function readTickets(json: Json): Ticket[] {
     isUsedUp: field(ticket, 'state') === 'used-up',
     uses: count(field(ticket, 'uses')) ?? 0,
     untilUs: count(field(ticket, 'until_us')) ?? 0,
-    came: list(field(ticket, 'came')).map((guest) => ({ name: text(field(guest, 'name')), timeUs: count(field(guest, 'since_us')) ?? 0 })),
+    came: list(field(ticket, 'came')).map((guest) => ({
+      name: text(field(guest, 'name')),
+      timeUs: count(field(guest, 'since_us')) ?? 0,
+    })),
   }));
 }
 

@@ -100,7 +100,9 @@ export class Timeline {
   /** What people did to a message, but for what was taken back. */
   #effectsOn(index: number): Known[] {
     const effects = [...(this.#effects.get(index)?.values() ?? [])].sort((a, b) => a.entry.index - b.entry.index);
-    return effects.filter(({ entry }) => ![...(this.#effects.get(entry.index)?.values() ?? [])].some(({ content }) => content.kind === 'hidden'));
+    return effects.filter(
+      ({ entry }) => ![...(this.#effects.get(entry.index)?.values() ?? [])].some(({ content }) => content.kind === 'hidden'),
+    );
   }
 
   /** What stands here changed, or what was done to it; and so did what this was done to. */
@@ -135,7 +137,9 @@ export class Timeline {
       case 'file':
         return this.#message(entry, content);
       case 'unknown':
-        return content.isNote ? null : { ...this.#message(entry, { kind: 'text', text: '', reply: null, saidUs: null }), isUnknown: true };
+        return content.isNote
+          ? null
+          : { ...this.#message(entry, { kind: 'text', text: '', reply: null, saidUs: null }), isUnknown: true };
       default:
         return null;
     }
@@ -147,7 +151,11 @@ export class Timeline {
     const hidden = effects.find(({ content }) => content.kind === 'hidden');
     const isDeleted = entry.isHidden || hidden !== undefined;
     const edit = effects.findLast(
-      (one) => one.content.kind === 'edit' && one.entry.key === key && one.entry.timeUs - timeUs <= EDIT_US && (one.content.text !== '' || said.kind === 'file'),
+      (one) =>
+        one.content.kind === 'edit' &&
+        one.entry.key === key &&
+        one.entry.timeUs - timeUs <= EDIT_US &&
+        (one.content.text !== '' || said.kind === 'file'),
     );
     const text = edit?.content.kind === 'edit' ? edit.content.text : said.text;
     return {
@@ -185,7 +193,11 @@ function contentOfHidden(kind: string): Content {
 function reactions(effects: readonly Known[]): Reaction[] {
   const last = new Map<string, { symbol: string; key: string; isOn: boolean }>();
   for (const { entry, content } of effects) {
-    if (content.kind === 'reaction' && content.symbol !== '' && new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES) {
+    if (
+      content.kind === 'reaction' &&
+      content.symbol !== '' &&
+      new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES
+    ) {
       const name = `${entry.key} ${content.symbol}`;
       last.delete(name);
       last.set(name, { symbol: content.symbol, key: entry.key, isOn: content.isOn });

@@ -39,7 +39,12 @@ export function sentenceOf(vote: Heard, what: string, story: Story): string {
 /** To whom its signer said something else for the same place. */
 function othersOf(vote: Heard, story: Story): number[] {
   const isOther = (one: Heard) =>
-    one.by === vote.by && one.place === vote.place && one.view === vote.view && one.id !== vote.id && one.place >= 0 && isSealed(one) === isSealed(vote);
+    one.by === vote.by &&
+    one.place === vote.place &&
+    one.view === vote.view &&
+    one.id !== vote.id &&
+    one.place >= 0 &&
+    isSealed(one) === isSealed(vote);
   return [...new Set(story.record.filter(isOther).map(({ to }) => to))].filter((to) => to !== vote.by).sort((a, b) => a - b);
 }
 
@@ -50,7 +55,9 @@ export function judge(vote: Heard, story: Story): Judged {
     return { rule, isKept: true, how: `${signer} keeps it.` };
   }
   const heard = story.scene === 'trust' ? '' : `seals only what ${number(story.quorum)} have heard, and `;
-  const rule = isSealed(vote) ? `A replica ${heard}never seals two things for one place.` : 'A replica votes for one thing in each place.';
+  const rule = isSealed(vote)
+    ? `A replica ${heard}never seals two things for one place.`
+    : 'A replica votes for one thing in each place.';
   const others = othersOf(vote, story);
   if (others.length > 0) {
     const whom = `something else for replica${others.length === 1 ? '' : 's'} ${list(others)}`;

@@ -23,7 +23,13 @@ export const SCENES: Readonly<Record<Scene, { name: string; full: string }>> = {
 };
 
 export function tell(story: Story, step: Step, line: string): Said {
-  const { members, quorum, firstLeader: old, liars, honest } = { ...story, honest: story.members - story.liars.length - story.silent.length };
+  const {
+    members,
+    quorum,
+    firstLeader: old,
+    liars,
+    honest,
+  } = { ...story, honest: story.members - story.liars.length - story.silent.length };
   const { leader } = step;
   const liar = `Replica ${liars[0] ?? ''}`;
   const votes = `${capital(quorum)} equal votes`;
@@ -40,40 +46,98 @@ export function tell(story: Story, step: Step, line: string): Said {
   // Of those who decided first.
   const theirs = liars.filter((by) => ['s', 'x'].includes(step.seats[decided[0] ?? -1]?.[by] ?? '')).length;
   const said: Record<Moment, [what: string, why: string, proof?: 'line' | 'evidence']> = {
-    passed: liars.length > 1
-      ? [`Now ${number(liars.length)} of ${number(members)} lie.`, `They planned it together: each of their two stories begins with ${number(liars.length)} votes, and it takes ${number(quorum)}.`]
-      : [`Replica ${leader} leads, so it passes ${line} on.`, 'A replica is one machine’s copy of the chat. The leader gives the line its place, and may do no more. The clock below starts here.'],
-    heard: liars.length > 0
-      ? [`All have heard ${line}.`, `Now they vote, and ${liar.toLowerCase()} has something in mind.`]
-      : ['Each tells the others what it heard.', 'Had somebody heard something else, all would see it now.'],
-    sealing: [`Whoever heard it ${number(quorum)} times seals its vote.`, 'The vote is on disk before it leaves, so a power cut cannot undo it.'],
-    stands: liars.length > 0 && !isLieSeen
-      ? [`${votes}, and ${line} stands.`, `Whatever ${liar.toLowerCase()} says now comes too late.`, 'line']
-      : liars.length > 0
-      ? [`${liar} told two stories. ${sentence(line)} stands.`, `Cross out its votes: the others still count ${number(honest)}. ${tooMany} would leave ${number(quorum - (members - bearable - 1))} too few.`, 'evidence']
-      : [`${votes}, and ${line} stands.`, `Nobody alone can change it: another line would need ${number(quorum)} equal votes, too.${isLate ? ` The ${ordinal(quorum + 1)} was still on its way.` : ''}`, 'line'],
-    all: story.scene === 'leader'
-      ? [`${sentence(line)} stands as it was written.`, `Most had backed that version, so the new leader had to keep it. Replica ${old} never leads again.`, 'line']
-      : story.scene === 'dies'
-        ? [`${sentence(line)} arrived, once.`, isGone ? `${capital(honest)} are enough. Were one more missing, new lines would wait. When replica ${old} comes back, it learns what it missed.` : 'A leader can hold back what somebody writes for a moment, and no longer.', 'line']
-        : [`${capital(honest)} have it.`, `Somebody wrote one line, and ${number(honest)} machines now keep the same one.`, 'line'],
-    silent: isGone ? [`Replica ${old} fell silent.`, 'It led, so new lines wait for a moment.'] : [`Replica ${old} leads, and passes nothing on.`, `So ${line} waits for a moment.`],
+    passed:
+      liars.length > 1
+        ? [
+            `Now ${number(liars.length)} of ${number(members)} lie.`,
+            `They planned it together: each of their two stories begins with ${number(liars.length)} votes, and it takes ${number(quorum)}.`,
+          ]
+        : [
+            `Replica ${leader} leads, so it passes ${line} on.`,
+            'A replica is one machine’s copy of the chat. The leader gives the line its place, and may do no more. The clock below starts here.',
+          ],
+    heard:
+      liars.length > 0
+        ? [`All have heard ${line}.`, `Now they vote, and ${liar.toLowerCase()} has something in mind.`]
+        : ['Each tells the others what it heard.', 'Had somebody heard something else, all would see it now.'],
+    sealing: [
+      `Whoever heard it ${number(quorum)} times seals its vote.`,
+      'The vote is on disk before it leaves, so a power cut cannot undo it.',
+    ],
+    stands:
+      liars.length > 0 && !isLieSeen
+        ? [`${votes}, and ${line} stands.`, `Whatever ${liar.toLowerCase()} says now comes too late.`, 'line']
+        : liars.length > 0
+          ? [
+              `${liar} told two stories. ${sentence(line)} stands.`,
+              `Cross out its votes: the others still count ${number(honest)}. ${tooMany} would leave ${number(quorum - (members - bearable - 1))} too few.`,
+              'evidence',
+            ]
+          : [
+              `${votes}, and ${line} stands.`,
+              `Nobody alone can change it: another line would need ${number(quorum)} equal votes, too.${isLate ? ` The ${ordinal(quorum + 1)} was still on its way.` : ''}`,
+              'line',
+            ],
+    all:
+      story.scene === 'leader'
+        ? [
+            `${sentence(line)} stands as it was written.`,
+            `Most had backed that version, so the new leader had to keep it. Replica ${old} never leads again.`,
+            'line',
+          ]
+        : story.scene === 'dies'
+          ? [
+              `${sentence(line)} arrived, once.`,
+              isGone
+                ? `${capital(honest)} are enough. Were one more missing, new lines would wait. When replica ${old} comes back, it learns what it missed.`
+                : 'A leader can hold back what somebody writes for a moment, and no longer.',
+              'line',
+            ]
+          : [
+              `${capital(honest)} have it.`,
+              `Somebody wrote one line, and ${number(honest)} machines now keep the same one.`,
+              'line',
+            ],
+    silent: isGone
+      ? [`Replica ${old} fell silent.`, 'It led, so new lines wait for a moment.']
+      : [`Replica ${old} leads, and passes nothing on.`, `So ${line} waits for a moment.`],
     missed: isGone
       ? ['The others miss it.', 'Whoever has heard nothing for half a second says so.']
       : [`The others miss ${line}.`, 'It was sent to more than the leader. Whoever waits for it too long says so.'],
-    leads: liars.length > 0
-      ? [`The leader lied, so replica ${leader} leads now.`, `The others compared what they had heard. Replica ${old} had signed two versions of one line.`, 'evidence']
-      : [`${capital(quorum)} ${isGone ? 'missed' : 'gave up on'} replica ${old}, so replica ${leader} leads now.`, `It took ${duration(step.ms)}. A line that was under way is late, not lost: the new leader passes it on.`],
-    told: stands ? [`${liar} told two stories. ${sentence(line)} stands.`, alone, 'evidence'] : [`${liar} votes for two things.`, alone],
-    caught: ['The lie has a price.', `Both stories carry its signature, and everybody keeps that proof. ${liar} votes no more, and never leads.`, 'evidence'],
+    leads:
+      liars.length > 0
+        ? [
+            `The leader lied, so replica ${leader} leads now.`,
+            `The others compared what they had heard. Replica ${old} had signed two versions of one line.`,
+            'evidence',
+          ]
+        : [
+            `${capital(quorum)} ${isGone ? 'missed' : 'gave up on'} replica ${old}, so replica ${leader} leads now.`,
+            `It took ${duration(step.ms)}. A line that was under way is late, not lost: the new leader passes it on.`,
+          ],
+    told: stands
+      ? [`${liar} told two stories. ${sentence(line)} stands.`, alone, 'evidence']
+      : [`${liar} votes for two things.`, alone],
+    caught: [
+      'The lie has a price.',
+      `Both stories carry its signature, and everybody keeps that proof. ${liar} votes no more, and never leads.`,
+      'evidence',
+    ],
     versions: [
       `Replica ${old} leads, and gives out two versions.`,
       story.scene === 'trust'
         ? `These ${number(members)} machines trust each other, so a majority decides: ${number(quorum)} equal votes.`
         : 'None of the others knows that yet.',
     ],
-    compared: ['They show each other what they heard.', `Two versions, and replica ${old} signed both. That is a proof.`, 'evidence'],
-    waits: [`Here the promise ends. ${sentence(line)} waits.`, `${plural(honest, 'honest replica is', 'honest replicas are')} left, and it takes ${number(quorum)} equal votes. ${bears(members, bearable)}`],
+    compared: [
+      'They show each other what they heard.',
+      `Two versions, and replica ${old} signed both. That is a proof.`,
+      'evidence',
+    ],
+    waits: [
+      `Here the promise ends. ${sentence(line)} waits.`,
+      `${plural(honest, 'honest replica is', 'honest replicas are')} left, and it takes ${number(quorum)} equal votes. ${bears(members, bearable)}`,
+    ],
     misled: [
       `Replica ${decided[0] ?? ''} counts ${number(quorum)} equal votes.`,
       `${capital(theirs)} of them are the liars’, so it was enough to mislead ${machines(quorum - theirs)}.`,
@@ -112,7 +176,10 @@ export function ruleIn({ scene, members, quorum, liars, silent }: Story): { rule
   }
   const who = `${capital(left)} ${liars.length > 0 ? 'honest' : left === members ? 'vote' : 'left'}`;
   const spare = left - quorum;
-  return { rule, leaves: `${who}, ${spare < 0 ? `${number(-spare)} too few` : `${spare === 0 ? 'none' : number(spare)} to spare`}.` };
+  return {
+    rule,
+    leaves: `${who}, ${spare < 0 ? `${number(-spare)} too few` : `${spare === 0 ? 'none' : number(spare)} to spare`}.`,
+  };
 }
 
 function bears(members: number, bearable: number): string {
@@ -131,7 +198,11 @@ export function wishFor(leader: number, { silent }: Story): string {
 
 /** What the other shape stands for. */
 export function otherClaim(story: Story): string {
-  return story.scene === 'leader' || story.scene === 'trust' ? 'another version of it' : story.isOtherKnown ? 'another line in its place' : 'a line that nobody wrote';
+  return story.scene === 'leader' || story.scene === 'trust'
+    ? 'another version of it'
+    : story.isOtherKnown
+      ? 'another line in its place'
+      : 'a line that nobody wrote';
 }
 
 /** One sentence for the history. */
@@ -165,10 +236,14 @@ export function verdict(seats: readonly Seat[], story: Story, step: Step): { wor
     return { words: `${story.firstLeader} signed ■ and ▲`, kind: '' };
   }
   if (has('k') > 0) {
-    return has('k') >= quorum ? { words: `${has('k')} equal: ${step.leader} leads`, kind: 'ink' } : { words: `${has('k')} of ${quorum} miss it`, kind: '' };
+    return has('k') >= quorum
+      ? { words: `${has('k')} equal: ${step.leader} leads`, kind: 'ink' }
+      : { words: `${has('k')} of ${quorum} miss it`, kind: '' };
   }
   if (has('s') >= quorum || has('x') >= quorum) {
-    return has('s') >= quorum ? { words: `${has('s')} equal: it stands`, kind: 'ok' } : { words: `${has('x')} equal: it stands`, kind: 'bad' };
+    return has('s') >= quorum
+      ? { words: `${has('s')} equal: it stands`, kind: 'ok' }
+      : { words: `${has('x')} equal: it stands`, kind: 'bad' };
   }
   if (step.moment === 'waits') {
     return { words: `${Math.max(has('s'), has('h'))} equal: not enough`, kind: 'ink' };

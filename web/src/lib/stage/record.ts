@@ -36,10 +36,29 @@ export function readLine(line: string): Heard | null {
   if (word === undefined) {
     return null;
   }
-  const heard: Heard = { atUs: Number(at), from: Number(from), to: Number(to), word: 'OTHER', by: Number(from), view: 0, place: -1, id: '', hasLines: false, line };
+  const heard: Heard = {
+    atUs: Number(at),
+    from: Number(from),
+    to: Number(to),
+    word: 'OTHER',
+    by: Number(from),
+    view: 0,
+    place: -1,
+    id: '',
+    hasLines: false,
+    line,
+  };
   if (word === 'PROPOSE' || word === 'PREPARE' || word === 'COMMIT') {
     const [, view, place, id = '', by, batches] = BLOCK.exec(rest) ?? [];
-    return { ...heard, word, view: Number(view), place: Number(place), id, by: Number(by ?? from), hasLines: Number(batches ?? 0) > 0 };
+    return {
+      ...heard,
+      word,
+      view: Number(view),
+      place: Number(place),
+      id,
+      by: Number(by ?? from),
+      hasLines: Number(batches ?? 0) > 0,
+    };
   }
   if (word === 'SUSPECT') {
     const [, view, by] = VIEW.exec(rest) ?? [];
@@ -58,5 +77,7 @@ export function readLine(line: string): Heard | null {
 /** A whole trace, in the order in which things were heard. */
 export function readTrace(text: string): Heard[] {
   const heard = text.split('\n').flatMap((line) => readLine(line.trim()) ?? []);
-  return heard.filter(({ atUs, by, view, place }) => [atUs, by, view, place].every(Number.isSafeInteger)).sort((a, b) => a.atUs - b.atUs);
+  return heard
+    .filter(({ atUs, by, view, place }) => [atUs, by, view, place].every(Number.isSafeInteger))
+    .sort((a, b) => a.atUs - b.atUs);
 }

@@ -12,7 +12,25 @@ import type { Heard } from './record.ts';
  */
 export type Seat = '.' | '-' | 'h' | 's' | 'y' | 'x' | 'd' | 'k';
 export type Scene = 'agree' | 'dies' | 'lies' | 'leader' | 'two' | 'trust';
-export type Moment = 'passed' | 'heard' | 'sealing' | 'stands' | 'all' | 'silent' | 'missed' | 'leads' | 'told' | 'caught' | 'versions' | 'compared' | 'waits' | 'split' | 'believed' | 'apart' | 'late' | 'misled';
+export type Moment =
+  | 'passed'
+  | 'heard'
+  | 'sealing'
+  | 'stands'
+  | 'all'
+  | 'silent'
+  | 'missed'
+  | 'leads'
+  | 'told'
+  | 'caught'
+  | 'versions'
+  | 'compared'
+  | 'waits'
+  | 'split'
+  | 'believed'
+  | 'apart'
+  | 'late'
+  | 'misled';
 
 /** A message that arrives at this moment; `isLate` if it is still on its way. */
 export type Flight = { from: number; to: number; kind: Seat; isLate: boolean; vote: Heard };
@@ -87,13 +105,18 @@ class Telling {
   readonly #said = new Map<string, Set<string>>();
   readonly #mains = new Map<number, string>();
 
-  constructor(heard: readonly Heard[], readonly place: number, readonly members: number) {
+  constructor(
+    heard: readonly Heard[],
+    readonly place: number,
+    readonly members: number,
+  ) {
     this.quorum = Math.ceil((2 * members) / 3);
     const all = Array.from({ length: members }, (_, id) => id);
     this.votes = heard.filter((one) => isVote(one) && one.place === place);
     const [first, last] = [this.votes[0]?.atUs ?? heard.at(-1)?.atUs ?? 0, this.votes.at(-1)?.atUs ?? heard.at(-1)?.atUs ?? 0];
     const isNear = ({ atUs }: Heard) => atUs > first - BEFORE_US && atUs < last + AFTER_US;
-    const isAbout = (one: Heard) => (one.place === place ? isVote(one) : ['SUSPECT', 'ENTERED', 'EVIDENCE'].includes(one.word) && isNear(one));
+    const isAbout = (one: Heard) =>
+      one.place === place ? isVote(one) : ['SUSPECT', 'ENTERED', 'EVIDENCE'].includes(one.word) && isNear(one);
     const firstView = Math.min(...this.votes.map(({ view }) => view));
     // A block that is sealed under a later leader seals those before it.
     const above = heard.find((one) => one.word === 'COMMIT' && one.place > place && one.view > firstView && isNear(one));
@@ -108,7 +131,9 @@ class Telling {
     // Who was suspected may have spoken until shortly before.
     const suspicion = this.record.find(({ word }) => word === 'SUSPECT');
     const since = suspicion?.atUs ?? Math.max(first - SILENCE_US, heard[0]?.atUs ?? 0);
-    const speaking = new Set(heard.filter(({ from, to, atUs }) => from !== to && atUs >= since && atUs <= last).map(({ from }) => from));
+    const speaking = new Set(
+      heard.filter(({ from, to, atUs }) => from !== to && atUs >= since && atUs <= last).map(({ from }) => from),
+    );
     this.silent = all.filter((id) => !speaking.has(id) && !this.liars.includes(id));
     this.honest = all.filter((id) => speaking.has(id) && !this.liars.includes(id));
   }
@@ -123,7 +148,11 @@ class Telling {
     const known = this.#mains.get(view);
     const backed = this.votes.filter((vote) => vote.view === view && this.honest.includes(vote.by));
     const sealed = backed.filter(({ word }) => word === 'COMMIT');
-    const main = known ?? most((sealed.length > 0 ? sealed : backed).map(({ id }) => id)) ?? this.votes.find((vote) => vote.view === view)?.id ?? '';
+    const main =
+      known ??
+      most((sealed.length > 0 ? sealed : backed).map(({ id }) => id)) ??
+      this.votes.find((vote) => vote.view === view)?.id ??
+      '';
     this.#mains.set(view, main);
     return main;
   }
@@ -141,7 +170,9 @@ class Telling {
    * them.
    */
   counted(to: number, atUs: number): Heard[] {
-    const had = this.record.filter((one) => one.atUs <= atUs && (one.to === to || one.by === to) && one.word !== 'EVIDENCE' && one.word !== 'ENTERED');
+    const had = this.record.filter(
+      (one) => one.atUs <= atUs && (one.to === to || one.by === to) && one.word !== 'EVIDENCE' && one.word !== 'ENTERED',
+    );
     const votes = had.filter(isVote);
     const view = Math.max(-1, ...votes.map((vote) => vote.view));
     const missing = had.filter(({ word, view: missed }) => word === 'SUSPECT' && missed >= view);
@@ -155,7 +186,10 @@ class Telling {
     return Array.from({ length: this.members }, (_, by) => {
       const kinds = new Set(counted.filter((one) => one.by === by).map((one) => this.kind(one)));
       const has = (...wanted: Seat[]) => wanted.every((kind) => kinds.has(kind));
-      const seat = has('s', 'x') || (has('h', 'y') && !has('s') && !has('x')) ? 'd' : (['k', 's', 'x', 'h', 'y'] as const).find((kind) => kinds.has(kind));
+      const seat =
+        has('s', 'x') || (has('h', 'y') && !has('s') && !has('x'))
+          ? 'd'
+          : (['k', 's', 'x', 'h', 'y'] as const).find((kind) => kinds.has(kind));
       const isOut = this.silent.includes(by) || (this.liars.includes(by) && view > (this.votes[0]?.view ?? 0));
       return seat ?? (isOut ? '-' : '.');
     });
@@ -174,11 +208,15 @@ class Telling {
   }
 
   flights(moment: Moment, fromUs: number, atUs: number): Flight[] {
-    const isSeen = (one: Heard) => one.from !== one.to && this.honest.includes(one.to) && one.by === one.from && (isVote(one) || one.word === 'SUSPECT');
+    const isSeen = (one: Heard) =>
+      one.from !== one.to && this.honest.includes(one.to) && one.by === one.from && (isVote(one) || one.word === 'SUSPECT');
     const flight = (isLate: boolean) => (one: Heard) => ({ from: one.from, to: one.to, kind: this.kind(one), isLate, vote: one });
     const come = this.record.filter((one) => isSeen(one) && one.atUs > fromUs && one.atUs <= atUs).reverse();
     // What a liar says is worth seeing before all else.
-    const sorted = [...come.filter(({ from }) => this.liars.includes(from)), ...come.filter(({ from }) => !this.liars.includes(from))];
+    const sorted = [
+      ...come.filter(({ from }) => this.liars.includes(from)),
+      ...come.filter(({ from }) => !this.liars.includes(from)),
+    ];
     const late = moment === 'stands' ? this.record.filter((one) => isSeen(one) && one.word === 'COMMIT' && one.atUs > atUs) : [];
     const all = [...late.slice(0, 2).map(flight(true)), ...sorted.map(flight(false))];
     const isFirst = (one: Flight, at: number) => all.findIndex(({ from, to }) => from === one.from && to === one.to) === at;
@@ -206,38 +244,87 @@ function moments(telling: Telling, scene: Scene, startUs: number): [Moment, numb
   switch (scene) {
     case 'agree': {
       const sealing = votes.findLast(({ word, atUs }) => word === 'COMMIT' && atUs < (stands ?? 0))?.atUs ?? null;
-      return [['passed', passed], ['heard', heard], ['sealing', sealing], ['stands', stands], ['all', last]];
+      return [
+        ['passed', passed],
+        ['heard', heard],
+        ['sealing', sealing],
+        ['stands', stands],
+        ['all', last],
+      ];
     }
     case 'dies':
-      return [['silent', startUs], ['missed', record.find(({ word }) => word === 'SUSPECT')?.atUs ?? null], ['leads', leads], ['all', last]];
+      return [
+        ['silent', startUs],
+        ['missed', record.find(({ word }) => word === 'SUSPECT')?.atUs ?? null],
+        ['leads', leads],
+        ['all', last],
+      ];
     case 'lies': {
       const isOther = (one: Heard) => liars.includes(one.by) && honest.includes(one.to) && one.id !== telling.main(one.view);
       // Without the liar's votes: that is what the scene is about.
-      const without = telling.when(all, (seats) => count(seats.filter((_, by) => !liars.includes(by)), 's') >= quorum);
+      const without = telling.when(
+        all,
+        (seats) =>
+          count(
+            seats.filter((_, by) => !liars.includes(by)),
+            's',
+          ) >= quorum,
+      );
       const told = votes.find(isOther)?.atUs ?? null;
-      const both: [Moment, number | null][] = [['told', told], ['stands', without ?? stands]];
+      const both: [Moment, number | null][] = [
+        ['told', told],
+        ['stands', without ?? stands],
+      ];
       // A lie may come after the votes that decided.
       const isLate = told !== null && told > (without ?? stands ?? Infinity);
-      return [['heard', heard], ...(isLate ? both.reverse() : both), ['caught', record.find(({ word }) => word === 'EVIDENCE') === undefined ? null : end]];
+      return [
+        ['heard', heard],
+        ...(isLate ? both.reverse() : both),
+        ['caught', record.find(({ word }) => word === 'EVIDENCE') === undefined ? null : end],
+      ];
     }
     case 'leader':
-      return [['versions', passed], ['compared', telling.when(1, (seats) => count(seats, 'y') > 0 && count(seats, 'h') > 0)], ['leads', leads], ['all', last]];
+      return [
+        ['versions', passed],
+        ['compared', telling.when(1, (seats) => count(seats, 'y') > 0 && count(seats, 'h') > 0)],
+        ['leads', leads],
+        ['all', last],
+      ];
     case 'two': {
       const other = telling.when(1, (seats) => count(seats, 'x') >= quorum);
       return stands === null || other === null
-        ? [['passed', passed], ['waits', end]]
-        : [['passed', passed], ['misled', Math.min(stands, other)], ['split', Math.max(stands, other)]];
+        ? [
+            ['passed', passed],
+            ['waits', end],
+          ]
+        : [
+            ['passed', passed],
+            ['misled', Math.min(stands, other)],
+            ['split', Math.max(stands, other)],
+          ];
     }
     case 'trust': {
       const sides = telling.sides();
       const apart = Math.max(...sides);
       const late = record.find(({ word, atUs, to }) => word === 'EVIDENCE' && atUs > apart && honest.includes(to))?.atUs ?? null;
-      return [['versions', passed], ['believed', Math.min(...sides)], ['apart', apart], ['late', late]];
+      return [
+        ['versions', passed],
+        ['believed', Math.min(...sides)],
+        ['apart', apart],
+        ['late', late],
+      ];
     }
   }
 }
 
-const TELLING: Record<Scene, Moment> = { agree: 'stands', dies: 'leads', lies: 'stands', leader: 'leads', two: 'waits', trust: 'apart' };
+const TELLING: Record<Scene, Moment> = {
+  agree: 'stands',
+  dies: 'leads',
+  lies: 'stands',
+  leader: 'leads',
+  two: 'waits',
+  trust: 'apart',
+};
 
 /**
  * The story of the block at this place, or with `-1` of a change of leaders alone; `null` if the
@@ -247,7 +334,9 @@ export function storyOf(heard: readonly Heard[], place: number, members = 4): St
   const telling = new Telling(heard, place, members);
   const { votes, record, liars, silent, honest, quorum } = telling;
   // A lie that was told under a later leader had nothing to do with the change before it.
-  const suspicion = record.find((one) => one.word === 'SUSPECT' && (liars.length === 0 || votes.some(({ view }) => view <= one.view)));
+  const suspicion = record.find(
+    (one) => one.word === 'SUSPECT' && (liars.length === 0 || votes.some(({ view }) => view <= one.view)),
+  );
   const isChanged = suspicion !== undefined && record.some(({ word }) => word === 'ENTERED');
   const firstView = Math.min(suspicion?.view ?? Infinity, ...votes.map(({ view }) => view));
   const firstLeader = firstView % members;
@@ -256,17 +345,36 @@ export function storyOf(heard: readonly Heard[], place: number, members = 4): St
   }
   // One that leaves out what somebody wrote is replaced, too, and another one passes it on.
   const entered = record.find(({ word }) => word === 'ENTERED')?.atUs ?? 0;
-  const isIdle = votes.length > 0 && votes.every(({ view, atUs }) => view > firstView && atUs > entered) && (votes[0]?.atUs ?? 0) < entered + SILENCE_US;
+  const isIdle =
+    votes.length > 0 &&
+    votes.every(({ view, atUs }) => view > firstView && atUs > entered) &&
+    (votes[0]?.atUs ?? 0) < entered + SILENCE_US;
   const isReplaced = isChanged && (isIdle || silent.includes(firstLeader));
   const isSplit = members < LEAST_WITH_LIARS && telling.sides().length > 1;
-  const scene = isSplit ? 'trust' : liars.length + silent.length > members - quorum ? 'two' : liars.includes(firstLeader) && isChanged ? 'leader' : liars.length > 0 ? 'lies' : isReplaced ? 'dies' : 'agree';
-  const lastWord = silent.includes(firstLeader) ? (heard.findLast(({ from, to, atUs }) => from === firstLeader && to !== from && atUs < (suspicion?.atUs ?? 0))?.atUs ?? 0) : 0;
-  const startUs = scene === 'dies' ? Math.max(lastWord, (suspicion?.atUs ?? 0) - SILENCE_US) : (votes[0] ?? record[0])?.atUs ?? 0;
+  const scene = isSplit
+    ? 'trust'
+    : liars.length + silent.length > members - quorum
+      ? 'two'
+      : liars.includes(firstLeader) && isChanged
+        ? 'leader'
+        : liars.length > 0
+          ? 'lies'
+          : isReplaced
+            ? 'dies'
+            : 'agree';
+  const lastWord = silent.includes(firstLeader)
+    ? (heard.findLast(({ from, to, atUs }) => from === firstLeader && to !== from && atUs < (suspicion?.atUs ?? 0))?.atUs ?? 0)
+    : 0;
+  const startUs =
+    scene === 'dies' ? Math.max(lastWord, (suspicion?.atUs ?? 0) - SILENCE_US) : ((votes[0] ?? record[0])?.atUs ?? 0);
   const known = moments(telling, scene, startUs).filter((moment): moment is [Moment, number] => moment[1] !== null);
   // What had not happened before the next moment is left out.
   const ordered = known.filter(([, atUs], at) => known.slice(at + 1).every(([, later]) => atUs < later));
   const steps = ordered.map(([moment, atUs], at): Step => {
-    const entered = moment === 'leads' || moment === 'all' ? record.findLast((one) => one.word === 'ENTERED' && one.atUs <= atUs && honest.includes(one.to)) : undefined;
+    const entered =
+      moment === 'leads' || moment === 'all'
+        ? record.findLast((one) => one.word === 'ENTERED' && one.atUs <= atUs && honest.includes(one.to))
+        : undefined;
     return {
       moment,
       ms: (atUs - startUs) / 1_000,
@@ -284,11 +392,21 @@ export function storyOf(heard: readonly Heard[], place: number, members = 4): St
   const isOther = ({ id, view }: Heard) => id !== telling.main(view);
   const kept = isSplit ? honest.flatMap((by) => keptBy(by, heard, placesIn(heard), quorum)) : [];
   return {
-    scene, members, quorum, place, liars, silent, firstLeader, steps, record,
+    scene,
+    members,
+    quorum,
+    place,
+    liars,
+    silent,
+    firstLeader,
+    steps,
+    record,
     hasLines: votes.some(({ hasLines }) => hasLines),
     isLine: (vote) => !isOther(vote),
     isOtherKnown: votes.some((vote) => vote.word === 'PROPOSE' && isOther(vote)),
-    lies: votes.filter((vote) => vote.by === vote.from && telling.isLie(vote) && honest.includes(vote.to)).map((vote) => ({ by: vote.by, to: vote.to, isLine: !isOther(vote), atUs: vote.atUs })),
+    lies: votes
+      .filter((vote) => vote.by === vote.from && telling.isLie(vote) && honest.includes(vote.to))
+      .map((vote) => ({ by: vote.by, to: vote.to, isLine: !isOther(vote), atUs: vote.atUs })),
     kept: kept.map((one) => ({ ...one, isLine: one.place !== place || one.id === telling.main(firstView) })),
     telling: told < 0 ? steps.length - 1 : told,
     atUs: startUs,

@@ -66,12 +66,7 @@ export function commitDigest(header: Header, id: Uint8Array, replica: number): U
 }
 
 /** The digest of a REPLY's body. */
-export function replyDigest(
-  sequence: bigint,
-  id: Uint8Array,
-  resultRoot: Uint8Array,
-  replica: number,
-): Uint8Array {
+export function replyDigest(sequence: bigint, id: Uint8Array, resultRoot: Uint8Array, replica: number): Uint8Array {
   return digest(new Writer().u64(sequence).fixed(id, 32).fixed(resultRoot, 32).u16(replica).bytes());
 }
 
@@ -102,12 +97,5 @@ export function answerDigest(answer: Answer): Uint8Array {
 
 /** The leaf of an operation's result under the result root. */
 export function resultLeaf(request: Uint8Array, index: number, kind: ResultKind, answer: Answer): Uint8Array {
-  return leaf(
-    new Writer()
-      .fixed(request, 32)
-      .u32(index)
-      .u8(RESULT_KINDS.indexOf(kind))
-      .fixed(answerDigest(answer), 32)
-      .bytes(),
-  );
+  return leaf(new Writer().fixed(request, 32).u32(index).u8(RESULT_KINDS.indexOf(kind)).fixed(answerDigest(answer), 32).bytes());
 }

@@ -85,10 +85,7 @@ function fields(bytes: Uint8Array) {
     const checkpoints = [reader.u64(), reader.u64()];
     reader.u64(); // After how many blocks leaders take turns,
     reader.u64(); // and after how long: no receipt depends on it.
-    const members = reader.list(MOST_MEMBERS, (member) => ({
-      consensusKey: member.fixed(32),
-      linkKey: member.fixed(32),
-    }));
+    const members = reader.list(MOST_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
     reader.end();
     if (checkpoints.includes(0n) || mode === undefined) {
       throw new CommitteeError('its checkpoints or its mode are not allowed');

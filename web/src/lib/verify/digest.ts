@@ -30,8 +30,5 @@ export type Step = { side: 'left' | 'right'; sibling: Uint8Array };
 
 /** The root to which the steps lead from a leaf. */
 export function walk(from: Uint8Array, steps: readonly Step[]): Uint8Array {
-  return steps.reduce(
-    (at, step) => (step.side === 'left' ? node(step.sibling, at) : node(at, step.sibling)),
-    from,
-  );
+  return steps.reduce((at, step) => (step.side === 'left' ? node(step.sibling, at) : node(at, step.sibling)), from);
 }

@@ -66,14 +66,23 @@ async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean>
   const { approvals, signature, successorKey, record, statement, timeUs } = handover;
   const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
   const isAscending = approvals.every(({ replica }, at) => replica > (approvals[at - 1]?.replica ?? -1) && replica < ended.n);
-  if (signature === null || !isAscending || approvals.length < ended.quorum || !areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES))) {
+  if (
+    signature === null ||
+    !isAscending ||
+    approvals.length < ended.quorum ||
+    !areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES))
+  ) {
     return false;
   }
   const naming = digest(utf8('outvote/named'), successor.cluster);
   const checks = [
     isValid(successorKey, approvalBytes(ended, 0, 0n, naming), signature),
     ...approvals.map((one) =>
-      isValid(ended.members[one.replica]?.consensusKey ?? new Uint8Array(32), approvalBytes(ended, one.replica, timeUs, statement), one.signature),
+      isValid(
+        ended.members[one.replica]?.consensusKey ?? new Uint8Array(32),
+        approvalBytes(ended, one.replica, timeUs, statement),
+        one.signature,
+      ),
     ),
   ];
   return (await Promise.all(checks)).every((holds) => holds);
@@ -89,7 +98,11 @@ export function leadsFromCluster(handovers: readonly Uint8Array[], cluster: Uint
   return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).cluster, cluster), to);
 }
 
-async function leadsFrom(handovers: readonly Uint8Array[], isFirst: (committee: Uint8Array) => boolean, to: Uint8Array): Promise<boolean> {
+async function leadsFrom(
+  handovers: readonly Uint8Array[],
+  isFirst: (committee: Uint8Array) => boolean,
+  to: Uint8Array,
+): Promise<boolean> {
   let next = to;
   try {
     for (const handover of handovers.map(readHandover)) {

@@ -5,15 +5,7 @@
 
 import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { type Json, JsonError, parseJson } from '../json.ts';
-import {
-  commitDigest,
-  headerId,
-  MOST_BATCHES,
-  MOST_CONTROL_BYTES,
-  payloadLeaf,
-  replyDigest,
-  resultLeaf,
-} from './bodies.ts';
+import { commitDigest, headerId, MOST_BATCHES, MOST_CONTROL_BYTES, payloadLeaf, replyDigest, resultLeaf } from './bodies.ts';
 import type { Committee } from './committee.ts';
 import { MAX_DEPTH, type Step, walk } from './digest.ts';
 import { isValid } from './ed25519.ts';
@@ -146,9 +138,7 @@ async function checkBlock(proof: BlockProof, committee: Committee): Promise<Head
     commitDigest(last, id, replica),
   );
   if (!isCommitted) {
-    throw new ReceiptError(
-      `the block is not proven committed: it takes exactly ${committee.quorum} valid COMMIT signatures`,
-    );
+    throw new ReceiptError(`the block is not proven committed: it takes exactly ${committee.quorum} valid COMMIT signatures`);
   }
   return first;
 }
@@ -158,12 +148,7 @@ function isBounded(header: Header): boolean {
 }
 
 /** R6: f + 1 members signed a result root that covers this operation's own result. */
-async function checkReplies(
-  receipt: Receipt,
-  executed: Header,
-  block: Uint8Array,
-  committee: Committee,
-): Promise<void> {
+async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Array, committee: Committee): Promise<void> {
   const { operation, result } = receipt;
   if ('done' in result.answer && result.answer.done.length > MOST_ANSWER_BYTES) {
     throw new ReceiptError('the answer exceeds 1 MiB');
