@@ -1,10 +1,10 @@
 <script lang="ts">
-  import type { Anchor } from '../lib/anchor.ts';
+  import type { PinCheck } from '../lib/pinned-committee.ts';
   import { toHex } from '../lib/bytes.ts';
   import type { Json } from '../lib/json.ts';
   import { page } from '../state/page.svelte.ts';
 
-  let { change, cluster }: { change: Anchor & { kind: 'changed' }; cluster: Json } = $props();
+  let { change, cluster }: { change: PinCheck & { kind: 'changed' }; cluster: Json } = $props();
 </script>
 
 <main class="alone" role="alert">

@@ -7,7 +7,7 @@
   import { plural } from '../lib/words.ts';
   import { page } from '../state/page.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import { Sight } from '../state/sight.ts';
+  import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
   import { Viewport } from '../state/viewport.svelte.ts';
   import Empty from './Empty.svelte';
@@ -36,7 +36,7 @@
 
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
-  const sight = new Sight(untrack(() => room));
+  const visibleRows = new VisibleRows(untrack(() => room));
   let own = $derived(
     items
       .filter(({ key }) => key === page.chat?.me)
@@ -93,7 +93,7 @@
   /** What is in sight was read. */
   function look() {
     lookedAtMs = Date.now();
-    sight.look(viewport.shown, viewport.isMoving);
+    visibleRows.look(viewport.shown, viewport.isMoving);
     if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
       page.chat?.rooms.reading.saw(room.name, (viewport.isAtEnd ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1);
     }
@@ -193,7 +193,7 @@
   });
   $effect(() => () => {
     clearTimeout(resting);
-    sight.look([]);
+    visibleRows.look([]);
     room.isFollowed = true;
   });
 

@@ -54,7 +54,7 @@
       about={page.chat === null ? '' : worthOf(page.chat.committee)}
     >
       {#snippet more()}
-        <dt>Place</dt>
+        <dt>LineAddress</dt>
         <dd>line {line?.entry.position} of its block, number {index} in its room</dd>
       {/snippet}
     </Signatures>

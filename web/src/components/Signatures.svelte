@@ -1,20 +1,20 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { toHex } from '../lib/bytes.ts';
-  import type { Place } from '../lib/chat/content.ts';
+  import type { LineAddress } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
   import { formatJson, type Json } from '../lib/json.ts';
   import { within } from '../lib/machine-names.ts';
   import { saveBytes } from '../lib/save.ts';
   import { explanationOf } from '../lib/verify/conclusion.ts';
-  import type { Verdict } from '../lib/verify/receipt.ts';
+  import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
   import { capital, number } from '../lib/words.ts';
   import { page } from '../state/page.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
 
   /** Who signed, what that proves, and the proof itself. */
-  type Props = { verdict: Verdict; receipt: Json; about: string; line?: Place; more?: Snippet };
+  type Props = { verdict: VerifiedReceipt; receipt: Json; about: string; line?: LineAddress; more?: Snippet };
   let { verdict, receipt, about, line, more }: Props = $props();
   let committee = $derived(page.chat?.committee);
   /** In which block each liar was caught first. */

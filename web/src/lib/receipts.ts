@@ -6,7 +6,7 @@ import type { Json } from './json.ts';
 import { type Origin, Refusal, type Replicas } from './replicas.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
-import { type Verdict, verifyReceipt } from './verify/receipt.ts';
+import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 
 const AT_ONCE = 4;
 /**
@@ -18,7 +18,7 @@ const A_SECOND = 2;
 
 type Liar = { replica: number; why: string };
 export type Checked =
-  | { kind: 'checked'; verdict: Verdict; receipt: Json; liars?: Liar[] }
+  | { kind: 'checked'; verdict: VerifiedReceipt; receipt: Json; liars?: Liar[] }
   /**
    * Replicas answered, and nothing that they said proves this. The liars among them sent what is no
    * proof of anything.
@@ -52,7 +52,7 @@ export class ReceiptChecker {
   async check(
     { sequence, position }: { sequence: number; position: number },
     access: () => Promise<string>,
-    contradicts: (verdict: Verdict) => string | null,
+    contradicts: (verdict: VerifiedReceipt) => string | null,
     {
       from = this.#replicas.order(),
       isWanted,
@@ -73,7 +73,7 @@ export class ReceiptChecker {
     }
   }
 
-  async #ask(path: string, contradicts: (verdict: Verdict) => string | null, from: readonly Origin[]): Promise<Checked> {
+  async #ask(path: string, contradicts: (verdict: VerifiedReceipt) => string | null, from: readonly Origin[]): Promise<Checked> {
     const liars: Liar[] = [];
     let contradiction: string | undefined;
     let absent = 'no replica answers';

@@ -3,7 +3,7 @@
  * message that was in sight.
  */
 
-import type { Store } from './anchor.ts';
+import type { Store } from './pinned-committee.ts';
 
 export type Seen = ReadonlyMap<string, number>;
 

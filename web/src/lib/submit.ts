@@ -9,7 +9,7 @@ import { field, HEDGE_MS, type Origin, Refusal, type Replicas } from './replicas
 import type { SignedRequest } from './request.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
-import { type Verdict, verifyReceipt } from './verify/receipt.ts';
+import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 
 /** How long a request may take before it is called pending. */
 export const PATIENCE_MS = 12_000;
@@ -20,8 +20,8 @@ export const PATIENCE_MS = 12_000;
 const ASK_ALL_MS = 2_000;
 
 export type Outcome =
-  | { kind: 'agreed'; verdict: Verdict; receipt: Json }
-  | { kind: 'rejected'; code: string; reason: string; verdict: Verdict; receipt: Json }
+  | { kind: 'agreed'; verdict: VerifiedReceipt; receipt: Json }
+  | { kind: 'rejected'; code: string; reason: string; verdict: VerifiedReceipt; receipt: Json }
   /** Nobody proved an outcome in time; `why` is the last thing heard. */
   | { kind: 'pending'; why: string }
   /** A gateway claimed an outcome and its proof does not hold, and nobody proved another one. */
@@ -67,17 +67,17 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
  * Whether a request came to its end with this, and not only for now; the mirror of
  * `ResultKind::is_end`.
  */
-function isEnd({ kind, answer }: Verdict): boolean {
+function isEnd({ kind, answer }: VerifiedReceipt): boolean {
   const isPutOff = 'refused' in answer && answer.refused.code === 'too-many-new-sessions';
   return (kind === 'applied' || kind === 'refused') && !isPutOff;
 }
 
-function displaced(verdict: Verdict, receipt: Json): Outcome {
+function displaced(verdict: VerifiedReceipt, receipt: Json): Outcome {
   const reason = 'another request of yours took its turn; send it again';
   return { kind: 'rejected', code: 'nonce-reused', reason, verdict, receipt };
 }
 
-function proven(verdict: Verdict, receipt: Json): Heard {
+function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
   if (verdict.kind === 'held') {
     return { pending: 'it waits for an earlier one of yours' };
   }

@@ -5,7 +5,7 @@
 
 import { isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
 import { readRedeemed, whyOver } from '../lib/chat/tickets.ts';
-import { keeps } from '../lib/moving.ts';
+import { keeps } from '../lib/handover.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './page.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';

@@ -8,7 +8,7 @@ import type { Origin } from '../lib/replicas.ts';
 import { plural } from '../lib/words.ts';
 import type { Lines } from './lines.svelte.ts';
 import type { Proving } from './proving.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { RoomServices } from './room-services.ts';
 
 const PAGE = 100;
 /**
@@ -19,7 +19,7 @@ const LAG_MS = 3_000;
 export class Filling {
   readonly #room: string;
   readonly #lines: Lines;
-  readonly #around: Surroundings;
+  readonly #services: RoomServices;
   readonly #proving: Proving;
   /** Gaps that are being filled, by their lower end. */
   readonly #running = new Set<number>();
@@ -29,10 +29,10 @@ export class Filling {
    */
   #held: { origin: Origin; index: number; why: string } | null = null;
 
-  constructor(room: string, lines: Lines, around: Surroundings, proving: Proving) {
+  constructor(room: string, lines: Lines, services: RoomServices, proving: Proving) {
     this.#room = room;
     this.#lines = lines;
-    this.#around = around;
+    this.#services = services;
     this.#proving = proving;
   }
 
@@ -49,8 +49,8 @@ export class Filling {
 
   /** What a replica shows there; `null` if it does not answer, which is no word on anything. */
   async #ask(asked: Origin, range: { after?: number; before?: number }, limit = PAGE): Promise<Entry[] | null> {
-    const path = await this.#around.source.entriesPath(this.#room, { ...range, limit });
-    return this.#around.replicas.getFrom(asked, path).then(
+    const path = await this.#services.source.entriesPath(this.#room, { ...range, limit });
+    return this.#services.replicas.getFrom(asked, path).then(
       (json) => readEntries(json, this.#room),
       () => null,
     );
@@ -76,7 +76,7 @@ export class Filling {
     const edge = own.at(-1)?.index;
     const lacked = await this.#fillFromOthers({ after: gap.after, before: edge ?? gap.before }, origin, own);
     if (lacked > 0 && edge !== undefined) {
-      this.#around.cluster.catchLiar(origin.id, `it held back ${plural(lacked, 'line')} of ${this.#room}`);
+      this.#services.cluster.catchLiar(origin.id, `it held back ${plural(lacked, 'line')} of ${this.#room}`);
     }
     this.#running.delete(gap.after);
     const rest = gaps(this.#lines.indexes).find((other) => other.before === gap.before);
@@ -103,7 +103,7 @@ export class Filling {
     // can count.
     const wanted = page.before - Math.max(0, page.after + 1) - own.filter(({ index }) => index < page.before).length;
     const unproven: [Entry[], Origin][] = [];
-    for (const asked of this.#around.replicas.order().filter((other) => other.id !== origin.id)) {
+    for (const asked of this.#services.replicas.order().filter((other) => other.id !== origin.id)) {
       if (proven() >= wanted) {
         break;
       }
@@ -121,7 +121,7 @@ export class Filling {
    * replica that lags. What is written after the others were asked is held back by nobody.
    */
   async checkTail(origin: Origin): Promise<void> {
-    const { replicas, cluster } = this.#around;
+    const { replicas, cluster } = this.#services;
     const range = () => (this.#lines.newest < 0 ? {} : { after: this.#lines.newest });
     const isNewer = ({ index }: Entry) => index > this.#lines.newest;
     const others = replicas.order().filter((other) => other.id !== origin.id);
@@ -160,7 +160,7 @@ export class Filling {
 
   #forgive(): void {
     if (this.#held !== null) {
-      this.#around.cluster.forgive(this.#held.origin.id, this.#held.why);
+      this.#services.cluster.forgive(this.#held.origin.id, this.#held.why);
       this.#held = null;
     }
   }

@@ -1,6 +1,6 @@
 /** Keeps an open page up to date: it hears what one replica tells, and asks for the rest. */
 
-import { committeeIn } from '../lib/anchor.ts';
+import { committeeIn } from '../lib/pinned-committee.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { readEntry } from '../lib/chat/entries.ts';
 import { NEWEST_RULES } from '../lib/chat/source.ts';

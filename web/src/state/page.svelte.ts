@@ -1,7 +1,7 @@
 /** The page's whole state: from the first look at the committee to the open room. */
 
 import { lookOf, meant } from '../lib/alike.ts';
-import { type Anchor, anchor, COMMITTEE, trust } from '../lib/anchor.ts';
+import { type PinCheck, checkPin, COMMITTEE, trust } from '../lib/pinned-committee.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
@@ -10,7 +10,7 @@ import { home } from '../lib/home.ts';
 import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
 import { namesOf } from '../lib/machine-names.ts';
-import { clusterBefore, goAlong } from '../lib/moving.ts';
+import { clusterBefore, followHandover } from '../lib/handover.ts';
 import { Names } from '../lib/names.ts';
 import { ReceiptChecker } from '../lib/receipts.ts';
 import { different, field, type Origin, originsIn, otherLoopback, Replicas } from '../lib/replicas.ts';
@@ -45,7 +45,7 @@ const CALLED = 'outvote.called';
 export type Phase =
   | { kind: 'starting' }
   | { kind: 'failed'; why: string }
-  | { kind: 'alarm'; change: Anchor & { kind: 'changed' }; cluster: Json }
+  | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
   | { kind: 'ready' };
 
 /** What a page that is ready works with. */
@@ -91,9 +91,9 @@ export class Page {
       if (this.#moveToOwnAddress(cluster)) {
         return;
       }
-      await goAlong(cluster, localStorage);
+      await followHandover(cluster, localStorage);
       const isKnown = localStorage.getItem(COMMITTEE) !== null;
-      const found = anchor(cluster, localStorage);
+      const found = checkPin(cluster, localStorage);
       if (found.kind === 'changed') {
         this.phase = { kind: 'alarm', change: found, cluster };
         return;

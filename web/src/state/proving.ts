@@ -8,9 +8,9 @@ import { decodeContent } from '../lib/chat/content.ts';
 import { contradiction, type Entry, isNote, isSame, isSamePlace, provenEntry, readEntries } from '../lib/chat/entries.ts';
 import type { Checked, ReceiptChecker } from '../lib/receipts.ts';
 import type { Origin } from '../lib/replicas.ts';
-import type { Verdict } from '../lib/verify/receipt.ts';
+import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
 import type { Line, Lines } from './lines.svelte.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { RoomServices } from './room-services.ts';
 
 type How = Parameters<ReceiptChecker['check']>[3];
 
@@ -23,7 +23,7 @@ const [FIRST_WAIT_MS, MOST_WAIT_MS] = [2_000, 60_000];
 export class Proving {
   readonly #room: string;
   readonly #lines: Lines;
-  readonly #around: Surroundings;
+  readonly #services: RoomServices;
   /** Places for which a proof is sought, because replicas show different things there. */
   readonly #contested = new Set<number>();
   /** Rows in sight, by how many show them. */
@@ -33,10 +33,10 @@ export class Proving {
   #againMs = FIRST_WAIT_MS;
   #again: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(room: string, lines: Lines, around: Surroundings) {
+  constructor(room: string, lines: Lines, services: RoomServices) {
     this.#room = room;
     this.#lines = lines;
-    this.#around = around;
+    this.#services = services;
   }
 
   /**
@@ -71,11 +71,11 @@ export class Proving {
     }
     line.check = { kind: 'checking' };
     const { entry, from } = line;
-    const others: { verdict: Verdict; why: string }[] = [];
+    const others: { verdict: VerifiedReceipt; why: string }[] = [];
     const check = await this.#receipt(
       entry,
       (verdict) => {
-        const why = contradiction(entry, verdict, this.#around.checker.blocksBefore);
+        const why = contradiction(entry, verdict, this.#services.checker.blocksBefore);
         if (why !== null) {
           others.push({ verdict, why });
         }
@@ -101,7 +101,7 @@ export class Proving {
       }, this.#againMs);
     }
     for (const liar of check.kind === 'absent' ? [] : (check.liars ?? [])) {
-      this.#around.cluster.catchLiar(
+      this.#services.cluster.catchLiar(
         liar.replica,
         `asked for the proof of a line of ${this.#room}, it sent what is none: ${liar.why}`,
       );
@@ -122,7 +122,7 @@ export class Proving {
    * than can lie.
    */
   async #compare({ entry, from }: Line, check: Checked): Promise<void> {
-    const { replicas, source, cluster } = this.#around;
+    const { replicas, source, cluster } = this.#services;
     const path = await source.entriesPath(this.#room, { after: entry.index - 1, before: entry.index + 1, limit: 1 });
     const answers = (await replicas.getAll(path)).map(({ json }) =>
       readEntries(json, this.#room).find(({ index }) => index === entry.index),
@@ -145,8 +145,8 @@ export class Proving {
     this.#absent.splice(0).forEach((line) => void this.check(line));
   }
 
-  #receipt(entry: Entry, contradicts: (verdict: Verdict) => string | null, how: How = {}): Promise<Checked> {
-    const { checker, source } = this.#around;
+  #receipt(entry: Entry, contradicts: (verdict: VerifiedReceipt) => string | null, how: How = {}): Promise<Checked> {
+    const { checker, source } = this.#services;
     // Replicas write notes themselves: what is proven is the operation behind one, which is no
     // entry.
     const access = () => (isNote(entry) ? Promise.resolve('') : source.receiptAccess(entry.room, entry.index));
@@ -157,7 +157,7 @@ export class Proving {
    * The line was disproved: what is proven to stand in its place takes it, and until then nothing
    * does.
    */
-  async #mend(line: Line, from: number | null, there?: Verdict, waitMs = FIRST_WAIT_MS): Promise<void> {
+  async #mend(line: Line, from: number | null, there?: VerifiedReceipt, waitMs = FIRST_WAIT_MS): Promise<void> {
     const { entry } = line;
     const now = this.#lines.at(entry.index);
     if (now !== line) {
@@ -170,14 +170,14 @@ export class Proving {
     this.#lines.hide(entry.index);
     const proven = there === undefined ? null : provenEntry(there);
     if (proven !== null) {
-      const check = await this.#receipt(proven, (verdict) => contradiction(proven, verdict, this.#around.checker.blocksBefore));
+      const check = await this.#receipt(proven, (verdict) => contradiction(proven, verdict, this.#services.checker.blocksBefore));
       if (check.kind === 'checked') {
         this.#lines.prove(proven, check);
         this.outvoted(from, entry.index);
         return;
       }
     }
-    const { replicas, source } = this.#around;
+    const { replicas, source } = this.#services;
     const path = await source.entriesPath(this.#room, { after: entry.index - 1, before: entry.index + 1, limit: 1 });
     for (const origin of replicas.order().filter(({ id }) => id !== from)) {
       const shown = await replicas.getFrom(origin, path).then(
@@ -196,7 +196,7 @@ export class Proving {
   /** This replica showed something else than what is proven to stand there. */
   outvoted(replica: number | null, index: number): void {
     if (replica !== null) {
-      this.#around.cluster.catchLiar(replica, `it showed another line ${index} of ${this.#room} than the proven one`);
+      this.#services.cluster.catchLiar(replica, `it showed another line ${index} of ${this.#room} than the proven one`);
     }
   }
 
@@ -231,7 +231,7 @@ export class Proving {
       }
       const check = await this.#receipt(
         entry,
-        (verdict) => contradiction(entry, verdict, this.#around.checker.blocksBefore),
+        (verdict) => contradiction(entry, verdict, this.#services.checker.blocksBefore),
         from === undefined ? {} : { from: [from] },
       );
       if (check.kind !== 'checked') {

@@ -9,7 +9,7 @@ import type { Origin } from '../lib/replicas.ts';
 import { Filling } from './filling.ts';
 import { Lines } from './lines.svelte.ts';
 import { Proving } from './proving.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { RoomServices } from './room-services.ts';
 import type { Upload } from './upload.svelte.ts';
 
 /** Entries asked for when a room is opened. */
@@ -59,7 +59,7 @@ export class Room {
   #aside = '';
   /** Messages on their way to the outbox. */
   #held: readonly Written[] = [];
-  readonly #around: Surroundings;
+  readonly #services: RoomServices;
   readonly #filling: Filling;
   /**
    * How many entries the list of rooms counted when they were last asked for because of that. It
@@ -73,11 +73,11 @@ export class Room {
   #reaching = 0;
   #earlier: Promise<void> | null = null;
 
-  constructor(name: string, around: Surroundings) {
+  constructor(name: string, services: RoomServices) {
     this.name = name;
-    this.#around = around;
-    this.proving = new Proving(name, this.lines, around);
-    this.#filling = new Filling(name, this.lines, around, this.proving);
+    this.#services = services;
+    this.proving = new Proving(name, this.lines, services);
+    this.#filling = new Filling(name, this.lines, services, this.proving);
     ({ text: this.#draft, reply: this.#reply } = readDraft(name, sessionStorage));
   }
 
@@ -172,7 +172,7 @@ export class Room {
    * asked whether there is more.
    */
   async refresh(after?: number, isThorough = true): Promise<void> {
-    const { replicas, source } = this.#around;
+    const { replicas, source } = this.#services;
     // Until a page was had, the newest one is asked for, even if single entries arrived on their
     // own.
     const last = after ?? (this.isLoaded ? this.lines.newest : undefined);
@@ -250,7 +250,7 @@ export class Room {
     }
     this.isLoading = true;
     try {
-      const { replicas, source } = this.#around;
+      const { replicas, source } = this.#services;
       // Small pages are taken without a halt while somebody scrolls.
       const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MOST : PAGE;
       const { json, origin } = await replicas.get(await source.entriesPath(this.name, { before: first, limit }));
@@ -288,7 +288,7 @@ export class Room {
   /** Entries that a replica showed. */
   add(entries: readonly Entry[], origin: Origin): void {
     const own = entries.filter(({ room }) => room === this.name);
-    own.forEach(({ timeUs }) => this.#around.source.saw(timeUs));
+    own.forEach(({ timeUs }) => this.#services.source.saw(timeUs));
     this.lines.add(own, origin.id).forEach((entry) => void this.proving.contest(entry, origin));
     this.#filling.fillAll(origin);
     if (this.isFollowed && this.#reaching === 0 && this.items.length > MOST_KEPT && !this.#filling.isRunning) {

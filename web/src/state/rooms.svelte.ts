@@ -9,7 +9,7 @@ import { Timeline } from '../lib/chat/timeline.ts';
 import type { Origin, Replicas } from '../lib/replicas.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { RoomServices } from './room-services.ts';
 
 /**
  * Rooms whose newest message is asked for one by one, where replicas do not list it, or something
@@ -27,7 +27,7 @@ export class Rooms {
   /** The title of the room that the visitor was put out of just now. */
   lost = $state('');
   readonly reading: Reading;
-  readonly #around: Surroundings;
+  readonly #services: RoomServices;
   readonly #source: Source;
   readonly #replicas: Replicas;
   readonly #me: string;
@@ -35,10 +35,10 @@ export class Rooms {
   /** What somebody else said, as soon as it is heard of. */
   readonly #onNews: (room: RoomInfo, entry: Entry) => void;
 
-  constructor(around: Surroundings, reading: Reading, me: string, onNews: (room: RoomInfo, entry: Entry) => void) {
-    this.#around = around;
-    this.#source = around.source;
-    this.#replicas = around.replicas;
+  constructor(services: RoomServices, reading: Reading, me: string, onNews: (room: RoomInfo, entry: Entry) => void) {
+    this.#services = services;
+    this.#source = services.source;
+    this.#replicas = services.replicas;
     this.reading = reading;
     this.#me = me;
     this.#onNews = onNews;
@@ -54,7 +54,7 @@ export class Rooms {
   }
 
   room(name: string): Room {
-    const room = this.#rooms.get(name) ?? new Room(name, this.#around);
+    const room = this.#rooms.get(name) ?? new Room(name, this.#services);
     this.#rooms.set(name, room);
     return room;
   }
@@ -144,7 +144,7 @@ export class Rooms {
     this.#rooms.get(entry.room)?.add([entry], origin);
     const content = decodeContent(entry.content);
     if (content.kind === 'hidden') {
-      this.#around.index.drop(entry.room, content.index);
+      this.#services.index.drop(entry.room, content.index);
     }
     const room = this.info(entry.room);
     if (room === undefined || entry.index < room.nextIndex) {
@@ -212,7 +212,7 @@ export class Rooms {
 
   /** The visitor left it. */
   forget(name: string): void {
-    this.#around.index.forget(name);
+    this.#services.index.forget(name);
     this.#rooms.delete(name);
     this.list = this.list.filter((room) => room.name !== name);
     if (this.current?.name === name) {

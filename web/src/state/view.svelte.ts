@@ -3,7 +3,7 @@
  * browser's Back leads to the one before.
  */
 
-import type { Place } from '../lib/chat/content.ts';
+import type { LineAddress } from '../lib/chat/content.ts';
 
 export type Dialog =
   | { kind: 'search' | 'new-room' | 'profile' }
@@ -18,9 +18,9 @@ export type Panel = 'details' | 'stage';
 export const PHONE = '(max-width: 719px)';
 
 /** What an entry of the browser's history remembers. */
-type Entry = { panel: Panel | null; isOpening?: boolean };
+type HistoryState = { panel: Panel | null; isOpening?: boolean };
 
-const entry = () => history.state as Entry | null;
+const entry = () => history.state as HistoryState | null;
 
 export class View {
   dialog = $state.raw<Dialog | null>(null);
@@ -28,18 +28,18 @@ export class View {
   /** What the Stage begins with, such as `agree`; `null` for its first scene. */
   scene = $state.raw<string | null>(null);
   /** The message of which the Stage is to show the votes: its proof led there. */
-  line = $state.raw<Place | null>(null);
+  line = $state.raw<LineAddress | null>(null);
   /** Whether the machines behind the chip are shown. */
   isAskingMachines = $state(false);
   /** The message to which a room is to lead once it is open, as from a search. */
-  target = $state.raw<Place | null>(null);
+  target = $state.raw<LineAddress | null>(null);
   /** On a phone: whether the list of rooms is seen, and not a room. */
   isAtList = $state(true);
 
-  open(panel: Panel, scene: string | null = null, line: Place | null = null): void {
+  open(panel: Panel, scene: string | null = null, line: LineAddress | null = null): void {
     [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
     // Back closes it.
-    history.pushState({ panel, isOpening: true } satisfies Entry, '');
+    history.pushState({ panel, isOpening: true } satisfies HistoryState, '');
   }
 
   close(): void {
@@ -55,7 +55,7 @@ export class View {
   /** Leads to another address of the page. What is open beside the conversation stays open. */
   go(address: string): void {
     this.panel = matchMedia(PHONE).matches ? null : this.panel;
-    history.pushState({ panel: this.panel } satisfies Entry, '', address);
+    history.pushState({ panel: this.panel } satisfies HistoryState, '', address);
   }
 
   /** Closes the dialog as Escape does: the browser gives the keyboard back to what opened it. */

@@ -9,12 +9,12 @@ import { contentOfText } from '../../src/lib/chat/content.ts';
 import { createRoom, ENTRIES, lines, openMachines, post, reload, texts } from '../support/page.ts';
 import { test } from '../support/real.ts';
 
-type Entry = { index: number; content: string } & Record<string, unknown>;
-type Lie = (entries: Entry[]) => Entry[];
+type ShownLine = { index: number; content: string } & Record<string, unknown>;
+type Lie = (entries: ShownLine[]) => ShownLine[];
 
 const SAID = ['one', 'two', 'three'];
 const invented = toHex(contentOfText('never said'));
-const last = (entries: Entry[]) => entries.at(-1) as Entry;
+const last = (entries: ShownLine[]) => entries.at(-1) as ShownLine;
 
 /** What the proxy does to each page of entries, and whether that convicts the replica behind it. */
 const LIES: Record<string, { lie: Lie; isCaught: boolean }> = {
@@ -40,7 +40,7 @@ const LIES: Record<string, { lie: Lie; isCaught: boolean }> = {
 
 async function tamper(route: Route, lie: Lie): Promise<void> {
   const response = await route.fetch();
-  const body = (await response.json()) as { answer?: { entries?: Entry[] } };
+  const body = (await response.json()) as { answer?: { entries?: ShownLine[] } };
   if (body.answer?.entries !== undefined) {
     body.answer.entries = lie(body.answer.entries);
   }

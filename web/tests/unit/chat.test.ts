@@ -10,7 +10,7 @@ import { latestFirst, readPeople, readRooms } from '../../src/lib/chat/rooms.ts'
 import { Source } from '../../src/lib/chat/source.ts';
 import { type Json, parseJson } from '../../src/lib/json.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
-import type { Verdict } from '../../src/lib/verify/receipt.ts';
+import type { VerifiedReceipt } from '../../src/lib/verify/receipt.ts';
 
 const key = new Uint8Array(32).fill(0xab);
 
@@ -162,7 +162,7 @@ test('members are read, and what lacks a field is none', () => {
   assert.deepEqual(readPeople(parseJson('{}')), []);
 });
 
-function verdict(change: Partial<Verdict> = {}): Verdict {
+function verdict(change: Partial<VerifiedReceipt> = {}): VerifiedReceipt {
   return {
     sequence: 12n,
     timeUs: 1_790_000_000_000_000n,

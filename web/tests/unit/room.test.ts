@@ -8,7 +8,7 @@ import { type Entry, readEntries } from '../../src/lib/chat/entries.ts';
 import { Source } from '../../src/lib/chat/source.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
-import type { Surroundings } from '../../src/state/surroundings.ts';
+import type { RoomServices } from '../../src/state/room-services.ts';
 import { Room } from '../../src/state/room.svelte.ts';
 import type { Upload } from '../../src/state/upload.svelte.ts';
 
@@ -55,7 +55,7 @@ function opened(stored: readonly Entry[]) {
   });
   const signer = { publicKey: new Uint8Array(32), sign: () => Promise.resolve(new Uint8Array(64)) };
   const source = new Source(replicas, signer, new Uint8Array(32));
-  return { room: new Room('lobby', { replicas, source } as Surroundings), asked };
+  return { room: new Room('lobby', { replicas, source } as RoomServices), asked };
 }
 
 test('who is led far back gets there, whoever is led elsewhere meanwhile', async () => {

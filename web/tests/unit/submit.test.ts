@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
-import { anchor, committeeIn, trust } from '../../src/lib/anchor.ts';
+import { checkPin, committeeIn, trust } from '../../src/lib/pinned-committee.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { backed, Names } from '../../src/lib/names.ts';
 import { backedNonce, freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
@@ -279,14 +279,14 @@ const shown = (of: typeof cluster, more: Record<string, unknown> = {}) =>
 test('the committee of the first visit is pinned, and another one is an alarm until it is trusted', () => {
   const pinned = store();
   const other = makeCluster('usurper');
-  assert.equal(anchor(shown(cluster), pinned).kind, 'pinned');
-  const again = anchor(shown(cluster), pinned);
+  assert.equal(checkPin(shown(cluster), pinned).kind, 'pinned');
+  const again = checkPin(shown(cluster), pinned);
   assert.ok(again.kind === 'pinned' && !again.isNew);
-  assert.equal(anchor(shown(other), pinned).kind, 'changed');
-  assert.equal(anchor(shown(cluster), pinned).kind, 'pinned');
+  assert.equal(checkPin(shown(other), pinned).kind, 'changed');
+  assert.equal(checkPin(shown(cluster), pinned).kind, 'pinned');
   trust(shown(other), pinned);
-  assert.equal(anchor(shown(other), pinned).kind, 'pinned');
-  assert.equal(anchor(shown(cluster), pinned).kind, 'changed');
+  assert.equal(checkPin(shown(other), pinned).kind, 'pinned');
+  assert.equal(checkPin(shown(cluster), pinned).kind, 'changed');
 });
 
 test('a replica whose words about its committee contradict it is refused', () => {

@@ -7,7 +7,7 @@ import { BorshError, Reader, Writer } from '../borsh.ts';
 import { fromHex, toHex } from '../bytes.ts';
 
 /** A message in some room. */
-export type Place = { room: string; index: number };
+export type LineAddress = { room: string; index: number };
 export type Text = {
   kind: 'text';
   text: string;
@@ -15,7 +15,7 @@ export type Text = {
   /** When it was said elsewhere, by a clock there, if it was imported. */
   saidUs: number | null;
   /** The message that this text reports to a moderator. */
-  reported?: Place | null;
+  reported?: LineAddress | null;
 };
 export type File = Omit<Text, 'kind' | 'reported'> & {
   kind: 'file';
@@ -46,7 +46,7 @@ const MOST_BYTES = 64 * 1024;
 const text = (reader: Reader) => reader.string(MOST_BYTES);
 const number = (reader: Reader) => Number(reader.u64());
 
-const place = (reader: Reader): Place => ({ room: text(reader), index: number(reader) });
+const place = (reader: Reader): LineAddress => ({ room: text(reader), index: number(reader) });
 
 /** The field that only reports have. What cannot be read as one is of a later version. */
 function reportedIn(reader: Reader): Pick<Text, 'reported'> {

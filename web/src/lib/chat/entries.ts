@@ -7,7 +7,7 @@ import { Reader } from '../borsh.ts';
 import { toHex } from '../bytes.ts';
 import { count, type Json } from '../json.ts';
 import { field } from '../replicas.ts';
-import type { Verdict } from '../verify/receipt.ts';
+import type { VerifiedReceipt } from '../verify/receipt.ts';
 import { contentOfText, decodeContent, FIRST_NOTE } from './content.ts';
 import { decodeCause, decodeWritten } from './operations.ts';
 
@@ -140,7 +140,7 @@ export function readRegistered(answer: Uint8Array): string | null {
 }
 
 /** Where the entry that a proof is about landed; `null` if it is about none. */
-function landed(verdict: Verdict): Posted | null {
+function landed(verdict: VerifiedReceipt): Posted | null {
   return verdict.kind === 'applied' && 'done' in verdict.answer ? readPosted(verdict.answer.done) : null;
 }
 
@@ -148,13 +148,13 @@ function landed(verdict: Verdict): Posted | null {
  * Whether a proof is about this very place of the room: then whoever shows something else there
  * made it up.
  */
-export function isSamePlace(entry: Pick<Entry, 'room' | 'index'>, verdict: Verdict): boolean {
+export function isSamePlace(entry: Pick<Entry, 'room' | 'index'>, verdict: VerifiedReceipt): boolean {
   const posted = landed(verdict);
   return posted !== null && posted.room === entry.room && posted.index === entry.index;
 }
 
 /** The entry that a proof is about, whatever replicas say; `null` if it is about none. */
-export function provenEntry(verdict: Verdict, author = ''): Entry | null {
+export function provenEntry(verdict: VerifiedReceipt, author = ''): Entry | null {
   const [written, posted] = [decodeWritten(verdict.payload), landed(verdict)];
   return written === null || posted === null
     ? null
@@ -182,7 +182,7 @@ export function isNote({ content }: Pick<Entry, 'content'>): boolean {
  * Why a proof, sound in itself, does not prove this entry; `null` if it does. `blocksBefore` were
  * ordered by earlier committees.
  */
-export function contradiction(entry: Entry, verdict: Verdict, blocksBefore = 0): string | null {
+export function contradiction(entry: Entry, verdict: VerifiedReceipt, blocksBefore = 0): string | null {
   if (isNote(entry)) {
     return noteContradiction(entry, verdict, blocksBefore);
   }
@@ -203,7 +203,7 @@ export function contradiction(entry: Entry, verdict: Verdict, blocksBefore = 0):
 }
 
 /** A note is what replicas wrote because of an operation: that is what can be proven. */
-function noteContradiction(entry: Entry, verdict: Verdict, blocksBefore: number): string | null {
+function noteContradiction(entry: Entry, verdict: VerifiedReceipt, blocksBefore: number): string | null {
   const cause = verdict.kind === 'applied' && 'done' in verdict.answer ? decodeCause(verdict.payload) : null;
   const note = decodeContent(entry.content);
   const isItsCause =

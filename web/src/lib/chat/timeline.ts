@@ -4,7 +4,7 @@
  * mirror of the terminal's `Timeline`, with the same test vectors.
  */
 
-import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type Place, type Text } from './content.ts';
+import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type LineAddress, type Text } from './content.ts';
 import type { Entry } from './entries.ts';
 
 /** How long authors may change what they wrote. */
@@ -32,7 +32,7 @@ export type MessageItem = {
   reactions: readonly Reaction[];
   notify: readonly string[];
   /** The message that it reports to a moderator. */
-  reported: Place | null;
+  reported: LineAddress | null;
   /** Of a kind that this version does not know. */
   isUnknown: boolean;
 };

@@ -26,7 +26,7 @@ const MOST_ANSWER_BYTES = 1024 * 1024;
 const MOST_FILE_BYTES = 16 * 1024 * 1024;
 
 /** What a sound receipt says. */
-export type Verdict = {
+export type VerifiedReceipt = {
   sequence: bigint;
   timeUs: bigint;
   /** The block that ordered it: the same, unless it had to wait for an earlier nonce. */
@@ -51,7 +51,7 @@ export type Verdict = {
 };
 
 /** The same for a receipt's file, as somebody hands it in. */
-export async function verifyReceiptText(text: string, committee: Committee): Promise<Verdict> {
+export async function verifyReceiptText(text: string, committee: Committee): Promise<VerifiedReceipt> {
   if (text.length > MOST_FILE_BYTES || utf8(text).length > MOST_FILE_BYTES) {
     throw new ReceiptError('it is longer than any receipt');
   }
@@ -65,7 +65,7 @@ export async function verifyReceiptText(text: string, committee: Committee): Pro
 }
 
 /** Checks a receipt. Throws a `ReceiptError` that names the first thing that does not hold. */
-export async function verifyReceipt(json: Json, committee: Committee): Promise<Verdict> {
+export async function verifyReceipt(json: Json, committee: Committee): Promise<VerifiedReceipt> {
   const receipt = readReceipt(json);
   if (!areEqual(receipt.cluster, committee.cluster)) {
     throw new ReceiptError(`it is a receipt of another cluster, ${toHex(receipt.cluster)}`);
@@ -85,7 +85,7 @@ export async function verifyReceipt(json: Json, committee: Committee): Promise<V
   return verdict(receipt, ordered, executed, block);
 }
 
-function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uint8Array): Verdict {
+function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uint8Array): VerifiedReceipt {
   const { operation, result } = receipt;
   return {
     sequence: executed.sequence,

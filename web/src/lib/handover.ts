@@ -3,7 +3,7 @@
  * its key, its name and what it has read.
  */
 
-import { COMMITTEE, type Store } from './anchor.ts';
+import { COMMITTEE, type Store } from './pinned-committee.ts';
 import { areEqual, fromHex, toHex } from './bytes.ts';
 import { transact } from './database.ts';
 import type { Json } from './json.ts';
@@ -30,7 +30,7 @@ export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
 }
 
 /** Pins the committee that a replica shows, if the pinned one had it named. */
-export async function goAlong(cluster: Json, store: Store): Promise<void> {
+export async function followHandover(cluster: Json, store: Store): Promise<void> {
   const [pinned, shown] = [store.getItem(COMMITTEE), field(cluster, 'committee')];
   const [from, to] = [fromHex(pinned ?? ''), typeof shown === 'string' ? fromHex(shown) : null];
   if (pinned === null || from === null || to === null || pinned === shown || !(await leads(handoversIn(cluster), from, to))) {

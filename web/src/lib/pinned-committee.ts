@@ -13,7 +13,7 @@ export const COMMITTEE = 'outvote.committee';
 
 export type Store = Pick<Storage, 'getItem' | 'setItem'>;
 
-export type Anchor =
+export type PinCheck =
   | { kind: 'pinned'; committee: Committee; isNew: boolean }
   /** The replica shows another committee than the one that was pinned. */
   | { kind: 'changed'; pinned: Committee; shown: Committee };
@@ -39,7 +39,7 @@ export function committeeIn(cluster: Json): Committee {
 }
 
 /** Compares with what is pinned; pins on the first visit. */
-export function anchor(cluster: Json, store: Store): Anchor {
+export function checkPin(cluster: Json, store: Store): PinCheck {
   const shown = committeeIn(cluster);
   const shownHex = String(field(cluster, 'committee'));
   const pinnedHex = store.getItem(COMMITTEE);

@@ -7,7 +7,7 @@ import type { Item } from '../lib/chat/timeline.ts';
 import { page } from './page.svelte.ts';
 import type { Room } from './room.svelte.ts';
 
-export class Sight {
+export class VisibleRows {
   readonly #room: Room;
   /** What was heeded, and what is to be called once it is out of sight. */
   readonly #heeded = new Map<Item, () => void>();

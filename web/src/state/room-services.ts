@@ -6,4 +6,4 @@ import type { Replicas } from '../lib/replicas.ts';
 import type { SearchIndex } from '../lib/search-index.ts';
 import type { Cluster } from './cluster.svelte.ts';
 
-export type Surroundings = { replicas: Replicas; checker: ReceiptChecker; cluster: Cluster; source: Source; index: SearchIndex };
+export type RoomServices = { replicas: Replicas; checker: ReceiptChecker; cluster: Cluster; source: Source; index: SearchIndex };
