@@ -1,10 +1,8 @@
 <script lang="ts">
   import type { PinCheck } from '../lib/pinned-committee.ts';
   import { toHex } from '../lib/bytes.ts';
-  import type { Json } from '../lib/json.ts';
-  import { page } from '../state/page.svelte.ts';
 
-  let { change, cluster }: { change: PinCheck & { kind: 'changed' }; cluster: Json } = $props();
+  let { change, onaccept }: { change: PinCheck & { kind: 'changed' }; onaccept: () => void } = $props();
 </script>
 
 <main class="alone" role="alert">
@@ -26,5 +24,5 @@
       <dd><code>{toHex(change.shown.cluster)}</code>, {change.shown.n} machines</dd>
     </dl>
   </details>
-  <button class="btn main" onclick={() => page.acceptChange(cluster)}>I know these machines</button>
+  <button class="btn main" onclick={onaccept}>I know these machines</button>
 </main>

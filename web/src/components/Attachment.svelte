@@ -3,9 +3,11 @@
   import { escapeName } from '../lib/escape.ts';
   import { isPicture, sizeOf } from '../lib/files.ts';
   import { saveBytes } from '../lib/save.ts';
-  import { attachments } from '../state/attachments.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   type Props = {
     room: Room;
@@ -19,14 +21,14 @@
 
   let isShown = $derived(isPicture(file.media) && file.width > 0 && file.height > 0);
   let scale = $derived(Math.min(1, MOST_WIDTH / file.width, MOST_HEIGHT / file.height));
-  let source = $derived(isShown ? attachments.picture(room.name, author, file) : null);
+  let source = $derived(isShown ? chat.attachments.picture(room.name, author, file) : null);
   let name = $derived(escapeName(file.name) || 'a file');
   let trouble = $state('');
 
   async function save() {
     try {
       trouble = '';
-      saveBytes(await attachments.bytes(room.name, author, file), file.name || 'file');
+      saveBytes(await chat.attachments.bytes(room.name, author, file), file.name || 'file');
     } catch (error) {
       trouble = error instanceof Error ? error.message : String(error);
     }

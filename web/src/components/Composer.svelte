@@ -5,13 +5,14 @@
   import { isTouched, leadTo } from '../lib/fields.ts';
   import { isPicture, sizeOf } from '../lib/files.ts';
   import { say, show } from '../state/actions.ts';
-  import { attachments } from '../state/attachments.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import EmojiPicker from './EmojiPicker.svelte';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   let { room, title, onsend }: { room: Room; title: string; onsend: () => void } = $props();
   const MOST_BYTES = 16 * 1024;
@@ -29,18 +30,18 @@
   /** What stands behind an `@` before the caret, while a name may be meant. */
   let asked = $derived(/(?:^|\s)@([^\s@]{0,30})$/u.exec(room.draft.slice(0, caret))?.[1]);
   let names = $derived(
-    asked === undefined || page.version === 1
+    asked === undefined || chat.version === 1
       ? []
-      : (page.chat?.people.all ?? [])
+      : chat.people.all
           .filter(
             ({ key, name }) =>
-              key !== page.chat?.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
+              key !== chat.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
           )
           .slice(0, MOST_NAMES),
   );
 
   $effect(() => {
-    void page.findPeople(asked ?? '');
+    void chat.findPeople(asked ?? '');
   });
 
   export function focus() {
@@ -48,9 +49,9 @@
   }
 
   $effect(() => {
-    const isAsked = room.reply !== null || room.editing !== null || page.isNew;
+    const isAsked = room.reply !== null || room.editing !== null || chat.isNew;
     untrack(() => (isAsked ? field?.focus() : leadTo(field)));
-    page.isNew = false;
+    chat.isNew = false;
   });
 
   // It grows with the text, up to eight lines. While a phone shows something else it has no height
@@ -72,9 +73,9 @@
     isChoosing = false;
     onsend();
     if (files.length > 0) {
-      void show(room, files, room.draft);
+      void show(chat, room, files, room.draft);
     } else {
-      say(room, room.draft);
+      say(chat, room, room.draft);
     }
   }
 
@@ -100,8 +101,8 @@
   }
 
   function editLatest() {
-    const item = room.items.findLast((one) => one.kind === 'message' && one.key === page.chat?.me && !one.isDeleted);
-    if (item?.kind === 'message' && page.version > 1) {
+    const item = room.items.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
+    if (item?.kind === 'message' && chat.version > 1) {
       room.change(item.index, item.text);
     }
   }
@@ -142,10 +143,10 @@
   }
 
   function add(chosen: FileList | undefined | null): boolean {
-    if (chosen == null || chosen.length === 0 || page.version === 1) {
+    if (chosen == null || chosen.length === 0 || chat.version === 1) {
       return false;
     }
-    room.attached = [...room.attached, ...Array.from(chosen, (file) => new Upload(room.name, file))];
+    room.attached = [...room.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
     // Enter sends it.
     leadTo(field);
     return true;
@@ -164,7 +165,7 @@
         <!-- By keyboard it is chosen from the field. -->
         <!-- svelte-ignore a11y_click_events_have_key_events -->
         <div role="option" id="name-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(name)}>
-          <bdi>{page.chat?.people.shown(key, name)}</bdi>
+          <bdi>{chat.people.shown(key, name)}</bdi>
         </div>
       {/each}
     </div>
@@ -173,7 +174,7 @@
     <div class="tray">
       <div class={['grow quote', { cut: room.editing === null }]}>
         {#if room.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b>
-            <bdi>{page.chat?.people.shown(reply.key, reply.author)}</bdi>
+            <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
           </b>
           {reply.text.slice(0, 160)}{:else}An earlier message{/if}
       </div>
@@ -191,7 +192,7 @@
     {@const { ready, sent, trouble } = upload}
     <div class="tray">
       {#if ready !== null && isPicture(ready.media)}<span class="pic">
-          {#await attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
+          {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
         </span>{/if}
       <div class="grow">
         <div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>
@@ -215,7 +216,7 @@
   {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
       {sizeOf(bytes)} are too many for one message: send it in parts.
     </div>{/if}
-  {#if page.version > 1}
+  {#if chat.version > 1}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />
     <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}>
       <Icon name="picture" />

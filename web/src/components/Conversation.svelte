@@ -2,8 +2,8 @@
   import { untrack } from 'svelte';
   import { fullTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
+  import { getChat } from '../state/context.ts';
   import { now } from '../state/now.svelte.ts';
-  import { page } from '../state/page.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
@@ -14,18 +14,20 @@
   import Messages from './Messages.svelte';
   import StatusLine from './StatusLine.svelte';
 
+  const chat = getChat();
+
   let { room, newsElsewhere }: { room: Room; newsElsewhere: number } = $props();
   /** The numbers of muting and banning. */
   const SILENCING = [4, 5];
   let messages = $state<Messages | null>(null);
   let composer = $state<Composer | null>(null);
-  let info = $derived(page.chat?.rooms.info(room.name));
-  let title = $derived(shownTitle(info ?? { name: room.name, direct: null }));
-  let shown = $derived(page.cluster.shown);
+  let info = $derived(chat.rooms.info(room.name));
+  let title = $derived(shownTitle(chat, info ?? { name: room.name, direct: null }));
+  let shown = $derived(chat.cluster.shown);
   /** Until when the visitor may not write here, and whether they were put out. */
   let silenced = $derived.by(() => {
     const latest = room.items.findLast(
-      (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === page.chat?.me,
+      (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === chat.me,
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
@@ -42,14 +44,7 @@
   // Whoever was put out is told beside the other rooms, unless it is told here, or a text is left
   // to be copied.
   $effect(() => {
-    const { chat } = page;
-    if (
-      chat === null ||
-      !room.isClosed ||
-      !room.isLost ||
-      silenced !== null ||
-      chat.sender.waiting.some((one) => one.room === room.name)
-    ) {
+    if (!room.isClosed || !room.isLost || silenced !== null || chat.sender.waiting.some((one) => one.room === room.name)) {
       return;
     }
     untrack(() => {
@@ -57,7 +52,7 @@
       chat.rooms.forget(room.name);
       chat.rooms.lost = lost;
       view.go(location.pathname + location.search);
-      page.follow();
+      chat.follow();
     });
   });
 

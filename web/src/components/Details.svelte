@@ -5,9 +5,9 @@
   import { clock, dayName } from '../lib/times.ts';
   import { plural, readAlong, sentence } from '../lib/words.ts';
   import { act, roleIn } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
   import { exportRoom } from '../state/export.ts';
   import { type Level, notices } from '../state/notices.svelte.ts';
-  import { page } from '../state/page.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
@@ -15,31 +15,33 @@
   import Icon from './Icon.svelte';
   import PersonMenu from './PersonMenu.svelte';
 
+  const chat = getChat();
+
   let { room, isAlone }: { room: Room; isAlone: boolean } = $props();
   const LEVELS: readonly [Level, string][] = [
     ['always', 'Always'],
     ['mentions', 'Mentions'],
     ['never', 'Never'],
   ];
-  let info = $derived(page.chat?.rooms.info(room.name));
-  let title = $derived(shownTitle(info ?? { name: room.name, direct: null }));
+  let info = $derived(chat.rooms.info(room.name));
+  let title = $derived(shownTitle(chat, info ?? { name: room.name, direct: null }));
   let people = $state.raw<Person[]>([]);
   let trouble = $state('');
   let saving = $state('');
   let isLeaving = $state(false);
   let isBlocked = $state(notices.isBlocked);
   let asked = $state<string | null>(null);
-  let me = $derived(page.chat?.me ?? '');
+  const { me } = chat;
   let own = $derived(people.find(({ key }) => key === me));
-  const roleOf = (person: Person) => roleIn(info, person);
+  const roleOf = (person: Person) => roleIn(chat, info, person);
 
   // Whoever comes, goes or changes writes an entry, or changes the count.
   $effect(() => {
     void [info?.members, info?.nextIndex];
-    page.chat?.source.people(room.name).then(
+    chat.source.people(room.name).then(
       (found) => {
         people = found;
-        found.forEach(({ key, name }) => page.chat?.people.hear(key, name));
+        found.forEach(({ key, name }) => chat.people.hear(key, name));
       },
       () => undefined,
     );
@@ -56,23 +58,23 @@
 
   async function change(operation: Operation) {
     [asked, trouble] = [null, ''];
-    trouble = await act(operation);
-    people = (await page.chat?.source.people(room.name).catch(() => people)) ?? people;
+    trouble = await act(chat, operation);
+    people = await chat.source.people(room.name).catch(() => people);
   }
 
   async function leave() {
     [isLeaving, trouble] = [false, ''];
-    trouble = await act({ kind: 'leave', room: room.name });
+    trouble = await act(chat, { kind: 'leave', room: room.name });
     if (trouble === '') {
       view.close();
-      page.chat?.rooms.forget(room.name);
+      chat.rooms.forget(room.name);
       location.hash = '';
     }
   }
 
   async function save() {
     [saving, trouble] = ['Collecting the messages …', ''];
-    trouble = await exportRoom(room, title, (done) => (saving = `${done} messages`)).then(
+    trouble = await exportRoom(chat, room, title, (done) => (saving = `${done} messages`)).then(
       () => '',
       (error: unknown) => sentence(error instanceof Error ? error.message : String(error)),
     );
@@ -96,7 +98,7 @@
         {info?.access === 'public'
           ? 'Everybody here can read and write.'
           : info?.direct
-            ? `Only the two of you write here. ${readAlong(page.chat?.committee.n)}`
+            ? `Only the two of you write here. ${readAlong(chat.committee.n)}`
             : 'Only people who were invited read and write here.'}
       </p>
     </div>
@@ -133,14 +135,14 @@
         {#each people as person (person.key)}
           <li>
             <Face name={person.name} size="s" /><span class="grow cut" title="Key {person.key}">
-              <bdi>{page.chat?.people.shown(person.key, person.name)}</bdi>
+              <bdi>{chat.people.shown(person.key, person.name)}</bdi>
             </span><span class="tag">{tag(person)}</span>
             {#if person.key === me}
               <span class="icon"></span>
             {:else}
               <button
                 class="icon"
-                aria-label="What to do with {page.chat?.people.shown(person.key, person.name)}"
+                aria-label="What to do with {chat.people.shown(person.key, person.name)}"
                 aria-expanded={asked === person.key}
                 onclick={() => ([asked, trouble] = [asked === person.key ? null : person.key, ''])}
               >
@@ -189,7 +191,7 @@
           </button>
         </div>
       {/if}
-      {#if page.version > 1 && info?.direct === null && own !== undefined && roleOf(own) !== 'owner' && !people.some((person) => roleOf(person) === 'owner')}
+      {#if chat.version > 1 && info?.direct === null && own !== undefined && roleOf(own) !== 'owner' && !people.some((person) => roleOf(person) === 'owner')}
         <div>
           <button class="grow" onclick={() => change({ kind: 'claim-room', room: room.name })}>
             <Icon name="plus" />Look after the room

@@ -2,8 +2,7 @@
   import { decodeContent } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
   import { react } from '../state/actions.ts';
-  import { attachments } from '../state/attachments.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
@@ -19,8 +18,10 @@
   import Refusal from './Refusal.svelte';
   import Search from './Search.svelte';
 
+  const chat = getChat();
+
   let dialog = $derived(view.dialog);
-  let room = $derived(dialog !== null && 'index' in dialog ? page.chat?.rooms.room(dialog.room) : undefined);
+  let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
   let item = $derived(dialog !== null && 'index' in dialog ? room?.lines.item(dialog.index) : undefined);
   let first = $derived(decodeContent(room?.lines.at(item?.index ?? -1)?.entry.content ?? ''));
 
@@ -28,15 +29,15 @@
     const [where, what] = [room, item];
     view.dismiss();
     if (where !== undefined && what?.kind === 'message') {
-      react(where, what, symbol);
+      react(chat, where, what, symbol);
     }
   }
 </script>
 
-{#if page.arrival.isAsking}
+{#if chat.arrival.isAsking}
   <Join />
-{:else if page.arrival.trouble !== '' && dialog === null}
-  <Dialog title="Invitation" onclose={() => (page.arrival.trouble = '')}><p>{escapeName(page.arrival.trouble)}</p></Dialog>
+{:else if chat.arrival.trouble !== '' && dialog === null}
+  <Dialog title="Invitation" onclose={() => (chat.arrival.trouble = '')}><p>{escapeName(chat.arrival.trouble)}</p></Dialog>
 {/if}
 {#key dialog}
   {#if dialog?.kind === 'search'}
@@ -67,7 +68,7 @@
     </Dialog>
   {:else if dialog?.kind === 'picture' && room !== undefined && item?.kind === 'message' && item.file !== null}
     <Dialog title={escapeName(item.file.name) || 'Picture'} kind="picture">
-      {#await attachments.picture(room.name, item.key, item.file) then source}<img
+      {#await chat.attachments.picture(room.name, item.key, item.file) then source}<img
           src={source}
           alt={escapeName(item.file.name)}
         />{/await}

@@ -1,16 +1,18 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
   import { sentence } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   let { room }: { room: Room } = $props();
   /** Grey bars only for who waits: an answer takes a moment. */
   const LATE_MS = 300;
   let isLate = $state(false);
-  let direct = $derived(page.chat?.rooms.info(room.name)?.direct);
+  let direct = $derived(chat.rooms.info(room.name)?.direct);
 
   $effect(() => {
     const timer = setTimeout(() => (isLate = true), LATE_MS);
@@ -30,7 +32,7 @@
   </div>
 {:else if room.isLoaded}
   <div class="empty">
-    <h2>Hello, <bdi>{escapeName(page.name ?? '')}</bdi></h2>
+    <h2>Hello, <bdi>{escapeName(chat.name ?? '')}</bdi></h2>
     {#if direct}
       <p>Nothing is written here yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
     {:else}

@@ -3,14 +3,16 @@
   import { saveBytes } from '../lib/save.ts';
   import { storiesIn } from '../lib/stories.ts';
   import type { Told } from '../stage/lines.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
 
+  const chat = getChat();
+
   let { id }: { id: string } = $props();
-  let shown = $derived(page.cluster.evidence.find(({ said }) => said.id === id));
+  let shown = $derived(chat.cluster.evidence.find(({ said }) => said.id === id));
   let proven = $derived(shown?.check?.kind === 'proven' ? shown.check : null);
 
-  let liar = $derived(page.cluster.nameOf(proven?.accused ?? shown?.said.accused ?? 0));
+  let liar = $derived(chat.cluster.nameOf(proven?.accused ?? shown?.said.accused ?? 0));
   let ids = $derived(storiesIn(shown?.said.proof ?? ''));
 
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
@@ -27,8 +29,8 @@
 
   $effect(() => {
     const [liar, both] = [proven?.accused, ids];
-    if (page.hasStage && liar !== undefined && both !== null) {
-      void import('../stage/lines.ts').then(({ storiesOf }) => (told = storiesOf(liar, both)));
+    if (chat.hasStage && liar !== undefined && both !== null) {
+      void import('../stage/lines.ts').then(({ storiesOf }) => (told = storiesOf(chat, liar, both)));
     }
   });
 

@@ -1,22 +1,24 @@
 <script lang="ts">
   import { titleOf } from '../lib/chat/titles.ts';
   import { home } from '../lib/home.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
   import InviteByLink from './InviteByLink.svelte';
   import InviteByName from './InviteByName.svelte';
   import LinkBox from './LinkBox.svelte';
 
+  const chat = getChat();
+
   let { room }: { room: string } = $props();
-  let info = $derived(page.chat?.rooms.info(room));
+  let info = $derived(chat.rooms.info(room));
   let title = $derived(titleOf(info ?? { name: room, direct: null }));
   let isPublic = $derived(info?.access !== 'invite-only');
-  let hosts = $derived((info?.moderators ?? []).map((key) => page.chat?.people.shown(key) ?? '').filter((name) => name !== ''));
+  let hosts = $derived((info?.moderators ?? []).map((key) => chat.people.shown(key)).filter((name) => name !== ''));
   /** Older replicas know no links that end. */
-  let hasLinks = $derived(page.version > 2);
+  let hasLinks = $derived(chat.version > 2);
 
   // They may have learned it since the page came.
-  void page.learnVersion();
+  void chat.learnVersion();
 </script>
 
 <Dialog title="Invite to {title}">
@@ -31,7 +33,7 @@
     </LinkBox>
   {:else if info?.role === 'member'}
     <p>Only those who look after this room can invite{hosts.length === 0 ? '' : `: ask ${[...new Set(hosts)].join(' or ')}`}.</p>
-  {:else if page.chat !== null}
-    <InviteByLink {room} chat={page.chat} />
+  {:else}
+    <InviteByLink {room} {chat} />
   {/if}
 </Dialog>

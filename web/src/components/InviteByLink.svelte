@@ -5,7 +5,7 @@
   import { dayName, deadline, lastDay } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
   import { inDays, Links, usualTerms } from '../state/links.svelte.ts';
-  import type { Chat } from '../state/page.svelte.ts';
+  import type { Chat } from '../state/chat.svelte.ts';
   import InviteByName from './InviteByName.svelte';
   import LinkBox from './LinkBox.svelte';
 

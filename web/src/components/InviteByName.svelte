@@ -1,7 +1,9 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
   import { act } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
+
+  const chat = getChat();
 
   let { room, label = 'Who may come in?' }: { room: string; label?: string } = $props();
   let who = $state('');
@@ -11,11 +13,11 @@
     event.preventDefault();
     const wanted = who.trim();
     [trouble, done] = ['', ''];
-    const exact = await page.memberKey(wanted);
+    const exact = await chat.memberKey(wanted);
     // "klaus" finds Klaus, if nobody else could be meant.
-    const alike = exact === null ? await page.findAlike(wanted) : [];
+    const alike = exact === null ? await chat.findAlike(wanted) : [];
     const [name = wanted] = alike;
-    const member = exact ?? (alike.length === 1 ? await page.memberKey(name) : null);
+    const member = exact ?? (alike.length === 1 ? await chat.memberKey(name) : null);
     if (member === null) {
       trouble =
         alike.length > 1
@@ -23,7 +25,7 @@
           : `Nobody here is called “${escapeName(wanted)}”. They pick a name first, at the link.`;
       return;
     }
-    trouble = await act({ kind: 'invite', room, member });
+    trouble = await act(chat, { kind: 'invite', room, member });
     if (trouble === '') {
       [done, who] = [`${name} can read and write here now.`, ''];
     }

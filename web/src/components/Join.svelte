@@ -1,22 +1,24 @@
 <script lang="ts">
   import { titleOf } from '../lib/chat/titles.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
 
+  const chat = getChat();
+
   /** Somebody who has a name opened an invitation link: others will see that they came. */
-  let { arrival } = page;
-  let inviter = $derived(page.chat?.people.shown(arrival.inviter) ?? '');
+  const { arrival } = chat;
+  let inviter = $derived(chat.people.shown(arrival.inviter));
   let isBusy = $state(false);
 
   function join() {
     isBusy = true;
-    void page.join();
+    void chat.join();
   }
 
   function decline() {
     arrival.end();
-    page.follow();
+    chat.follow();
   }
 </script>
 

@@ -5,16 +5,18 @@
   import { clock, fullDate, machineTime } from '../lib/times.ts';
   import { bears, isLying, markOf } from '../lib/trust.ts';
   import { capital, number } from '../lib/words.ts';
+  import { getChat } from '../state/context.ts';
   import { stateOfMachine } from '../state/machines.ts';
-  import { page } from '../state/page.svelte.ts';
   import { tellReplica } from '../state/traitor.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
   import Mark from './Mark.svelte';
   import StartOver from './StartOver.svelte';
 
-  let { cluster } = page;
-  let committee = $derived(page.chat?.committee);
+  const chat = getChat();
+
+  const { cluster } = chat;
+  const { committee } = chat;
   let replicas = $derived([...(cluster.status?.replicas ?? [])].sort((a, b) => a.id - b.id));
   let agreeing = $derived(cluster.sides.filter((side) => side === 'agrees').length);
   let chosen = $state<number | null>(null);
@@ -23,20 +25,18 @@
   let refused = $state.raw({ why: '', broken: '' });
   let broken = $derived(cluster.broken.map(({ id, behaviour }) => `${id} ${behaviour}`).join());
   let answer = $derived(refused.broken === broken ? refused.why : '');
-  let isAlone = $derived((page.chat?.replicas.origins.length ?? 0) < (committee?.weak ?? 0));
+  let isAlone = $derived(chat.replicas.origins.length < committee.weak);
 
-  let lost = $derived(committee?.demo === true ? replicas.filter((replica) => cluster.isLost(replica)) : []);
+  let lost = $derived(committee.demo ? replicas.filter((replica) => cluster.isLost(replica)) : []);
 
   let title = $derived(
-    committee === undefined
-      ? ''
-      : agreeing === committee.n
-        ? `${capital(committee.n)} machine${committee.n === 1 ? ' keeps' : 's keep'} this chat`
-        : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are here' : 'agree'}`,
+    agreeing === committee.n
+      ? `${capital(committee.n)} machine${committee.n === 1 ? ' keeps' : 's keep'} this chat`
+      : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are here' : 'agree'}`,
   );
   let about = $derived.by(() => {
-    const { n = 0, quorum = 0 } = committee ?? {};
-    if (committee !== undefined && (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies')))) {
+    const { n, quorum } = committee;
+    if (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies'))) {
       return bears(committee);
     }
     if (agreeing > quorum) {
@@ -49,7 +49,7 @@
 
   async function ask(id: number, behaviour: string) {
     refused = { why: '', broken };
-    const why = await tellReplica(id, behaviour);
+    const why = await tellReplica(chat, id, behaviour);
     refused = { why, broken };
   }
 
@@ -92,12 +92,12 @@
       <li data-replica={replica.id} data-side={side}>
         <Mark marks={[markOf(side)]} size={9} />
         <span class="grow t13 cut">{cluster.nameOf(replica.id)}</span>
-        <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(replica, side)}</span>
-        {#if lost.includes(replica)}{:else if committee?.demo && isLying(replica)}
+        <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
+        {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
           <button class="link t13" aria-label="Mend it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
             Mend it
           </button>
-        {:else if committee?.demo}
+        {:else if committee.demo}
           <button
             class="link t13"
             aria-expanded={chosen === replica.id}
@@ -162,6 +162,6 @@
     {#each cluster.evidence.filter(({ check }) => check?.kind === 'proven').slice(0, 1) as { said } (said.id)}
       <button class="btn small" onclick={() => (view.dialog = { kind: 'evidence', id: said.id })}>See the evidence</button>
     {/each}
-    {#if page.hasStage}<button class="btn small" onclick={() => view.open('stage')}>See them vote</button>{/if}
+    {#if chat.hasStage}<button class="btn small" onclick={() => view.open('stage')}>See them vote</button>{/if}
   </div>
 </div>

@@ -1,10 +1,12 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { react } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   /** For the pointer. By keyboard Enter on the message leads to the same, and more. */
   let { room, item }: { room: Room; item: MessageItem } = $props();
@@ -12,8 +14,8 @@
 </script>
 
 <div class="acts" role="toolbar" aria-label="Message">
-  {#if page.version > 1 && !item.isDeleted}
-    <button class="icon" tabindex="-1" aria-label="Thumbs up" onclick={() => react(room, item, '👍')}>
+  {#if chat.version > 1 && !item.isDeleted}
+    <button class="icon" tabindex="-1" aria-label="Thumbs up" onclick={() => react(chat, room, item, '👍')}>
       <span aria-hidden="true">👍</span>
     </button>
     <button class="icon" tabindex="-1" aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', ...place })}>

@@ -3,22 +3,24 @@
   import { copy } from '../lib/copy.ts';
   import { FAVOURITES } from '../lib/emoji.ts';
   import { moderatorsOf, react, remove } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
   import ReportForm from './ReportForm.svelte';
 
+  const chat = getChat();
+
   /** All that can be done with a message: for fingers, and by keyboard. */
   let { room, item }: { room: Room; item: MessageItem } = $props();
   const DAY_MS = 24 * 3_600 * 1_000;
-  let isNew = $derived(page.version > 1 && !item.isDeleted);
-  let isOwn = $derived(item.key === page.chat?.me);
-  let role = $derived(page.chat?.rooms.info(room.name)?.role);
+  let isNew = $derived(chat.version > 1 && !item.isDeleted);
+  let isOwn = $derived(item.key === chat.me);
+  let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
   let isReporting = $state(false);
-  let name = $derived(page.chat?.people.shown(item.key, item.author));
+  let name = $derived(chat.people.shown(item.key, item.author));
 
   /** First what is to be done: with the dialog its message is gone. */
   function then(action: () => unknown) {
@@ -32,7 +34,7 @@
   {#if isNew}
     <div class="faces">
       {#each FAVOURITES as { symbol, word } (symbol)}
-        <button aria-label={word} onclick={() => then(() => react(room, item, symbol))}>
+        <button aria-label={word} onclick={() => then(() => react(chat, room, item, symbol))}>
           <span aria-hidden="true">{symbol}</span>
         </button>
       {/each}
@@ -63,7 +65,7 @@
         {#if isAsking}
           <span class="grow">It is taken away for good, for everybody.</span><button
             class="btn small"
-            onclick={() => then(() => remove(room, item))}
+            onclick={() => then(() => remove(chat, room, item))}
           >
             Delete
           </button>
@@ -72,7 +74,7 @@
         {/if}
       </li>
     {/if}
-    {#if isNew && !isOwn && moderatorsOf(room).length > 0}
+    {#if isNew && !isOwn && moderatorsOf(chat, room).length > 0}
       <li>
         {#if isReporting}
           <ReportForm {room} {item} />

@@ -5,8 +5,8 @@
   import { escapeName } from '../lib/escape.ts';
   import { placeOf } from '../lib/rows.ts';
   import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
+  import { getChat } from '../state/context.ts';
   import { now } from '../state/now.svelte.ts';
-  import { page } from '../state/page.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
@@ -15,6 +15,8 @@
   import MessageActions from './MessageActions.svelte';
   import MessageText from './MessageText.svelte';
   import Reactions from './Reactions.svelte';
+
+  const chat = getChat();
 
   type Props = {
     room: Room;
@@ -40,9 +42,9 @@
     const isNewDay = before === undefined ? !room.hasEarlier : dayOf(before.timeUs) !== dayOf(item.timeUs);
     return { isNewDay, isJoined: !isFirstNew && !isNewDay && belongs(before, item), hasMore: belongs(item, after) };
   });
-  let isOwn = $derived(item.key === page.chat?.me);
-  let name = $derived(page.chat?.people.nameOf(item.key) || item.author || 'Somebody');
-  let shown = $derived(page.chat?.people.shown(item.key, item.author) || 'Somebody');
+  let isOwn = $derived(item.key === chat.me);
+  let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
+  let shown = $derived(chat.people.shown(item.key, item.author) || 'Somebody');
   let check = $derived(room.lines.at(item.index)?.check);
 
   function belongs(earlier: Item | undefined, later: Item | undefined): boolean {
@@ -54,7 +56,7 @@
     return isSameAuthor && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
-  const called = (key: string, said: string) => page.chat?.people.shown(key, said) ?? '';
+  const called = (key: string, said: string) => chat.people.shown(key, said);
   const meet = () => (view.dialog = { kind: 'person', room: room.name, key: item.key });
   const said = (message: MessageItem) => message.text || message.file?.name || '';
   const spoken = () => `${shown}, ${clock(item.timeUs)}:`;
@@ -77,7 +79,7 @@
       {@const quoted = room.lines.item(message.reply)}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
         {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else}<b>
-            <bdi>{page.chat?.people.shown(quoted.key, quoted.author)}</bdi>
+            <bdi>{chat.people.shown(quoted.key, quoted.author)}</bdi>
           </b>
           {said(quoted).slice(0, 160)}{/if}
       </button>
@@ -86,7 +88,7 @@
       <p class="gone">
         {message.deletedBy === null
           ? 'Deleted'
-          : message.deletedBy === page.name
+          : message.deletedBy === chat.name
             ? 'You deleted this'
             : `Deleted by ${escapeName(message.deletedBy)}`}
       </p>
@@ -102,7 +104,7 @@
         />{/if}
       {#if message.reported !== null}
         {@const { room: where, index } = message.reported}
-        <button class="link t13" tabindex={isActive ? 0 : -1} onclick={() => page.goTo(where, index)}>
+        <button class="link t13" tabindex={isActive ? 0 : -1} onclick={() => chat.goTo(where, index)}>
           See the reported message
         </button>
       {/if}

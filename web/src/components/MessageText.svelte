@@ -2,13 +2,15 @@
   import { blocks } from '../lib/chat/markup.ts';
   import { beginning } from '../lib/chat/text.ts';
   import { copy } from '../lib/copy.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   let { text, isStop = true, children }: { text: string; isStop?: boolean; children?: import('svelte').Snippet } = $props();
   let isWhole = $state(false);
   let first = $derived(beginning(text));
-  let names = $derived(new Set(text.includes('@') ? page.chat?.people.all.map(({ name }) => name) : []));
+  let names = $derived(new Set(text.includes('@') ? chat.people.all.map(({ name }) => name) : []));
   let parts = $derived(blocks(isWhole ? text : first, names));
   let copied = $state(-1);
   let tabindex = $derived(isStop ? 0 : -1);

@@ -5,7 +5,7 @@
   import { ignoreRelease } from '../lib/fields.ts';
   import { placeOf } from '../lib/rows.ts';
   import { plural } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
@@ -15,6 +15,8 @@
   import MessageRow from './MessageRow.svelte';
   import PendingRow from './PendingRow.svelte';
   import UploadRow from './UploadRow.svelte';
+
+  const chat = getChat();
 
   let { room, title, onleave }: { room: Room; title: string; onleave: () => void } = $props();
   /** So near to the end, what comes is followed. */
@@ -36,26 +38,29 @@
 
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
-  const visibleRows = new VisibleRows(untrack(() => room));
+  const visibleRows = new VisibleRows(
+    chat,
+    untrack(() => room),
+  );
   let own = $derived(
     items
-      .filter(({ key }) => key === page.chat?.me)
+      .filter(({ key }) => key === chat.me)
       .map(({ index }) => ({ index, content: room.lines.at(index)?.entry.content ?? '' })),
   );
   let pending = $derived(
     notShownYet(
-      (page.chat?.sender.waiting ?? []).filter((one) => one.room === room.name && !one.isHidden),
+      chat.sender.waiting.filter((one) => one.room === room.name && !one.isHidden),
       own,
     ),
   );
-  let latestOwn = $derived(items.findLast((item) => item.kind === 'message' && item.key === page.chat?.me)?.index);
+  let latestOwn = $derived(items.findLast((item) => item.kind === 'message' && item.key === chat.me)?.index);
   /** Nobody knows which one it is while earlier ones are missing. */
   let firstNew = $derived(
     room.firstNew === null || (room.hasEarlier && room.firstNew < room.lines.first)
       ? undefined
       : items[placeOf(items, room.firstNew)]?.index,
   );
-  let news = $derived(page.chat?.rooms.reading.newIn(room.name, room.lines.newest + 1) ?? 0);
+  let news = $derived(chat.rooms.reading.newIn(room.name, room.lines.newest + 1));
 
   let resting: ReturnType<typeof setTimeout> | undefined;
   let lookedAtMs = 0;
@@ -95,7 +100,7 @@
     lookedAtMs = Date.now();
     visibleRows.look(viewport.shown, viewport.isMoving);
     if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
-      page.chat?.rooms.reading.saw(room.name, (viewport.isAtEnd ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1);
+      chat.rooms.reading.saw(room.name, (viewport.isAtEnd ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1);
     }
   }
 
@@ -228,7 +233,7 @@
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
-        ...(page.version > 1 &&
+        ...(chat.version > 1 &&
           !item.isDeleted && { r: () => room.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
       }),
     };
@@ -315,7 +320,7 @@
 <div class="sr" role="log" aria-label="Newest messages">
   {#each items.slice(-3) as item (item.index)}
     {#if item.kind === 'message' && !item.isDeleted}<p>
-        {page.chat?.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}
+        {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}
       </p>{/if}
   {/each}
 </div>

@@ -3,9 +3,11 @@
   import { escapeName, typedName } from '../lib/escape.ts';
   import { readAlong } from '../lib/words.ts';
   import { act } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
+
+  const chat = getChat();
 
   let name = $state('');
   let access = $state<Access>('invite-only');
@@ -19,12 +21,12 @@
       return;
     }
     [isBusy, trouble] = [true, ''];
-    trouble = await act({ kind: 'create-room', room, access });
+    trouble = await act(chat, { kind: 'create-room', room, access });
     isBusy = false;
     if (trouble === '' && view.dialog?.kind === 'new-room') {
       view.dismiss();
-      await page.chat?.rooms.learn(room);
-      page.open(room);
+      await chat.rooms.learn(room);
+      chat.open(room);
     }
   }
 </script>
@@ -48,7 +50,7 @@
         </span>
       </label>
     </fieldset>
-    <p class="t13 dim">{readAlong(page.chat?.committee.n)}</p>
+    <p class="t13 dim">{readAlong(chat.committee.n)}</p>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <div class="ends">
       <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>

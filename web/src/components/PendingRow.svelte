@@ -2,7 +2,7 @@
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
   import { ordinal } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import type { Sending } from '../state/sending.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -10,13 +10,15 @@
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
 
+  const chat = getChat();
+
   /**
    * What the visitor wrote and the replicas have not agreed on: it stands at once, and says only
    * what takes long.
    */
   let { room, one }: { room: Room; one: Sending } = $props();
   let text = $derived(one.said.kind === 'text' || one.said.kind === 'file' ? one.said.text : '');
-  let trust = $derived(page.cluster.shown?.trust);
+  let trust = $derived(chat.cluster.shown?.trust);
   let isOffline = $derived(trust?.words === 'Offline');
   let isCopied = $state(false);
 
@@ -35,7 +37,7 @@
   );
 
   function dismiss() {
-    page.chat?.sender.dismiss(one);
+    chat.sender.dismiss(one);
   }
 
   /** Back to where it was written, before what was begun since. */
@@ -48,7 +50,7 @@
 <li class="m mine" data-state={one.state.kind}>
   <div class="bubble">
     <span class="sr">You: </span>
-    {#if one.said.kind === 'file'}<Attachment {room} author={page.chat?.me ?? ''} file={one.said} />{/if}
+    {#if one.said.kind === 'file'}<Attachment {room} author={chat.me} file={one.said} />{/if}
     {#if text !== ''}<MessageText {text} />{/if}
   </div>
   <div class="state" role="status">
@@ -66,8 +68,8 @@
       {/if}
     {:else if isOffline}
       <Icon name="clock" small />Leaves when you are back online
-    {:else if trust?.isEnough === false && page.chat !== null}
-      <Icon name="clock" small />Waiting for a {ordinal(page.chat.committee.quorum)} machine. It will be sent once.
+    {:else if trust?.isEnough === false}
+      <Icon name="clock" small />Waiting for a {ordinal(chat.committee.quorum)} machine. It will be sent once.
       <button class="link" onclick={dismiss}>Cancel</button>
     {:else if one.state.kind === 'unproven'}
       <Icon name="clock" small />One machine says so, and cannot prove it. The others are asked.

@@ -3,9 +3,11 @@
   import type { Operation, Role } from '../lib/chat/operations.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { directWith } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
   import { Links } from '../state/links.svelte.ts';
-  import { page } from '../state/page.svelte.ts';
   import { view } from '../state/view.svelte.ts';
+
+  const chat = getChat();
 
   type Props = {
     room: string;
@@ -22,19 +24,19 @@
   let key = $derived(fromHex(person.key) ?? new Uint8Array());
   /** A moderator acts on members, an owner on all but owners. */
   let isAbove = $derived(RANKS.indexOf(own) > RANKS.indexOf(role));
-  let isNew = $derived(page.version > 1);
+  let isNew = $derived(chat.version > 1);
   let isMuted = $derived(person.mutedUntilUs / 1_000 > Date.now());
   let isBanned = $derived(person.bannedUntilUs / 1_000 > Date.now());
   const inHours = (hours: number) => Date.now() * 1_000 + hours * HOUR_US;
 
   /** What cannot be undone by the same press is asked for once. */
   let asked = $state<{ words: string; question: string; about: string; isOut?: boolean; act: () => void } | null>(null);
-  let name = $derived(page.chat?.people.shown(person.key, person.name) ?? '');
+  let name = $derived(chat.people.shown(person.key, person.name));
 
   async function write() {
-    const direct = await directWith(person.key);
+    const direct = await directWith(chat, person.key);
     view.dismiss();
-    page.open(direct ?? room);
+    chat.open(direct ?? room);
   }
 
   const restrict = (what: 'mute' | 'ban', hours: number) =>
@@ -48,8 +50,8 @@
     <p class="t13 dim">
       {asked.about}
       <!-- They may know them. -->
-      {#if asked.isOut && page.chat !== null}{#await new Links(room, page.chat).isOpen() then isOpen}{#if isOpen}All invitation
-            links to this room end, too: make a new one.{/if}{/await}{/if}
+      {#if asked.isOut}{#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room end, too:
+            make a new one.{/if}{/await}{/if}
     </p>
     <div class="ends">
       <button class="btn small" onclick={() => (asked = null)}>Cancel</button>

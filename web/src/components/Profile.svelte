@@ -1,12 +1,14 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
 
-  let name = $derived(page.name ?? '');
-  let key = $derived(page.chat?.key);
+  const chat = getChat();
+
+  let name = $derived(chat.name ?? '');
+  const { key } = chat;
 </script>
 
 <Dialog title="Your profile">
@@ -19,20 +21,19 @@
   </div>
   <p>
     The key of your name is kept in this browser, for this address.
-    {#if key?.isLasting === false}
+    {#if !key.isLasting}
       This window forgets it when you close it.
     {:else}
       If you clear the data of this page, your name is gone.
     {/if}
   </p>
-  {#if key?.isExtractable}<p>This browser cannot lock the key away: it lies in the data of this page.</p>{/if}
+  {#if key.isExtractable}<p>This browser cannot lock the key away: it lies in the data of this page.</p>{/if}
   <details>
     <summary><Icon name="next" small />Details</summary>
     <dl>
       <dt>Your public key</dt>
       <dd>
-        <code>{page.chat?.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it. Proofs name it as the author of what you
-        write.
+        <code>{chat.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it. Proofs name it as the author of what you write.
       </dd>
     </dl>
   </details>

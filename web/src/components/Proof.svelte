@@ -4,18 +4,20 @@
   import { fullTime } from '../lib/times.ts';
   import { worthOf } from '../lib/trust.ts';
   import { number } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import Dialog from './Dialog.svelte';
   import MessageText from './MessageText.svelte';
   import Signatures from './Signatures.svelte';
 
+  const chat = getChat();
+
   let { room, index }: { room: Room; index: number } = $props();
   let line = $derived(room.lines.at(index));
   let item = $derived(room.lines.item(index));
   let check = $derived(line?.check);
-  let author = $derived(item === undefined ? '' : page.chat?.people.shown(item.key, item.author));
-  let n = $derived(page.chat?.committee.n ?? 4);
+  let author = $derived(item === undefined ? '' : chat.people.shown(item.key, item.author));
+  let n = $derived(chat.committee.n);
   let title = $derived(
     check?.kind === 'absent' && check.isEarlier
       ? 'Agreed on before the move'
@@ -47,12 +49,7 @@
     </figure>
   {/if}
   {#if check?.kind === 'checked'}
-    <Signatures
-      verdict={check.verdict}
-      receipt={check.receipt}
-      line={{ room: room.name, index }}
-      about={page.chat === null ? '' : worthOf(page.chat.committee)}
-    >
+    <Signatures verdict={check.verdict} receipt={check.receipt} line={{ room: room.name, index }} about={worthOf(chat.committee)}>
       {#snippet more()}
         <dt>LineAddress</dt>
         <dd>line {line?.entry.position} of its block, number {index} in its room</dd>

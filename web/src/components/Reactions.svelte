@@ -2,11 +2,13 @@
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { wordFor } from '../lib/emoji.ts';
   import { react } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
 
+  const chat = getChat();
+
   let { room, item, isStop }: { room: Room; item: MessageItem; isStop: boolean } = $props();
-  const isMine = (keys: readonly string[]) => keys.includes(page.chat?.me ?? '');
+  const isMine = (keys: readonly string[]) => keys.includes(chat.me);
 </script>
 
 <div class="marks">
@@ -16,10 +18,10 @@
       aria-pressed={isMine(keys)}
       aria-label="{wordFor(symbol)}, {keys.length}{isMine(keys) ? ', one is yours' : ''}"
       title={keys
-        .map((key) => page.chat?.people.shown(key))
+        .map((key) => chat.people.shown(key))
         .filter(Boolean)
         .join(', ')}
-      onclick={() => react(room, item, symbol)}
+      onclick={() => react(chat, room, item, symbol)}
     >
       <span aria-hidden="true">{symbol}</span>{keys.length}
     </button>

@@ -1,15 +1,17 @@
 <script lang="ts">
   import { number } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
   import MessageText from './MessageText.svelte';
   import Signatures from './Signatures.svelte';
 
+  const chat = getChat();
+
   /** The proof that a message was refused, and by whom. */
   let { nonce }: { nonce: number } = $props();
-  let one = $derived(page.chat?.sender.waiting.find((sending) => sending.nonce === nonce));
+  let one = $derived(chat.sender.waiting.find((sending) => sending.nonce === nonce));
   let state = $derived(one?.state.kind === 'rejected' ? one.state : null);
-  let title = $derived(`Refused by ${number(state?.verdict.committers.length ?? 3)} of ${number(page.chat?.committee.n ?? 4)}`);
+  let title = $derived(`Refused by ${number(state?.verdict.committers.length ?? 3)} of ${number(chat.committee.n)}`);
 </script>
 
 <Dialog {title}>
@@ -18,7 +20,7 @@
     <Signatures
       verdict={state.verdict}
       receipt={state.receipt}
-      about="They prove that this was refused, and why{page.chat?.committee.mode === 'federated'
+      about="They prove that this was refused, and why{chat.committee.mode === 'federated'
         ? ''
         : ': no single machine did that'}."
     />

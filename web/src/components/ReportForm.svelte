@@ -2,7 +2,10 @@
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { plural } from '../lib/words.ts';
   import { report } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
+
+  const chat = getChat();
 
   let { room, item }: { room: Room; item: MessageItem } = $props();
   let why = $state('');
@@ -15,7 +18,7 @@
   async function send(event: SubmitEvent) {
     event.preventDefault();
     phase = 'sending';
-    told = await report(room, item, why);
+    told = await report(chat, room, item, why);
     phase = told > 0 ? 'done' : 'failed';
   }
 </script>

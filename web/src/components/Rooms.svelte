@@ -4,9 +4,9 @@
   import { previewOf } from '../lib/chat/titles.ts';
   import { escapeName } from '../lib/escape.ts';
   import { machineTime, shortTime } from '../lib/times.ts';
+  import { getChat } from '../state/context.ts';
   import { notices } from '../state/notices.svelte.ts';
   import { now } from '../state/now.svelte.ts';
-  import { page } from '../state/page.svelte.ts';
   import type { Rooms } from '../state/rooms.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
@@ -14,14 +14,16 @@
   import Icon from './Icon.svelte';
   import Mark from './Mark.svelte';
 
+  const chat = getChat();
+
   let { rooms, isAlone }: { rooms: Rooms; isAlone: boolean } = $props();
-  let name = $derived(page.name ?? '');
+  let name = $derived(chat.name ?? '');
   /** The list is one stop of the keyboard; arrows move inside. */
   let stop = $derived(rooms.current?.name ?? rooms.list[0]?.name);
 
   // Whose rooms these are is known like those who write.
   $effect(() => {
-    rooms.list.forEach(({ direct }) => direct !== null && page.chat?.people.hear(direct.key, direct.name));
+    rooms.list.forEach(({ direct }) => direct !== null && chat.people.hear(direct.key, direct.name));
   });
 
   /** Replicas list the newest message only for who is in a room. */
@@ -32,7 +34,7 @@
     if (opened !== undefined && opened.draft.trim() !== '' && opened !== rooms.current) {
       return `Draft: ${opened.draft.trim().slice(0, 80)}`;
     }
-    if (page.chat?.sender.waiting.some((one) => one.room === room.name && one.isOver)) {
+    if (chat.sender.waiting.some((one) => one.room === room.name && one.isOver)) {
       return 'Not sent';
     }
     if (room.latest === null) {
@@ -41,7 +43,7 @@
     const { key, author, content } = room.latest;
     return previewOf(
       decodeContent(content),
-      key === page.chat?.me ? 'You' : room.direct === null ? (page.chat?.people.shown(key, author) ?? '') : '',
+      key === chat.me ? 'You' : room.direct === null ? chat.people.shown(key, author) : '',
     );
   }
 
@@ -58,7 +60,7 @@
   function opened(event: MouseEvent, room: string) {
     if (!event.ctrlKey && !event.metaKey && !event.shiftKey) {
       event.preventDefault();
-      page.open(room);
+      chat.open(room);
     }
   }
 </script>
@@ -90,8 +92,8 @@
             tabindex={room.name === stop ? 0 : -1}
             onclick={(event) => opened(event, room.name)}
           >
-            <Face name={shownTitle(room)} kind={room.direct === null ? 'room' : 'person'} />
-            <b class="cut"><bdi>{shownTitle(room)}</bdi></b>
+            <Face name={shownTitle(chat, room)} kind={room.direct === null ? 'room' : 'person'} />
+            <b class="cut"><bdi>{shownTitle(chat, room)}</bdi></b>
             {#if room.latest === null && !isEmpty(room)}
               <span></span>
             {:else}

@@ -8,12 +8,14 @@
   import { fullTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
   import { directWith } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   type Hit = { id: string; group: string; name: string; kind: 'room' | 'person'; text: string; about: string; go: () => unknown };
   const [MOST_ROOMS_FOUND, MOST_PEOPLE, MOST_MESSAGES] = [8, 5, 20];
@@ -25,46 +27,43 @@
   const fits = (text: string) => text.toLocaleLowerCase().includes(sought);
 
   let rooms = $derived(
-    (page.chat?.rooms.list ?? [])
-      .filter((room) => fits(shownTitle(room)))
+    chat.rooms.list
+      .filter((room) => fits(shownTitle(chat, room)))
       .slice(0, MOST_ROOMS_FOUND)
       .map((room): Hit => {
         const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Only the two of you';
         return {
           id: `room ${room.name}`,
           group: 'Rooms and people',
-          name: shownTitle(room),
+          name: shownTitle(chat, room),
           kind: room.direct === null ? 'room' : 'person',
-          text: shownTitle(room),
+          text: shownTitle(chat, room),
           about,
-          go: () => page.open(room.name),
+          go: () => chat.open(room.name),
         };
       }),
   );
   let people = $derived(
-    sought === '' || page.version === 1
+    sought === '' || chat.version === 1
       ? []
-      : (page.chat?.people.all ?? [])
-          .filter(
-            ({ key, name }) =>
-              key !== page.chat?.me && fits(name) && !page.chat?.rooms.list.some((room) => room.direct?.key === key),
-          )
+      : chat.people.all
+          .filter(({ key, name }) => key !== chat.me && fits(name) && !chat.rooms.list.some((room) => room.direct?.key === key))
           .slice(0, MOST_PEOPLE)
           .map(({ key, name }): Hit => ({
             id: `person ${key}`,
             group: 'Rooms and people',
             name,
             kind: 'person',
-            text: page.chat?.people.shown(key, name) ?? '',
+            text: chat.people.shown(key, name),
             about: 'Write to them',
             go: () => write(key),
           })),
   );
   /** What this browser has shown at any visit. */
   let kept = $state.raw<readonly ReadMessage[]>([]);
-  void page.chat?.index.all().then((all) => (kept = all));
+  void chat.index.all().then((all) => (kept = all));
   let read = $derived.by((): ReadMessage[] => {
-    const opened = page.chat?.rooms.opened ?? [];
+    const opened = chat.rooms.opened;
     const here = opened.flatMap((room) =>
       room.items.flatMap((item) => (item.kind === 'message' && !item.isDeleted ? [{ ...item, room: room.name }] : [])),
     );
@@ -80,8 +79,8 @@
           .sort((a, b) => b.timeUs - a.timeUs)
           .slice(0, MOST_MESSAGES)
           .map(({ room, index, key, author, timeUs, text }): Hit => {
-            const name = page.chat?.people.shown(key, author) ?? '';
-            const title = shownTitle(page.chat?.rooms.info(room) ?? { name: room, direct: null });
+            const name = chat.people.shown(key, author);
+            const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
             const about = `${name} in ${title}, ${fullTime(timeUs)}`;
             const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
             return {
@@ -91,7 +90,7 @@
               kind: 'person',
               text: words,
               about,
-              go: () => page.goTo(room, index),
+              go: () => chat.goTo(room, index),
             };
           }),
   );
@@ -110,11 +109,11 @@
           kind: 'room',
           text: 'Follow this link',
           about: 'To a room, or in by an invitation',
-          go: () => page.open(place),
+          go: () => chat.open(place),
         },
       ];
     }
-    return name === '' || (page.chat?.rooms.list.length ?? 0) < MOST_ROOMS || page.chat?.rooms.info(name) !== undefined
+    return name === '' || chat.rooms.list.length < MOST_ROOMS || chat.rooms.info(name) !== undefined
       ? []
       : [
           {
@@ -124,20 +123,20 @@
             kind: 'room',
             text: `Open the room “${escapeName(name)}”`,
             about: 'If there is one, and it is open to you',
-            go: () => page.open(name),
+            go: () => chat.open(name),
           },
         ];
   });
   let hits = $derived([...rooms, ...people, ...messages, ...other]);
 
   $effect(() => {
-    void page.findPeople(wanted.trim());
+    void chat.findPeople(wanted.trim());
   });
 
   async function write(key: string) {
-    const direct = await directWith(key);
+    const direct = await directWith(chat, key);
     if (direct !== null) {
-      page.open(direct);
+      chat.open(direct);
     }
   }
 

@@ -9,22 +9,24 @@
   import { explanationOf } from '../lib/verify/conclusion.ts';
   import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
   import { capital, number } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+
+  const chat = getChat();
 
   /** Who signed, what that proves, and the proof itself. */
   type Props = { verdict: VerifiedReceipt; receipt: Json; about: string; line?: LineAddress; more?: Snippet };
   let { verdict, receipt, about, line, more }: Props = $props();
-  let committee = $derived(page.chat?.committee);
+  const { committee } = chat;
   /** In which block each liar was caught first. */
   let lies = $derived.by(() => {
-    const proven = page.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
+    const proven = chat.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
     return new Map(
       proven.sort((a, b) => Number(b.sequence - a.sequence)).map(({ accused, sequence }) => [accused, Number(sequence)]),
     );
   });
-  let author = $derived(page.chat?.people.nameOf(toHex(verdict.author)) ?? '');
+  let author = $derived(chat.people.nameOf(toHex(verdict.author)));
   const SHAPES = {
     signed: 'M1.5.5h7a1 1 0 0 1 1 1v7a1 1 0 0 1-1 1h-7a1 1 0 0 1-1-1v-7a1 1 0 0 1 1-1z',
     // A proof has as many signatures as decide. More would prove nothing more.
@@ -57,46 +59,44 @@
   }
 </script>
 
-{#if committee !== undefined}
-  <ul class="votes">
-    {#each committee.members as member, id (member.consensusKey)}
-      {@const word = wordFor(id)}
-      {@const colour = word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad'}
-      <li class={{ x: colour === 'bad' }} data-vote={word}>
-        <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
-          <path d={SHAPES[word]} fill-rule="evenodd" />
-        </svg>
-        <b>{page.cluster.nameOf(id)}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
-      </li>
-    {/each}
-  </ul>
-  <p>{committee.quorum === 1 ? 'One signature decides.' : `${capital(committee.quorum)} equal signatures decide.`} {about}</p>
-  <details>
-    <summary><Icon name="next" small />Details</summary>
-    <dl>
-      <dt>Outcome</dt>
-      <dd>{escapeName(explanationOf(verdict))}</dd>
-      {@render more?.()}
-      {#if verdict.ordered !== verdict.sequence}
-        <dt>Ordered</dt>
-        <dd>in block {verdict.ordered}, and held until an earlier line of its author came</dd>
-      {/if}
-      <dt>Block</dt>
-      <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
-      <dt>Proposed by</dt>
-      <dd>{within(page.cluster.nameOf(verdict.leader))}, in view {verdict.view}</dd>
-      <dt>Key of the author</dt>
-      <dd><code>{grouped(verdict.author)}</code></dd>
-      <dt>Name</dt>
-      <dd>
-        {page.chat?.people.isConfirmed(toHex(verdict.author))
-          ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say`
-          : 'no part of the proof, and too few machines confirm it now'}
-      </dd>
-    </dl>
-  </details>
-  <div class="ends">
-    {#if page.hasStage}<button class="link push t13" onclick={seeVotes}>See it in slow motion</button>{/if}
-    <button class="btn main" onclick={save}>Save the proof</button>
-  </div>
-{/if}
+<ul class="votes">
+  {#each committee.members as member, id (member.consensusKey)}
+    {@const word = wordFor(id)}
+    {@const colour = word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad'}
+    <li class={{ x: colour === 'bad' }} data-vote={word}>
+      <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
+        <path d={SHAPES[word]} fill-rule="evenodd" />
+      </svg>
+      <b>{chat.cluster.nameOf(id)}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
+    </li>
+  {/each}
+</ul>
+<p>{committee.quorum === 1 ? 'One signature decides.' : `${capital(committee.quorum)} equal signatures decide.`} {about}</p>
+<details>
+  <summary><Icon name="next" small />Details</summary>
+  <dl>
+    <dt>Outcome</dt>
+    <dd>{escapeName(explanationOf(verdict))}</dd>
+    {@render more?.()}
+    {#if verdict.ordered !== verdict.sequence}
+      <dt>Ordered</dt>
+      <dd>in block {verdict.ordered}, and held until an earlier line of its author came</dd>
+    {/if}
+    <dt>Block</dt>
+    <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
+    <dt>Proposed by</dt>
+    <dd>{within(chat.cluster.nameOf(verdict.leader))}, in view {verdict.view}</dd>
+    <dt>Key of the author</dt>
+    <dd><code>{grouped(verdict.author)}</code></dd>
+    <dt>Name</dt>
+    <dd>
+      {chat.people.isConfirmed(toHex(verdict.author))
+        ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say`
+        : 'no part of the proof, and too few machines confirm it now'}
+    </dd>
+  </dl>
+</details>
+<div class="ends">
+  {#if chat.hasStage}<button class="link push t13" onclick={seeVotes}>See it in slow motion</button>{/if}
+  <button class="btn main" onclick={save}>Save the proof</button>
+</div>

@@ -1,17 +1,19 @@
 <script lang="ts">
   import { within } from '../lib/machine-names.ts';
   import { capital } from '../lib/words.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
 
+  const chat = getChat();
+
   /** One calm line; its place is always kept, so nothing jumps. */
   let { room }: { room: Room } = $props();
-  let { cluster } = page;
+  const { cluster } = chat;
   let shown = $derived(cluster.shown);
-  let isTrusting = $derived(page.chat?.committee.mode === 'federated');
-  let isDemo = $derived(page.chat?.committee.demo === true);
+  let isTrusting = $derived(chat.committee.mode === 'federated');
+  let isDemo = $derived(chat.committee.demo);
   let lying = $derived(shown?.marks.filter((mark) => mark === 'lies').length ?? 0);
   /** Whom the page hears while its own machine is silent. */
   let other = $derived(
@@ -21,11 +23,11 @@
   );
   /** While it is the latest, and nothing else waits or was refused. */
   let first = $derived.by(() => {
-    const { agreed, chat } = page;
+    const { agreed } = chat;
     const isLatest =
       agreed?.room === room.name &&
       agreed.index === room.items.at(-1)?.index &&
-      !chat?.sender.waiting.some((one) => one.room === room.name);
+      !chat.sender.waiting.some((one) => one.room === room.name);
     return agreed?.isFirst === true && isLatest ? agreed : null;
   });
   /** A machine that this page itself caught, the latest first. */
@@ -49,14 +51,14 @@
     </span>
     <span class="phone">You read through {other} now.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
-  {:else if shown !== null && lying > (page.chat?.committee.f ?? 1)}
+  {:else if shown !== null && lying > chat.committee.f}
     <span class="desk">{shown.trust.spoken}. What you read here may differ elsewhere.</span>
     <span class="phone">{shown.trust.short}: what you read may differ elsewhere.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.noticed !== null}
     <span class="desk">One machine told two stories, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
     <span class="phone">One machine lied, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
-    {#if page.hasStage}
+    {#if chat.hasStage}
       <button class="link" onclick={() => view.open('stage', 'lies')}>See it slowly</button>
     {:else}
       <button class="link" onclick={showEvidence}>See both signatures</button>
@@ -69,6 +71,6 @@
       {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.
     </span>
     <span class="phone">Agreed {first.tookMs} ms after you sent it.</span>
-    {#if page.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
+    {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
   {/if}
 </div>

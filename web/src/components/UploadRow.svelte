@@ -1,12 +1,14 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
   import { isPicture, sizeOf } from '../lib/files.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import type { Upload } from '../state/upload.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
+
+  const chat = getChat();
 
   /** A file that was sent, and is not all there yet. */
   let { room, one }: { room: Room; one: Upload } = $props();
@@ -17,7 +19,7 @@
   <div class="bubble">
     <span class="sr">You: </span>
     {#if ready !== null && isPicture(ready.media)}
-      <Attachment {room} author={page.chat?.me ?? ''} file={ready} />
+      <Attachment {room} author={chat.me} file={ready} />
     {:else}
       <p class="text">{escapeName(one.name)}</p>
     {/if}

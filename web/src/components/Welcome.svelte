@@ -5,16 +5,18 @@
   import { home } from '../lib/home.ts';
   import { readAlong } from '../lib/words.ts';
   import { whyNot } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import type { Sending } from '../state/sending.svelte.ts';
   import { nameFromBefore } from '../state/traitor.ts';
   import Mark from './Mark.svelte';
+
+  const chat = getChat();
 
   /** What is tried where a name is taken. */
   const MOST_TRIES = 20;
   const MOST_OTHERS = 3;
 
-  let name = $state(page.nameBefore);
+  let name = $state(chat.nameBefore);
   let field = $state<HTMLInputElement | null>(null);
   let sending = $state.raw<Sending | null>(null);
   let isBusy = $state(false);
@@ -23,13 +25,13 @@
   let free = $state('');
   let taken = $state('');
   /** Browsers keep a name for one address, and each machine has its own. */
-  let others = $derived((page.chat?.replicas.origins ?? []).filter(({ url }) => url !== home()).slice(0, MOST_OTHERS));
+  let others = $derived(chat.replicas.origins.filter(({ url }) => url !== home()).slice(0, MOST_OTHERS));
 
-  let committee = $derived(page.chat?.committee);
-  let isTrusting = $derived(committee?.mode === 'federated');
+  const { committee } = chat;
+  let isTrusting = $derived(committee.mode === 'federated');
 
   /** Who invites, if they are known here. */
-  let inviter = $derived(page.chat?.people.shown(page.arrival.inviter) ?? '');
+  let inviter = $derived(chat.people.shown(chat.arrival.inviter));
 
   $effect(() => untrack(() => field)?.focus());
 
@@ -37,7 +39,7 @@
   async function findFree(wanted: string): Promise<string> {
     for (let at = 2; at < MOST_TRIES; at += 1) {
       const free = `${wanted}${at}`;
-      if ((await page.chat?.people.keyOf(free)) === null && (await page.findAlike(free)).length === 0) {
+      if ((await chat.people.keyOf(free)) === null && (await chat.findAlike(free)).length === 0) {
         return free;
       }
     }
@@ -45,12 +47,12 @@
   }
 
   async function take(wanted: string) {
-    const { chat, arrival } = page;
-    if (wanted === '' || chat === null || isBusy) {
+    const { arrival } = chat;
+    if (wanted === '' || isBusy) {
       return;
     }
     [trouble, free, taken, isBusy, arrival.trouble] = ['', '', '', true, ''];
-    const [alike] = await page.findAlike(wanted);
+    const [alike] = await chat.findAlike(wanted);
     if (alike !== undefined) {
       [taken, free] = [alike, await findFree(alike)];
       isBusy = false;
@@ -62,10 +64,10 @@
     const end = await sending.end;
     const came = invitation === null ? null : arrival.take(end);
     if (came !== null) {
-      await page.welcome(came.name, came.room);
+      await chat.welcome(came.name, came.room);
     } else if (end.kind === 'agreed') {
       const { answer } = end.verdict;
-      await page.welcome(('done' in answer && readRegistered(answer.done)) || wanted);
+      await chat.welcome(('done' in answer && readRegistered(answer.done)) || wanted);
     } else if (end.kind === 'rejected' && end.code === 'name-taken') {
       [taken, free] = [wanted, await findFree(wanted)];
     } else if (arrival.trouble === '') {
@@ -96,7 +98,7 @@
     role="img"
     aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}
   >
-    {#each isTrusting ? Array.from({ length: Math.min(4, committee?.n ?? 1) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
+    {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
       <figure class:no={said === 'at 9'}>
         <span>{said}</span>
         <svg
@@ -116,18 +118,18 @@
   </div>
   <h1>
     {isTrusting
-      ? `A group chat on ${committee?.n === 1 ? 'one machine' : 'machines that trust each other'}`
+      ? `A group chat on ${committee.n === 1 ? 'one machine' : 'machines that trust each other'}`
       : 'A group chat that no single machine can rewrite'}
   </h1>
-  {#if page.arrival.invitation !== null || page.arrival.trouble !== '' || page.isAnew}
+  {#if chat.arrival.invitation !== null || chat.arrival.trouble !== '' || chat.isAnew}
     <p class="invited" role="status">
-      {#if page.arrival.trouble !== ''}
-        {escapeName(page.arrival.trouble)}
+      {#if chat.arrival.trouble !== ''}
+        {escapeName(chat.arrival.trouble)}
       {:else if inviter !== ''}
-        <bdi>{inviter}</bdi> invites you to {#if page.arrival.room === ''}a room in this chat{:else}<bdi>
-            {escapeName(page.arrival.room)}
+        <bdi>{inviter}</bdi> invites you to {#if chat.arrival.room === ''}a room in this chat{:else}<bdi>
+            {escapeName(chat.arrival.room)}
           </bdi>{/if}.
-      {:else if page.isAnew}
+      {:else if chat.isAnew}
         The demonstration was begun again, with an empty chat. Take your name anew.
       {/if}
     </p>
@@ -146,7 +148,7 @@
       required
     />
     <button
-      class={['btn', { main: page.arrival.trouble === '' }]}
+      class={['btn', { main: chat.arrival.trouble === '' }]}
       disabled={isBusy && (sending === null || sending.state.kind === 'sending')}
     >
       Start chatting
@@ -172,12 +174,12 @@
       <span class="dim">Pick a name. It cannot be changed later.</span>
     {/if}
   </p>
-  <small>{isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee?.n)}</small>
+  <small>{isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee.n)}</small>
   {#if !isSecureContext}
     <small>
       This address is not protected, so your browser keeps no safe key for it. Open the page over https, or on the machine itself.
     </small>
-  {:else if page.chat?.key.isLasting === false}
+  {:else if !chat.key.isLasting}
     <small>This window keeps nothing: with it your name is gone. Open the page in an ordinary window to keep it.</small>
   {/if}
 </main>

@@ -5,8 +5,11 @@
   import { otherClaim } from '../lib/stage/narrator.ts';
   import type { Heard } from '../lib/stage/record.ts';
   import type { Story } from '../lib/stage/story.ts';
+  import { getChat } from '../state/context.ts';
   import { signatureOf } from '../state/votes.ts';
   import Shape from './Shape.svelte';
+
+  const chat = getChat();
 
   /** What one replica told another: the message, its signature, and the rule that it keeps. */
   type Props = {
@@ -23,7 +26,7 @@
   let claim = $derived(line === null ? 'a line of the chat' : `“${line.text}”`);
   // A broken rule is what matters; each of the votes shows it.
   let judged = $derived(telling.map((vote) => judge(vote, story)).sort((a, b) => Number(a.isKept) - Number(b.isKept))[0]);
-  let signature = $derived(isHere && telling[0] !== undefined ? signatureOf(telling[0], line) : null);
+  let signature = $derived(isHere && telling[0] !== undefined ? signatureOf(chat, telling[0], line) : null);
 </script>
 
 <Dialog title={by === to ? `Replica ${by}’s own vote` : `What replica ${by} told replica ${to}`} {onclose}>

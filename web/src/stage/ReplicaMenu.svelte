@@ -1,12 +1,14 @@
 <script lang="ts">
   import { aboutAgain, againOf, BEHAVIOURS, MORE_BEHAVIOURS } from '../lib/behaviours.ts';
   import { isLying } from '../lib/trust.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
+
+  const chat = getChat();
 
   /** What a replica of a demonstration should do. */
   let { id, onchoose, onclose }: { id: number; onchoose: (behaviour: string) => void; onclose: () => void } = $props();
   let isMore = $state(false);
-  let now = $derived(page.cluster.status?.replicas.find((replica) => replica.id === id));
+  let now = $derived(chat.cluster.status?.replicas.find((replica) => replica.id === id));
   let menu = $state<HTMLElement | null>(null);
 
   $effect(() => {

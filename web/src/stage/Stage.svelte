@@ -11,7 +11,7 @@
   import type { Scene, Seat, Story } from '../lib/stage/story.ts';
   import { isLying } from '../lib/trust.ts';
   import { sayLine } from '../state/actions.ts';
-  import { page } from '../state/page.svelte.ts';
+  import { getChat } from '../state/context.ts';
   import { tellReplica } from '../state/traitor.ts';
   import { view } from '../state/view.svelte.ts';
   import Arena from './Arena.svelte';
@@ -26,6 +26,8 @@
   import ReplicaMenu from './ReplicaMenu.svelte';
   import Shape from './Shape.svelte';
   import Vote from './Vote.svelte';
+
+  const chat = getChat();
 
   let { scene: wanted, onclose }: StageProps = $props();
 
@@ -63,7 +65,7 @@
 
   let step = $derived(shown?.story.steps[at]);
   let isLast = $derived(shown !== null && at === shown.story.steps.length - 1);
-  let own = $derived(shown?.isHere === true && shown.story.place >= 0 ? lineAt(shown.story.place) : null);
+  let own = $derived(shown?.isHere === true && shown.story.place >= 0 ? lineAt(chat, shown.story.place) : null);
   let said = $derived(
     aside !== null || shown === null || step === undefined
       ? null
@@ -74,7 +76,7 @@
     if (shown === null || step === undefined) {
       return null;
     }
-    const leader = page.cluster.status?.replicas.find((replica) => replica.leader)?.id ?? step.leader;
+    const leader = chat.cluster.status?.replicas.find((replica) => replica.leader)?.id ?? step.leader;
     return aside?.told === undefined ? { story: shown.story, step } : quiet(shown.story, step, aside.told, leader);
   });
   /** What the cards look like that are to be seen now. */
@@ -108,12 +110,12 @@
   // they watch is shown from its beginning.
   let isAwaited = true;
   $effect(() => {
-    const own = recorder?.plain.find((story) => lineAt(story.place)?.isMine);
+    const own = recorder?.plain.find((story) => lineAt(chat, story.place)?.isMine);
     if (own === undefined || seen.has(own)) {
       return;
     }
     seen.add(own);
-    const line = lineAt(own.place);
+    const line = lineAt(chat, own.place);
     if (latest !== null && line?.room === latest.room && line.index <= latest.index) {
       // It was written before, and is told only now.
       return;
@@ -140,7 +142,7 @@
     untrack(() => {
       if (view.line !== null) {
         const { room } = view.line;
-        latest = { room, index: page.chat?.rooms.room(room)?.items.at(-1)?.index ?? 0 };
+        latest = { room, index: chat.rooms.room(room)?.items.at(-1)?.index ?? 0 };
       }
       if (story !== undefined) {
         show(story, true);
@@ -177,7 +179,10 @@
     const stories = (mayBeHere ? recorder?.stories(scene) : null) ?? [];
     // The visitor's own line tells more than somebody's, and that more than a block without one.
     const here =
-      stories.find((story) => lineAt(story.place)?.isMine) ?? stories.find((story) => lineAt(story.place)) ?? stories[0] ?? null;
+      stories.find((story) => lineAt(chat, story.place)?.isMine) ??
+      stories.find((story) => lineAt(chat, story.place)) ??
+      stories[0] ??
+      null;
     isAwaited = false;
     const story = here ?? example(scene);
     if (story !== null) {
@@ -186,8 +191,8 @@
   }
 
   function storyAbout({ room, index }: { room: string; index: number }): Story | undefined {
-    const sequence = page.chat?.rooms.room(room)?.lines.at(index)?.entry.sequence;
-    return [...(recorder?.plain ?? []), ...history].find(({ place }) => place + page.blocksBefore === sequence);
+    const sequence = chat.rooms.room(room)?.lines.at(index)?.entry.sequence;
+    return [...(recorder?.plain ?? []), ...history].find(({ place }) => place + chat.blocksBefore === sequence);
   }
 
   /** To another moment, of which the narrator tells. */
@@ -212,8 +217,8 @@
 
   async function make(id: number, behaviour: string) {
     [open, isPlaying] = [null, false];
-    const before = page.cluster.broken.find((replica) => replica.id === id)?.behaviour;
-    const why = await tellReplica(id, behaviour);
+    const before = chat.cluster.broken.find((replica) => replica.id === id)?.behaviour;
+    const why = await tellReplica(chat, id, behaviour);
     if (why !== '') {
       aside = { what: 'This is refused here.', why: `${escapeName(why)}.`, isRefused: true };
     } else if (behaviour === 'honest') {
@@ -243,16 +248,16 @@
 
   /** For those who have nothing to say, and for phones, where the Stage covers the composer. */
   function ask() {
-    const room = page.chat?.rooms.current;
+    const room = chat.rooms.current;
     if (room) {
-      sayLine(room, QUESTION);
+      sayLine(chat, room, QUESTION);
       aside = { what: `You wrote “${QUESTION}”`, why: 'The replicas vote on it.', told: aside?.told };
     }
   }
 
   /** The leader, or the last one that does not lead; none that fails or lies already. */
   function pick(isLeader: boolean): number {
-    const able = (page.cluster.status?.replicas ?? []).filter(
+    const able = (chat.cluster.status?.replicas ?? []).filter(
       (replica) => replica.reachable && !replica.observer && !isLying(replica),
     );
     return (able.findLast(({ leader }) => leader === isLeader) ?? able[0])?.id ?? 0;
@@ -261,7 +266,7 @@
   function showProof() {
     const proof = said?.proof;
     const liar = shown?.story.liars[0];
-    const evidence = page.cluster.evidence.find(({ check }) => check?.kind === 'proven' && check.accused === liar);
+    const evidence = chat.cluster.evidence.find(({ check }) => check?.kind === 'proven' && check.accused === liar);
     if (proof === 'evidence' && evidence !== undefined) {
       view.dialog = { kind: 'evidence', id: evidence.said.id };
     } else if (own !== null) {
@@ -274,7 +279,7 @@
       (said?.proof === 'line'
         ? own !== null
         : said?.proof === 'evidence' &&
-          page.cluster.evidence.some(({ check }) => check?.kind === 'proven' && check.accused === shown?.story.liars[0])),
+          chat.cluster.evidence.some(({ check }) => check?.kind === 'proven' && check.accused === shown?.story.liars[0])),
   );
 
   async function drop(event: DragEvent) {

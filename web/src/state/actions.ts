@@ -8,53 +8,52 @@ import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/drafts.ts';
 import { sentence } from '../lib/words.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 import type { Upload } from './upload.svelte.ts';
 
 const MOST_MENTIONS = 16;
 
-function write(room: Room, content: Parameters<typeof encodeContent>[0], notify: readonly string[] = []): Sending | undefined {
+function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>[0], notify: readonly string[] = []): Sending {
   const after = room.isLoaded ? room.lines.newest : null;
-  return page.chat?.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
+  return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
 }
 
 /** Whom a text names, but for the author. */
-function mentioned(text: string): string[] {
-  const { chat } = page;
-  const keys = text.includes('@') && chat !== null ? mentionsIn(text, chat.people.all) : [];
-  return keys.filter((key) => key !== chat?.me).slice(0, MOST_MENTIONS);
+function mentioned(chat: Chat, text: string): string[] {
+  const keys = text.includes('@') ? mentionsIn(text, chat.people.all) : [];
+  return keys.filter((key) => key !== chat.me).slice(0, MOST_MENTIONS);
 }
 
 /** Until the outbox has a message, a reload would lose it. */
-function keep(room: Room, written: Written, sending: Sending | undefined): void {
+function keep(room: Room, written: Written, sending: Sending): void {
   room.hold(written);
-  void sending?.kept.then(() => room.letGo(written));
+  void sending.kept.then(() => room.letGo(written));
 }
 
 /** Says this, whatever is being written. */
-export function sayLine(room: Room, text: string): void {
-  write(room, { kind: 'text', text, reply: null, saidUs: null });
+export function sayLine(chat: Chat, room: Room, text: string): void {
+  write(chat, room, { kind: 'text', text, reply: null, saidUs: null });
 }
 
 /** Sends what was written: a message, an answer, or another text for an earlier one. */
-export function say(room: Room, written: string): void {
+export function say(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
   const { reply } = room;
-  if (page.version === 1) {
+  if (chat.version === 1) {
     const after = room.isLoaded ? room.lines.newest : null;
-    keep(room, { text, reply }, page.chat?.sender.send({ kind: 'post', room: room.name, text }, after));
+    keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
   } else if (room.editing !== null) {
-    write(room, { kind: 'edit', index: room.editing, text });
+    write(chat, room, { kind: 'edit', index: room.editing, text });
   } else {
-    keep(room, { text, reply }, write(room, { kind: 'text', text, reply, saidUs: null }, mentioned(text)));
+    keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, saidUs: null }, mentioned(chat, text)));
   }
   room.begin();
 }
 
 /** Sends files, each as soon as all of it is there. What was written goes with the first. */
-export async function show(room: Room, files: readonly Upload[], written: string): Promise<void> {
+export async function show(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
   files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), room.reply]));
   [room.attached, room.leaving] = [[], [...room.leaving, ...files]];
   room.begin();
@@ -66,7 +65,12 @@ export async function show(room: Room, files: readonly Upload[], written: string
       keep(
         room,
         { text, reply },
-        write(room, { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null }, mentioned(text)),
+        write(
+          chat,
+          room,
+          { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null },
+          mentioned(chat, text),
+        ),
       );
       room.detach(one);
     }
@@ -74,51 +78,50 @@ export async function show(room: Room, files: readonly Upload[], written: string
 }
 
 /** Adds the visitor's reaction, or takes it back. */
-export function react(room: Room, { index, reactions }: MessageItem, symbol: string): void {
-  const isOn = reactions.find((one) => one.symbol === symbol)?.keys.includes(page.chat?.me ?? '') !== true;
-  write(room, { kind: 'reaction', index, symbol, isOn });
+export function react(chat: Chat, room: Room, { index, reactions }: MessageItem, symbol: string): void {
+  const isOn = reactions.find((one) => one.symbol === symbol)?.keys.includes(chat.me) !== true;
+  write(chat, room, { kind: 'reaction', index, symbol, isOn });
 }
 
 /** Takes a message away, and the file that it shows. */
-export function remove(room: Room, { index, file, key }: MessageItem): Promise<unknown> {
-  const { chat } = page;
+export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem): Promise<unknown> {
   const bytes = (hex: string) => fromHex(hex) ?? new Uint8Array();
-  const hidden = chat?.sender.send({ kind: 'hide-message', room: room.name, index });
+  const hidden = chat.sender.send({ kind: 'hide-message', room: room.name, index });
   if (file !== null) {
-    chat?.sender.send({ kind: 'drop-file', room: room.name, author: bytes(key), file: bytes(file.file) });
+    chat.sender.send({ kind: 'drop-file', room: room.name, author: bytes(key), file: bytes(file.file) });
   }
-  return hidden?.end ?? Promise.resolve();
+  return hidden.end;
 }
 
 /**
  * The room in which the two write to each other alone, made if there is none; `null` if that
  * failed.
  */
-export async function directWith(person: string): Promise<string | null> {
+export async function directWith(chat: Chat, person: string): Promise<string | null> {
   const key = fromHex(person);
-  if (key === null || (await act({ kind: 'open-direct', person: key })) !== '') {
+  if (key === null || (await act(chat, { kind: 'open-direct', person: key })) !== '') {
     return null;
   }
-  await page.chat?.rooms.refresh();
-  return page.chat?.rooms.list.find(({ direct }) => direct?.key === person)?.name ?? null;
+  await chat.rooms.refresh();
+  return chat.rooms.list.find(({ direct }) => direct?.key === person)?.name ?? null;
 }
 
 /** Replicas of before know one owner, whom the room names. */
-export function roleIn(room: RoomInfo | undefined, { key, role }: Person): Role {
-  return page.version === 1 && key === room?.owner ? 'owner' : role;
+export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Person): Role {
+  return chat.version === 1 && key === room?.owner ? 'owner' : role;
 }
 
 /** Who hears of a message that the visitor reports. */
-export function moderatorsOf(room: Room): string[] {
-  const info = page.chat?.rooms.info(room.name);
-  return info?.direct === null ? info.moderators.filter((key) => key !== page.chat?.me) : [];
+export function moderatorsOf(chat: Chat, room: Room): string[] {
+  const info = chat.rooms.info(room.name);
+  return info?.direct === null ? info.moderators.filter((key) => key !== chat.me) : [];
 }
 
 const MOST_QUOTED = 200;
 
 /** Writes to each moderator, in the words that the terminal uses. Says how many have it. */
-export async function report(room: Room, { index, key, text, author }: MessageItem, why: string): Promise<number> {
-  const name = page.chat?.people.nameOf(key) || author;
+export async function report(chat: Chat, room: Room, { index, key, text, author }: MessageItem, why: string): Promise<number> {
+  const name = chat.people.nameOf(key) || author;
   const said = `reports message ${index} of ${room.name}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
   const content = encodeContent({
@@ -129,9 +132,9 @@ export async function report(room: Room, { index, key, text, author }: MessageIt
     reported,
   });
   let told = 0;
-  for (const moderator of moderatorsOf(room)) {
-    const direct = await directWith(moderator);
-    if (direct !== null && (await act({ kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
+  for (const moderator of moderatorsOf(chat, room)) {
+    const direct = await directWith(chat, moderator);
+    if (direct !== null && (await act(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
       told += 1;
     }
   }
@@ -146,13 +149,13 @@ const REASONS: Record<string, string> = {
 };
 
 /** Why something was not done, as a sentence; `''` if it was. */
-export function whyNot(end: SendingState | undefined): string {
-  return end?.kind === 'rejected' ? (REASONS[end.code] ?? sentence(end.reason)) : end?.kind === 'unsent' ? sentence(end.why) : '';
+export function whyNot(end: SendingState): string {
+  return end.kind === 'rejected' ? (REASONS[end.code] ?? sentence(end.reason)) : end.kind === 'unsent' ? sentence(end.why) : '';
 }
 
 /** Does something that is no message, and says why it was refused; `''` if it was done. */
-export async function act(operation: Operation): Promise<string> {
-  const end = await page.chat?.sender.send(operation).end;
-  void page.chat?.rooms.refresh();
+export async function act(chat: Chat, operation: Operation): Promise<string> {
+  const end = await chat.sender.send(operation).end;
+  void chat.rooms.refresh();
   return whyNot(end);
 }

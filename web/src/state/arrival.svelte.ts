@@ -7,7 +7,7 @@ import { isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat
 import { readRedeemed, whyOver } from '../lib/chat/tickets.ts';
 import { keeps } from '../lib/handover.ts';
 import { sentence } from '../lib/words.ts';
-import type { Chat } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 
 export class Arrival {
@@ -44,12 +44,12 @@ export class Arrival {
    * Learns who invites, and where. Ends an invitation that is for another chat, or that lets nobody
    * in.
    */
-  async check({ cluster, source, people, rooms }: Chat, isNew: boolean): Promise<void> {
+  async check({ description, source, people, rooms }: Chat, isNew: boolean): Promise<void> {
     const { invitation } = this;
     if (invitation === null) {
       return;
     }
-    const isForHere = await keeps(cluster, invitation.cluster);
+    const isForHere = await keeps(description, invitation.cluster);
     if (!isForHere && this.invitation === invitation) {
       this.end('This invitation is for another chat than the one at this address: ask whoever sent it for a new one.');
     }

@@ -9,15 +9,20 @@ import { asAddress, MOST_FILE_BYTES } from '../lib/files.ts';
 import { count } from '../lib/json.ts';
 import { field, type Origin } from '../lib/replicas.ts';
 import { digest } from '../lib/verify/digest.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 const MOST_KEPT = 60;
 
 /** What it is known by. */
 type Named = Pick<File, 'file' | 'media'>;
 
-class Attachments {
+export class Attachments {
+  readonly #chat: Chat;
   readonly #pictures = new Map<string, Promise<string>>();
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
 
   /** The picture's address, the same for all who show it. */
   picture(room: string, author: string, file: Named): Promise<string> {
@@ -41,13 +46,13 @@ class Attachments {
   }
 
   async bytes(room: string, author: string, { file }: Named): Promise<Uint8Array> {
-    for (const origin of page.chat?.replicas.order() ?? []) {
+    for (const origin of this.#chat.replicas.order()) {
       const bytes = await this.#from(origin, room, author, file).catch(() => null);
       if (bytes !== null && toHex(digest(bytes)) === file) {
         return bytes;
       }
       if (bytes !== null) {
-        page.cluster.catchLiar(origin.id, 'it sent another file than the one that a message names');
+        this.#chat.cluster.catchLiar(origin.id, 'it sent another file than the one that a message names');
       }
     }
     throw new Error('no machine has this file now');
@@ -57,7 +62,7 @@ class Attachments {
     const parts: Uint8Array[] = [];
     let [from, length] = [0 as number | null, 0];
     while (from !== null && length <= MOST_FILE_BYTES) {
-      const answer = await page.chat?.source.file(room, author, file, from, [origin]);
+      const answer = await this.#chat.source.file(room, author, file, from, [origin]);
       const part = fromHex(String(field(answer, 'data') ?? '')) ?? new Uint8Array();
       parts.push(part);
       length += part.length;
@@ -67,5 +72,3 @@ class Attachments {
     return concat(...parts);
   }
 }
-
-export const attachments = new Attachments();

@@ -8,20 +8,20 @@ import { formatJson } from '../lib/json.ts';
 import { saveBytes } from '../lib/save.ts';
 import { clock, dayOf } from '../lib/times.ts';
 import { zip } from '../lib/zip.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 
 /** Receipts that are fetched at once. */
 const AT_ONCE = 8;
 
-export async function exportRoom(room: Room, title: string, tell: (done: number) => void): Promise<void> {
+export async function exportRoom(chat: Chat, room: Room, title: string, tell: (done: number) => void): Promise<void> {
   await room.reach(0);
   const items = room.items.filter((item) => item.kind === 'message');
   let day = 0;
   const lines = items.flatMap((item) => {
     const isNewDay = dayOf(item.timeUs) !== day;
     day = dayOf(item.timeUs);
-    const name = page.chat?.people.nameOf(item.key) || item.author;
+    const name = chat.people.nameOf(item.key) || item.author;
     const said = (item.isDeleted ? '(deleted)' : item.text || `(file ${item.file?.name ?? ''})`).split('\n');
     return [
       ...(isNewDay ? [`--- Day changed ${new Date(day).toDateString()}`] : []),
@@ -31,7 +31,7 @@ export async function exportRoom(room: Room, title: string, tell: (done: number)
   const messages = items.map((item) => {
     const entry = room.lines.at(item.index)?.entry;
     const { index, key, text } = item;
-    const author = page.chat?.people.nameOf(key) || item.author;
+    const author = chat.people.nameOf(key) || item.author;
     const place = { sequence: entry?.sequence, position: entry?.position };
     return {
       index,

@@ -6,7 +6,7 @@ import type { Ticket } from '../lib/chat/tickets.ts';
 import { home } from '../lib/home.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
 import { act } from './actions.ts';
-import type { Chat } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -77,7 +77,7 @@ export class Links {
     const { publicKey } = ticketOf(seed);
     const [own, before] = [{ key: toHex(publicKey), seed: toHex(seed), isGiven: false }, this.shown];
     this.#own.keep(own);
-    this.trouble = await act({ kind: 'create-ticket', key: publicKey, room: this.#room, ...terms });
+    this.trouble = await act(this.#chat, { kind: 'create-ticket', key: publicKey, room: this.#room, ...terms });
     if (this.trouble !== '') {
       return;
     }
@@ -97,7 +97,7 @@ export class Links {
   }
 
   async #revoke(key: string): Promise<void> {
-    this.trouble = await act({ kind: 'revoke', key: fromHex(key) ?? new Uint8Array() });
+    this.trouble = await act(this.#chat, { kind: 'revoke', key: fromHex(key) ?? new Uint8Array() });
     if (this.trouble === '') {
       lately.set(key, { room: this.#room, made: null });
     }

@@ -10,7 +10,7 @@ import { formatJson, type Json, parseJson } from '../lib/json.ts';
 import { field, type Origin } from '../lib/replicas.ts';
 import { SharedStream } from '../lib/shared-stream.ts';
 import type { Cluster } from './cluster.svelte.ts';
-import type { Chat } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 /**
  * While something happens, the list of rooms, which tells of news in all of them, is asked for

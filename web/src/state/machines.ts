@@ -3,10 +3,10 @@
 import type { ReplicaStatus } from '../lib/status.ts';
 import { clock } from '../lib/times.ts';
 import type { Side } from '../lib/trust.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
-export function stateOfMachine(replica: ReplicaStatus, side: Side): string {
-  const since = page.cluster.awaySince(replica.id);
+export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): string {
+  const since = chat.cluster.awaySince(replica.id);
   const behindUs = -(replica.clock_ahead_us ?? 0);
   switch (side) {
     case 'agrees':

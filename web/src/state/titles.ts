@@ -2,8 +2,8 @@
 
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { titleOf } from '../lib/chat/titles.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
-export function shownTitle(room: Pick<RoomInfo, 'name' | 'direct'>): string {
-  return room.direct === null ? titleOf(room) : (page.chat?.people.shown(room.direct.key, room.direct.name) ?? '');
+export function shownTitle(chat: Chat, room: Pick<RoomInfo, 'name' | 'direct'>): string {
+  return room.direct === null ? titleOf(room) : chat.people.shown(room.direct.key, room.direct.name);
 }

@@ -3,18 +3,18 @@
 import { within } from '../lib/machine-names.ts';
 import { field, Refusal } from '../lib/replicas.ts';
 import { capital, number } from '../lib/words.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 /** A link to the replica may only just be coming up. */
 const PATIENCE_MS = 3_000;
 const PAUSE_MS = 300;
 
 /** Why this one may not fail or lie beside those that do already; `''` if it may. */
-function whyTooMany(replica: number): string {
-  const { chat, cluster } = page;
+function whyTooMany(chat: Chat, replica: number): string {
+  const { cluster } = chat;
   const others = cluster.broken.filter(({ id }) => id !== replica);
   const [first] = others;
-  if (chat?.committee.mode !== 'byzantine' || first === undefined) {
+  if (chat.committee.mode !== 'byzantine' || first === undefined) {
     return '';
   }
   const { n, f, quorum } = chat.committee;
@@ -26,23 +26,23 @@ function whyTooMany(replica: number): string {
 }
 
 /** Any replica passes it on. Says why it was not done; `''` if it was. */
-export async function tellReplica(replica: number, behaviour: string): Promise<string> {
+export async function tellReplica(chat: Chat, replica: number, behaviour: string): Promise<string> {
   if (behaviour !== 'honest') {
     // Replicas refuse it, too, but wait for a silent one before they do.
-    await page.refreshSelves();
-    const tooMany = whyTooMany(replica);
+    await chat.refreshSelves();
+    const tooMany = whyTooMany(chat, replica);
     if (tooMany !== '') {
       return tooMany;
     }
   }
   const deadline = Date.now() + PATIENCE_MS;
-  const replicas = page.chat?.replicas;
+  const { replicas } = chat;
   let why = 'No machine answers';
   while (Date.now() < deadline) {
-    for (const origin of replicas?.order() ?? []) {
+    for (const origin of replicas.order()) {
       try {
-        await replicas?.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
-        void page.refreshSelves();
+        await replicas.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
+        void chat.refreshSelves();
         return '';
       } catch (error) {
         why = error instanceof Error ? error.message : String(error);
@@ -65,13 +65,13 @@ const AGAIN = 'outvote.again';
  * The demonstration begins again, and the visitor keeps the name. Says why it did not; `''` if it
  * did: then the page is loaded anew.
  */
-export async function startOver(): Promise<string> {
-  const { chat, name } = page;
-  const [own] = chat?.replicas.origins ?? [];
-  if (chat === null || own === undefined) {
+export async function startOver(chat: Chat): Promise<string> {
+  const { name } = chat;
+  const [own] = chat.replicas.origins;
+  if (own === undefined) {
     return 'No machine answers';
   }
-  const before = field(chat.cluster, 'cluster');
+  const before = field(chat.description, 'cluster');
   // The page may see the new chat by itself, and be loaded anew, before this function does.
   sessionStorage.setItem(AGAIN, name ?? '');
   try {

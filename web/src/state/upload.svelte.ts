@@ -2,8 +2,7 @@
 
 import { fromHex } from '../lib/bytes.ts';
 import { asAddress, isPicture, PIECE_BYTES, prepare, type Ready } from '../lib/files.ts';
-import { attachments } from './attachments.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 export class Upload {
   readonly name: string;
@@ -17,18 +16,18 @@ export class Upload {
   /** Resolves once all of it is there; `null` where that failed. */
   readonly done: Promise<Ready | null>;
 
-  constructor(room: string, file: File) {
+  constructor(chat: Chat, room: string, file: File) {
     this.name = file.name;
-    this.done = this.#run(room, file).catch((error: unknown) => {
+    this.done = this.#run(chat, room, file).catch((error: unknown) => {
       this.trouble = error instanceof Error ? error.message : String(error);
       return null;
     });
   }
 
-  async #run(room: string, file: File): Promise<Ready | null> {
+  async #run(chat: Chat, room: string, file: File): Promise<Ready | null> {
     const ready = await prepare(file);
     if (isPicture(ready.media)) {
-      attachments.keep(ready.file, asAddress(ready.bytes, ready.media));
+      chat.attachments.keep(ready.file, asAddress(ready.bytes, ready.media));
     }
     this.ready = ready;
     for (let number = 0; number * PIECE_BYTES < ready.size && !this.isStopped; number += 1) {
@@ -41,8 +40,8 @@ export class Upload {
         number,
         data,
       } as const;
-      const end = await page.chat?.sender.send(operation).end;
-      if (end?.kind === 'rejected' || end?.kind === 'unsent') {
+      const end = await chat.sender.send(operation).end;
+      if (end.kind === 'rejected' || end.kind === 'unsent') {
         throw new Error(end.kind === 'rejected' ? end.reason : end.why);
       }
       this.sent += data.length;

@@ -4,16 +4,18 @@
  */
 
 import type { Item } from '../lib/chat/timeline.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 
 export class VisibleRows {
+  readonly #chat: Chat;
   readonly #room: Room;
   /** What was heeded, and what is to be called once it is out of sight. */
   readonly #heeded = new Map<Item, () => void>();
   #before: ReadonlySet<Item> = new Set();
 
-  constructor(room: Room) {
+  constructor(chat: Chat, room: Room) {
+    this.#chat = chat;
     this.#room = room;
   }
 
@@ -40,11 +42,11 @@ export class VisibleRows {
   #heed(item: Item): () => void {
     const { name } = this.#room;
     const { index, key, author, timeUs } = item;
-    page.chat?.people.hear(key, author);
+    this.#chat.people.hear(key, author);
     if (item.kind === 'message' && item.isDeleted) {
-      page.chat?.index.drop(name, index);
+      this.#chat.index.drop(name, index);
     } else if (item.kind === 'message' && item.text !== '') {
-      page.chat?.index.keep({ room: name, index, key, author, timeUs, text: item.text });
+      this.#chat.index.keep({ room: name, index, key, author, timeUs, text: item.text });
     }
     return this.#room.proving.see(index);
   }

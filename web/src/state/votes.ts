@@ -7,13 +7,13 @@ import { headerId } from '../lib/verify/bodies.ts';
 import { checkEvidence } from '../lib/verify/evidence.ts';
 import { readReceipt } from '../lib/verify/format.ts';
 import { verifyReceipt } from '../lib/verify/receipt.ts';
-import { page } from './page.svelte.ts';
+import type { Chat } from './chat.svelte.ts';
 
 export type Signature = { isChecked: boolean; words: string };
 
 /** The proof of a liar's two stories carries both signatures. */
-async function inEvidence({ by, id }: Heard): Promise<Signature | null> {
-  const { evidence, committee } = page.cluster;
+async function inEvidence(chat: Chat, { by, id }: Heard): Promise<Signature | null> {
+  const { evidence, committee } = chat.cluster;
   const shown = evidence.find(
     ({ check, said }) =>
       check?.kind === 'proven' && check.accused === by && storiesIn(said.proof)?.some((story) => story.startsWith(id)) === true,
@@ -25,11 +25,10 @@ async function inEvidence({ by, id }: Heard): Promise<Signature | null> {
 }
 
 /** The proof of a line carries the sealed votes that decided. */
-async function inProof({ by, id }: Heard, line: { room: string; index: number }): Promise<Signature | null> {
-  const { chat } = page;
-  const room = chat?.rooms.room(line.room);
-  const there = room?.lines.at(line.index);
-  if (chat === null || room === undefined || there === undefined) {
+async function inProof(chat: Chat, { by, id }: Heard, line: { room: string; index: number }): Promise<Signature | null> {
+  const room = chat.rooms.room(line.room);
+  const there = room.lines.at(line.index);
+  if (there === undefined) {
     return null;
   }
   await room.proving.check(there);
@@ -51,8 +50,9 @@ async function inProof({ by, id }: Heard, line: { room: string; index: number })
 }
 
 /** `line` is what the vote is about, if this page has it. */
-export async function signatureOf(vote: Heard, line: { room: string; index: number } | null): Promise<Signature> {
-  const found = (await inEvidence(vote)) ?? (vote.word === 'COMMIT' && line !== null ? await inProof(vote, line) : null);
+export async function signatureOf(chat: Chat, vote: Heard, line: { room: string; index: number } | null): Promise<Signature> {
+  const found =
+    (await inEvidence(chat, vote)) ?? (vote.word === 'COMMIT' && line !== null ? await inProof(chat, vote, line) : null);
   const whose = vote.to === vote.by ? 'The others' : `Replica ${vote.to}`;
   return (
     found ?? {

@@ -5,6 +5,7 @@ import test from 'node:test';
 import { toHex } from '../../src/lib/bytes.ts';
 import { readInvitation, ticketOf } from '../../src/lib/chat/invitation.ts';
 import type { Operation } from '../../src/lib/chat/operations.ts';
+import type { Chat } from '../../src/state/chat.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -24,7 +25,6 @@ Object.assign(globalThis, {
   localStorage,
   document: { baseURI: 'https://chat.example.org/' },
 });
-const { page } = await import('../../src/state/page.svelte.ts');
 const { Links, usualTerms } = await import('../../src/state/links.svelte.ts');
 
 let rooms = 0;
@@ -45,9 +45,8 @@ function links() {
     sender: { send },
     rooms: { refresh: plain },
   };
-  page.chat = chat as unknown as typeof page.chat;
   const revoked = () => asked.flatMap((one) => (one.kind === 'revoke' ? [toHex(one.key)] : []));
-  const open = () => new Links(room, page.chat as NonNullable<typeof page.chat>);
+  const open = () => new Links(room, chat as unknown as Chat);
   return { links: open(), open, revoked };
 }
 

@@ -1,0 +1,72 @@
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { MediaQuery } from 'svelte/reactivity';
+  import Conversation from './Conversation.svelte';
+  import Details from './Details.svelte';
+  import Dialogs from './Dialogs.svelte';
+  import Rooms from './Rooms.svelte';
+  import Welcome from './Welcome.svelte';
+  import { toHex } from '../lib/bytes.ts';
+  import type { RoomInfo } from '../lib/chat/rooms.ts';
+  import { loadStage } from '../stage/panel.ts';
+  import type { Chat } from '../state/chat.svelte.ts';
+  import { setChat } from '../state/context.ts';
+  import { notices } from '../state/notices.svelte.ts';
+  import { PHONE, view } from '../state/view.svelte.ts';
+
+  let { ready }: { ready: Chat } = $props();
+
+  const chat = setChat(untrack(() => ready));
+  const { rooms, committee, replicas } = chat;
+  const phone = new MediaQuery(PHONE, false);
+  /** Rooms that are to tell of nothing are not counted. */
+  const newsIn = (list: readonly RoomInfo[]) =>
+    list.reduce((sum, room) => sum + (notices.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
+  let news = $derived(newsIn(rooms.list));
+  let newsElsewhere = $derived(newsIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
+  let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
+
+  // The first line is worth seeing slowly, too.
+  if (chat.hasStage) {
+    void import('../stage/recorder.svelte.ts').then(({ recording }) =>
+      recording.begin(toHex(committee.cluster), committee.n, replicas.origins),
+    );
+  }
+
+  function keyed(event: KeyboardEvent) {
+    if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k' && chat.name !== null) {
+      event.preventDefault();
+      view.dialog = { kind: 'search' };
+    }
+  }
+</script>
+
+<svelte:head><title>{news > 0 ? `(${news}) ` : ''}Outvote</title></svelte:head>
+<!-- What is kept changes when another tab has read on. -->
+<svelte:window
+  onhashchange={() => chat.follow()}
+  onpopstate={() => view.follow()}
+  onstorage={() => rooms.reading.take(rooms.list)}
+  onkeydown={keyed}
+/>
+
+{#if chat.name === null}
+  <Welcome />
+{:else}
+  <div class={['app', view.panel]} data-at={at}>
+    <Rooms {rooms} isAlone={phone.current && view.isAtList} />
+    {#if rooms.current !== null}
+      <Conversation room={rooms.current} {newsElsewhere} />
+      {#if view.panel === 'details'}
+        {#key rooms.current}<Details room={rooms.current} isAlone={phone.current} />{/key}
+      {:else if view.panel === 'stage' && chat.hasStage}
+        <div class="panel" role="complementary" aria-label="Stage">
+          {#await loadStage() then { default: Stage }}<Stage scene={view.scene} onclose={() => view.close()} />{/await}
+        </div>
+      {/if}
+    {:else}
+      <main></main>
+    {/if}
+  </div>
+  <Dialogs />
+{/if}

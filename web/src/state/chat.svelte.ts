@@ -1,0 +1,317 @@
+/** A chat that is ready: the visitor, the rooms, and what talks to the replicas. */
+
+import { lookOf, meant } from '../lib/alike.ts';
+import { fromHex, toHex } from '../lib/bytes.ts';
+import { provenEntry } from '../lib/chat/entries.ts';
+import { LOBBY } from '../lib/chat/rooms.ts';
+import { Source } from '../lib/chat/source.ts';
+import { home } from '../lib/home.ts';
+import { count, type Json } from '../lib/json.ts';
+import { type OwnKey, ownKey } from '../lib/keys.ts';
+import { namesOf } from '../lib/machine-names.ts';
+import { clusterBefore } from '../lib/handover.ts';
+import { Names } from '../lib/names.ts';
+import { ReceiptChecker } from '../lib/receipts.ts';
+import { different, field, originsIn, Replicas } from '../lib/replicas.ts';
+import { SearchIndex } from '../lib/search-index.ts';
+import type { Outcome } from '../lib/submit.ts';
+import type { Committee } from '../lib/verify/committee.ts';
+import { Arrival } from './arrival.svelte.ts';
+import { Attachments } from './attachments.ts';
+import { Cluster } from './cluster.svelte.ts';
+import { Live } from './live.ts';
+import { notices } from './notices.svelte.ts';
+import { People } from './people.svelte.ts';
+import { Reading } from './reading.svelte.ts';
+import { Rooms } from './rooms.svelte.ts';
+import { Sender, type Sending } from './sending.svelte.ts';
+import { view } from './view.svelte.ts';
+
+/** People that a replica names for the beginning of a name. */
+const MOST_FOUND = 10;
+/** People with whose names a new one is compared. */
+const MOST_COMPARED = 500;
+/** How long the start waits for the visitor's name, which decides what is in sight. */
+const NAME_MS = 1_500;
+
+/** What the visitor was called latest, in whichever chat. */
+const CALLED = 'outvote.called';
+
+export class Chat {
+  readonly committee: Committee;
+  /** What the page's own replica said of the cluster at the start. */
+  readonly description: Json;
+  readonly key: OwnKey;
+  /** The visitor's key, in hexadecimal. */
+  readonly me: string;
+  readonly replicas: Replicas;
+  readonly source: Source;
+  readonly people: People;
+  readonly rooms: Rooms;
+  readonly sender: Sender;
+  readonly index: SearchIndex;
+  readonly cluster = new Cluster();
+  readonly arrival = new Arrival();
+  readonly attachments = new Attachments(this);
+  /** Whether the demonstration that this browser knew was begun again meanwhile. */
+  readonly isAnew: boolean;
+  /** Whether the visitor came just now, and is to write at once. */
+  isNew = false;
+  /** The visitor's name; `null` before one is taken. */
+  name = $state.raw<string | null>(null);
+  /** Which rules hold among the replicas: with 1 there are plain texts alone. */
+  version = $state(1);
+  /** The visitor's latest message of this visit that was agreed, and how long that took. */
+  agreed = $state.raw<{ room: string; index: number; tookMs: number; by: number; isFirst: boolean } | null>(null);
+  readonly #names: Names;
+  readonly #live: Live;
+
+  private constructor(description: Json, committee: Committee, key: OwnKey, isAnew: boolean) {
+    const own = Number(field(description, 'me') ?? 0);
+    const clusterId = toHex(committee.cluster);
+    const { cluster } = this;
+    [cluster.committee, cluster.me, cluster.nameOf] = [committee, own, namesOf(description, committee.demo, own)];
+    this.description = description;
+    this.committee = committee;
+    this.key = key;
+    this.isAnew = isAnew;
+    this.me = toHex(key.publicKey);
+    this.replicas = new Replicas(different([{ id: own, url: home() }, ...originsIn(description)]));
+    this.source = new Source(this.replicas, key, committee.clientDomain);
+    this.index = new SearchIndex(clusterId);
+    const { replicas, source, index, me } = this;
+    const checker = new ReceiptChecker(replicas, committee, this.blocksBefore);
+    this.#names = new Names(replicas, committee.weak);
+    this.people = new People(this.#names);
+    this.rooms = new Rooms({ replicas, checker, cluster, source, index }, new Reading(clusterId), me, (room, entry) =>
+      notices.tell(room, entry, me, () => this.open(room.name)),
+    );
+    this.sender = new Sender(
+      key,
+      committee,
+      replicas,
+      cluster,
+      (outcome, sending) => this.#agreed(outcome, sending),
+      clusterBefore(clusterId),
+    );
+    this.#live = new Live(this, cluster, () => this.learnVersion());
+  }
+
+  /** Resolves once it is known whether the visitor has a name. The rooms follow. */
+  static async open(description: Json, committee: Committee, isAnew: boolean): Promise<Chat> {
+    const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), isAnew);
+    await Promise.all([chat.learnVersion(), chat.#learnName()]);
+    // Who is new takes a name with it.
+    chat.arrival.read(committee.cluster);
+    chat.#live.start();
+    // No room waits for what an earlier visit has sent: one silent replica would keep it closed.
+    void chat.sender.resume().catch(() => undefined);
+    void chat.rooms.refresh().then(() => chat.follow());
+    return chat;
+  }
+
+  async #learnName(): Promise<void> {
+    this.name = localStorage.getItem(this.#nameSlot);
+    // Nobody knows a key that was made just now.
+    const asked = this.key.isNew ? Promise.resolve(null) : this.#names.nameOf(this.me);
+    const named = asked.then((name) => this.#named(name ?? this.name));
+    if (this.name === null) {
+      await Promise.race([named, new Promise((resolve) => setTimeout(resolve, NAME_MS))]);
+    }
+  }
+
+  /** New rules hold once all replicas can follow them, also while pages are open. */
+  async learnVersion(): Promise<void> {
+    await this.source.learnVersion();
+    this.version = this.source.version;
+  }
+
+  /** The name that the visitor had before, for a demonstration that was begun again. */
+  get nameBefore(): string {
+    return this.isAnew ? (localStorage.getItem(CALLED) ?? '') : '';
+  }
+
+  get #nameSlot(): string {
+    return `outvote.name.${toHex(this.committee.cluster)}.${this.me}`;
+  }
+
+  #named(name: string | null): void {
+    this.name = name;
+    if (name !== null) {
+      this.people.hear(this.me, name);
+      try {
+        localStorage.setItem(this.#nameSlot, name);
+        localStorage.setItem(CALLED, name);
+      } catch {
+        // It is asked for at the next visit.
+      }
+    }
+  }
+
+  /**
+   * A name was taken: the lobby is where everybody begins who was not invited elsewhere, and the
+   * first one who comes makes it where the replicas do not.
+   */
+  async welcome(name: string, room: string | null = null): Promise<void> {
+    // The key is here alone: a browser that runs out of room would else throw it away.
+    void navigator.storage?.persist().catch(() => false);
+    this.arrival.trouble = '';
+    await this.learnVersion();
+    await this.rooms.refresh();
+    if (room !== null) {
+      await this.rooms.learn(room);
+    } else if (this.rooms.info(LOBBY) === undefined) {
+      await this.sender.send({ kind: 'create-room', room: LOBBY, access: 'public' }).end;
+    } else if (this.version > 1) {
+      await this.sender.send({ kind: 'join', room: LOBBY }).end;
+    }
+    this.rooms.enter(room ?? LOBBY);
+    this.isNew = true;
+    this.#named(name);
+    this.open(room ?? namedRoom() ?? LOBBY);
+    await this.rooms.refresh();
+  }
+
+  /** Leads to a room. The address names it, so that Back leads to the one before. */
+  open(name: string): void {
+    if (namedRoom() !== name) {
+      view.go(`#${encodeURIComponent(name)}`);
+      this.follow();
+    } else {
+      view.isAtList = false;
+      void this.rooms.open(name);
+    }
+  }
+
+  /** Leads to a message, however far back it stands. */
+  goTo(room: string, index: number): void {
+    this.open(room);
+    view.target = { room, index };
+  }
+
+  /** Follows the address: an invitation, or a room. */
+  follow(): void {
+    if (this.arrival.read(this.committee.cluster)) {
+      void this.#arrive();
+    } else {
+      this.#lead(namedRoom());
+    }
+  }
+
+  /** Opens a room. Where none is named, the list is seen, and beside it the latest room. */
+  #lead(name: string | null): void {
+    const { rooms } = this;
+    view.isAtList = name === null;
+    if (name !== null) rooms.lost = '';
+    const wanted = name ?? (rooms.current ?? rooms.list[0])?.name;
+    if (wanted !== undefined && wanted !== rooms.current?.name) {
+      void rooms.open(wanted);
+    }
+  }
+
+  /** Somebody comes by an invitation. Who is new picks a name before. */
+  async #arrive(): Promise<void> {
+    const { arrival } = this;
+    const { invitation } = arrival;
+    await arrival.check(this, this.name === null);
+    if (arrival.invitation === null) {
+      this.follow();
+    } else if (arrival.invitation !== invitation) {
+      return; // Another link was opened meanwhile, and has its own question.
+    } else if (arrival.isAsking) {
+      this.#lead(null);
+    } else {
+      await this.join();
+    }
+  }
+
+  /** Goes into the room that the invitation opens. */
+  async join(): Promise<void> {
+    const { name, arrival } = this;
+    if (name === null || arrival.invitation === null) {
+      return;
+    }
+    const came = arrival.take(await arrival.redeem(this, arrival.invitation, name).end);
+    if (came === null) {
+      arrival.end(arrival.trouble);
+      this.follow();
+    } else {
+      await this.rooms.learn(came.room);
+      this.rooms.enter(came.room);
+      this.open(came.room);
+    }
+  }
+
+  /** A proven agreement: a message shows at its place at once, proof included. */
+  #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): void {
+    const { rooms } = this;
+    const entry = provenEntry(verdict, this.name ?? '');
+    if (entry === null) {
+      void rooms.refresh();
+      return;
+    }
+    if (rooms.reading.next(entry.room) === entry.index) {
+      rooms.reading.saw(entry.room, entry.index + 1);
+    }
+    const room = rooms.room(entry.room);
+    room.addOwn(entry, { kind: 'checked', verdict, receipt });
+    if (sending.room !== null) {
+      const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
+      // The proof names as many as decide. The others came a moment later, if they could.
+      const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
+      this.agreed = {
+        room: entry.room,
+        index: entry.index,
+        tookMs: sending.tookMs,
+        by,
+        isFirst: isFirst || this.agreed?.isFirst === true,
+      };
+      localStorage.setItem('outvote.wrote', 'yes');
+    }
+    void room.refresh();
+  }
+
+  /** How many blocks earlier committees ordered: the chat numbers its own on. */
+  get blocksBefore(): number {
+    return count(field(field(this.description, 'origin'), 'sequence')) ?? 0;
+  }
+
+  /** The Stage shows how liars are outvoted, in a demonstration where they are. */
+  get hasStage(): boolean {
+    return this.committee.demo && this.committee.mode === 'byzantine';
+  }
+
+  /** Asks every replica what it says of itself. */
+  async refreshSelves(): Promise<void> {
+    await this.#live.refreshSelves();
+  }
+
+  /** Asks for people whose names begin so, also for those who never wrote here. */
+  async findPeople(startsWith: string): Promise<void> {
+    const found = startsWith === '' ? [] : await this.source.directory(startsWith, MOST_FOUND).catch(() => []);
+    found.forEach(({ key, name }) => this.people.hear(key, name));
+  }
+
+  /** Other people's names that look like this one, in a replica's word. */
+  async findAlike(name: string): Promise<string[]> {
+    const found = await this.source.directory('', MOST_COMPARED).catch(() => []);
+    return found
+      .filter((other) => other.key !== this.me && other.name !== name && lookOf(other.name) === lookOf(name))
+      .map((other) => other.name);
+  }
+
+  /** The key of whom a text means: a key, or a name that is theirs, as enough replicas say. */
+  async memberKey(text: string): Promise<Uint8Array | null> {
+    const { name, tag } = meant(text);
+    const key = /^[0-9a-f]{64}$/.test(name) ? name : await this.people.keyOf(name);
+    return key?.startsWith(tag) === true ? fromHex(key) : null;
+  }
+}
+
+function namedRoom(): string | null {
+  try {
+    return decodeURIComponent(location.hash.slice(1)) || null;
+  } catch {
+    return null; // Not a room's name.
+  }
+}
