@@ -8,23 +8,19 @@ mod closed;
 mod cluster;
 mod common;
 mod damage;
-mod identities;
 mod imported;
-mod memberships;
-mod messages;
 #[cfg(feature = "routes")]
 mod openapi;
 #[cfg(feature = "routes")]
 mod page;
 mod reports;
-mod second;
+mod rules;
 mod secrecy;
 #[cfg(feature = "routes")]
 mod served;
 #[cfg(feature = "routes")]
 mod subscribers;
 mod terminals;
-mod third;
 #[cfg(feature = "routes")]
 mod traitors;
 mod views;

@@ -5,7 +5,7 @@
 //! the difference before you keep it.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
-use crate::second::town::{committee, person};
+use crate::rules::town::{committee, person};
 use outvote_chat::view::{Item, Outbox, RoomList, Sending, Timeline};
 use outvote_chat::{
     Access, Attachment, Change, ChatOperation, ChatQuestion, Content, EntryView, ReadMark, Restriction, Role,
@@ -365,7 +365,7 @@ fn an_own_message_goes_when_its_room_shows_it_and_its_end_is_final() {
 
 #[test]
 fn the_list_counts_what_comes_until_it_is_read() {
-    let mut town = crate::second::town::Town::new();
+    let mut town = crate::rules::town::Town::new();
     let (ada, ben) = (person(1), person(2));
     town.say(&ben, "lobby", &Content::text("first")).unwrap();
     town.join(&ada, "lobby").unwrap();

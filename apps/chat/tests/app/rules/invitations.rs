@@ -1,7 +1,7 @@
 //! Who comes in by a link, and who does not.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
-use crate::second::town::{DAY_US, Town, code, person, refused, text};
+use crate::rules::town::{DAY_US, Town, code, person, refused, text};
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_GUESTS, MAX_LABEL_BYTES, MAX_TICKETS, Opens,
     Restriction, Role, TicketState, TicketStatus, TicketView,

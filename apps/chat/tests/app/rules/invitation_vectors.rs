@@ -1,7 +1,7 @@
 //! What clients in other languages must have to the last byte.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
-use crate::second::town::{committee, person};
+use crate::rules::town::{committee, person};
 use crate::views::kept;
 use outvote_chat::{ChatOperation, ChatQuestion, Invitation, Opens, direct_name};
 use outvote_crypto::{KeyPair, sign_author, sign_request};

@@ -1,8 +1,8 @@
 //! Files come in pieces, in order, and are refused before they are sent in vain.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
-use super::switch::{NEW, SHOW, with_members};
 use super::town::{DAY_US, Town, approval, person, refused, use_rules};
+use super::upgrade::{NEW, SHOW, with_members};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, MAX_FILE_BYTES, PIECE_BYTES};
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, Blob, Digest, WallTime, decode};

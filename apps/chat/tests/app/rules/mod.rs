@@ -1,0 +1,18 @@
+//! The chat's rules (`docs/chat.md`), and how newer ones begin.
+
+pub mod town;
+
+mod blocks;
+mod claims;
+mod content;
+mod directs;
+mod files;
+mod first;
+mod invitation_vectors;
+mod invitations;
+#[cfg(feature = "routes")]
+mod invitations_served;
+mod names;
+mod reading;
+mod roles;
+mod upgrade;
