@@ -14,5 +14,6 @@ mod invitations;
 mod invitations_served;
 mod names;
 mod reading;
+mod released;
 mod roles;
 mod upgrade;
