@@ -1,6 +1,7 @@
 //! The command line.
 
 use crate::bugs::{self, Selection};
+use crate::fault_book::with_prefix;
 use crate::faults::{Shown, print_faults};
 use crate::fuzz;
 use crate::gate::{list, print, quick, run};
@@ -33,10 +34,10 @@ cargo xtask bench peers        what a user would pick instead, beside ours and i
 cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back; real
                                processes, and up to 100 members in the simulator, into docs/performance.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
-cargo xtask faults             each fault of docs/faults.md: which tests play it, and what came of them
+cargo xtask faults             each fault of tests/faults.md: which tests play it, and what came of them
 cargo xtask faults --open      those that have no test yet, or not for all of it
 cargo xtask faults --settle    empties the state of rows that are open and have a test by now
-cargo xtask faults --row N01   one of them, with what is expected
+cargo xtask faults --row F-N01 one of them, with what is expected
 cargo xtask schedules          the orders in which threads may take turns: [--count N] [--seed S] [--only TEST]
 cargo xtask fuzz               every target under a fuzzer: [--executions N | --minutes M] [--only TARGET]
 cargo xtask mutants            whether a test notices when the code that judges is changed: [--only TEXT]";
@@ -59,7 +60,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["faults"] => faults(&Tree::own(), &Shown::All),
         ["faults", "--open"] => faults(&Tree::own(), &Shown::Open),
         ["faults", "--settle"] => steps::faults::settle(&Tree::own()).map(|()| true),
-        ["faults", "--row", number] => faults(&Tree::own(), &Shown::Row((*number).to_owned())),
+        ["faults", "--row", number] => faults(&Tree::own(), &Shown::Row(with_prefix(number))),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["mutants", arguments @ ..] => mutants(&Tree::own(), arguments),
@@ -98,7 +99,7 @@ fn plant(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {
 
 fn faults(tree: &Tree, shown: &Shown) -> io::Result<bool> {
     let Some(book) = steps::faults::book(tree) else {
-        return writeln!(io::stderr(), "docs/faults.md is missing").map(|()| false);
+        return writeln!(io::stderr(), "tests/faults.md is missing").map(|()| false);
     };
     let players = steps::faults::players(tree);
     print_faults(&book, &players, &Results::load(tree), shown, &mut io::stdout().lock())

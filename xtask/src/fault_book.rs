@@ -1,12 +1,14 @@
-//! The faults of `docs/faults.md` and which tests play them.
+//! The faults of `tests/faults.md` and which tests play them.
 //!
-//! A row of the book is `| N01 | fault | expected | measure | state |`. A test names its rows in a
-//! comment line of its own right above it, `// Faults: N01, P03`.
+//! A row of the book is `| F-N01 | fault | expected | measure | state |`. A test names its rows in
+//! a comment line of its own right above it, `// Faults: F-N01, F-P03`.
 
 use crate::rust_source;
 use std::collections::BTreeMap;
 
-/// The letters that begin a row's number, in the book's order.
+/// What begins the number of a fault, so that none reads like the number of a rule.
+pub(crate) const PREFIX: &str = "F-";
+/// The letters that follow it, in the book's order.
 const LETTERS: &str = "NPSCRLKMXOWT";
 /// What begins a comment line that names rows.
 const MARK: &str = "Faults:";
@@ -34,7 +36,7 @@ pub enum State {
 /// One row of the book.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
-    /// Its number, such as `N01`.
+    /// Its number, such as `F-N01`.
     pub number: String,
     /// The line it stands on.
     pub line: usize,
@@ -125,7 +127,7 @@ fn order_complaints(rows: &[Fault]) -> Vec<String> {
     let mut next: BTreeMap<&str, u32> = BTreeMap::new();
     let mut found = Vec::new();
     for row in rows {
-        let (letter, digits) = row.number.split_at(1);
+        let (letter, digits) = row.number.split_at(PREFIX.len() + 1);
         let expected = next.entry(letter).or_insert(1);
         if digits.parse() != Ok(*expected) {
             found.push(format!(
@@ -157,10 +159,15 @@ fn read_state(text: &str) -> Option<State> {
 }
 
 fn is_number(word: &str) -> bool {
-    let mut characters = word.chars();
+    let mut characters = word.strip_prefix(PREFIX).unwrap_or_default().chars();
     characters.next().is_some_and(|letter| LETTERS.contains(letter))
         && characters.as_str().len() == 2
         && characters.all(|digit| digit.is_ascii_digit())
+}
+
+/// The number of a fault, given with or without its prefix.
+pub(crate) fn with_prefix(number: &str) -> String {
+    format!("{PREFIX}{}", number.trim_start_matches(PREFIX))
 }
 
 /// The list of rows in a comment, if it is one that names rows. `comment` is what follows `//`.
@@ -207,7 +214,7 @@ impl Players {
                 let player = Player { path: path.to_owned(), line: index + 1, name: item.name.clone() };
                 self.by_row.entry(number.to_owned()).or_default().push(player);
             } else {
-                self.complaints.push(format!("{place}: write `{MARK} N01, P03`; `{number}` is no row"));
+                self.complaints.push(format!("{place}: write `{MARK} F-N01, F-P03`; `{number}` is no row"));
             }
         }
     }
@@ -293,7 +300,7 @@ pub fn fault_coverage(book: &Faults, players: &Players) -> Vec<String> {
         let is_known = book.rows.iter().any(|row| row.number == *number);
         let strangers = places.iter().filter(|_| !is_known);
         complaints.extend(strangers.map(|player| {
-            format!("{}:{} names {number}, which docs/faults.md does not have", player.path, player.line)
+            format!("{}:{} names {number}, which tests/faults.md does not have", player.path, player.line)
         }));
     }
     for row in &book.rows {

@@ -1,6 +1,6 @@
 //! What became of each test when it last ran: written by the gate, read by `cargo xtask faults`.
 
-use crate::fault_book::Player;
+use crate::fault_book::{Player, with_prefix};
 use crate::process;
 use crate::tree::Tree;
 use serde_json::{Value, json};
@@ -126,7 +126,7 @@ impl Results {
         }
     }
 
-    /// Takes in a nightly command's file: `{"rows": {"P01": {"result": "passed", "detail": "...",
+    /// Takes in a nightly command's file: `{"rows": {"F-P01": {"result": "passed", "detail": "...",
     /// "test": "..."}}, "date": "...", "command": "..."}`. A row that was played on another day
     /// says so itself.
     pub fn read_night(&mut self, text: &str) {
@@ -135,7 +135,7 @@ impl Results {
         for (row, found) in rows {
             let Some(verdict) = found["result"].as_str().and_then(Verdict::of) else { continue };
             let test = found["test"].as_str().or(value["command"].as_str()).unwrap_or_default();
-            self.nights.entry(row.clone()).or_default().push(Night {
+            self.nights.entry(with_prefix(row)).or_default().push(Night {
                 date: text_of(found.get("date").unwrap_or(&value["date"])),
                 test: test.to_owned(),
                 verdict,

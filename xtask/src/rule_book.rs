@@ -1,6 +1,6 @@
 //! The rules of `docs/protocol.md` and where code and tests cite them.
 
-use crate::fault_book::tag;
+use crate::fault_book;
 use crate::rust_source;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,16 +48,12 @@ pub fn read_book(text: &str) -> Book {
     book
 }
 
-/// The rules that the comments of Rust sources cite. `sources` are pairs of path and text. A line
-/// that names faults cites none: `P12` is a rule, and a fault of another name is called so, too.
+/// The rules that the comments of Rust sources cite. `sources` are pairs of path and text.
 #[must_use]
 pub fn cited_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> Citations {
     let mut citations = Citations::new();
     for (path, text) in sources {
         for (index, line) in rust_source::lines(text).iter().enumerate() {
-            if tag(&line.comment).is_some() {
-                continue;
-            }
             for number in numbers_in(&line.comment) {
                 citations.entry(number).or_insert_with(|| format!("{path}:{}", index + 1));
             }
@@ -110,9 +106,10 @@ fn is_number(word: &str) -> bool {
         && !digits.starts_with('0')
 }
 
-/// The rule numbers that stand in a text as words of their own.
+/// The rule numbers that stand in a text as words of their own. `F-P12` is a fault.
 fn numbers_in(text: &str) -> BTreeSet<String> {
-    text.split(|character: char| !(character.is_alphanumeric() || character == '_'))
+    text.replace(fault_book::PREFIX, "_")
+        .split(|character: char| !(character.is_alphanumeric() || character == '_'))
         .filter(|word| is_number(word))
         .map(str::to_owned)
         .collect()

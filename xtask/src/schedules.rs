@@ -13,7 +13,7 @@ const TESTS: &str = "crates/schedules/tests/";
 /// Schedules of each test unless told otherwise.
 const COUNT: &str = "1000000";
 /// The row that all of them play.
-const ROW: &str = "P12";
+const ROW: &str = "F-P12";
 /// What a test says when it has tried all of its schedules.
 const WELL: &str = " schedules, none failed";
 /// What a test says when one of them failed.

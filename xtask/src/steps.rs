@@ -55,7 +55,7 @@ pub(crate) const ALL: &[Step] = &[
     reading("purity", "no clock, no randomness, no hidden order in the pure crates", purity::run),
     reading("rules", "each rule of docs/protocol.md is cited by code and by a test", rules::run),
     reading("scenarios", "each scenario of docs/protocol.md is played by a test", scenarios::run),
-    reading("faults", "each row of docs/faults.md is played by a test, or says why not", faults::run),
+    reading("faults", "each row of tests/faults.md is played by a test, or says why not", faults::run),
     reading("glossary", "each word of docs/glossary.md is in the code", glossary::run),
     reading("tidy", "lengths, widths, leftovers, links, names, dates, decisions", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),

@@ -98,7 +98,7 @@ impl Records<'_> {
         .collect()
     }
 
-    /// K14: a person who may not post in a room may not read it. One check serves both.
+    /// F-K14: a person who may not post in a room may not read it. One check serves both.
     pub(crate) fn check_access(
         &self,
         name: &str,

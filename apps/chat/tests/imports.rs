@@ -211,7 +211,7 @@ fn a_transcript_of_this_chat_is_read_back() {
     assert_eq!(told(transcript), expected);
 }
 
-// Faults: M07
+// Faults: F-M07
 #[test]
 fn a_malformed_line_is_named_and_the_next_ones_are_read() {
     let log = [

@@ -88,7 +88,7 @@ async fn a_fair_line_changes_nothing_and_passes_the_end_of_the_stream_on() {
     assert_eq!((counts.resets, counts.bytes_there, counts.bytes_back), (0, 300_000, 8));
 }
 
-// Faults: N03
+// Faults: F-N03
 #[tokio::test]
 async fn a_delay_makes_each_direction_as_late_as_it_says() {
     let stage = Stage::new().await;
@@ -103,7 +103,7 @@ async fn a_delay_makes_each_direction_as_late_as_it_says() {
     assert!(begun.elapsed() >= Duration::from_millis(60));
 }
 
-// Faults: N03
+// Faults: F-N03
 #[tokio::test]
 async fn what_comes_after_a_late_piece_keeps_its_place() {
     let stage = Stage::new().await;
@@ -118,7 +118,7 @@ async fn what_comes_after_a_late_piece_keeps_its_place() {
     assert!(received(&mut far, bytes.len()).await == bytes);
 }
 
-// Faults: N05
+// Faults: F-N05
 #[tokio::test]
 async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
     let stage = Stage::new().await;
@@ -132,7 +132,7 @@ async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
     assert_eq!(received(&mut far, 11).await, b"heard later");
 }
 
-// Faults: N11
+// Faults: F-N11
 #[tokio::test]
 async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
     let stage = Stage::new().await;
@@ -146,7 +146,7 @@ async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
     is_reset(&mut far).await;
 }
 
-// Faults: N11
+// Faults: F-N11
 #[tokio::test]
 async fn a_hole_does_not_say_that_the_other_end_hung_up() {
     let stage = Stage::new().await;
@@ -161,7 +161,7 @@ async fn a_hole_does_not_say_that_the_other_end_hung_up() {
     is_reset(&mut far).await;
 }
 
-// Faults: N12
+// Faults: F-N12
 #[tokio::test]
 async fn a_reset_is_seen_as_one_on_both_sides_and_the_next_connection_works() {
     let stage = Stage::new().await;
@@ -175,7 +175,7 @@ async fn a_reset_is_seen_as_one_on_both_sides_and_the_next_connection_works() {
     assert_eq!(received(&mut far, 5).await, b"again");
 }
 
-// Faults: N12
+// Faults: F-N12
 #[tokio::test]
 async fn in_a_storm_no_connection_lives_long() {
     let stage = Stage::new().await;
@@ -205,7 +205,7 @@ async fn a_line_that_is_down_resets_everybody_until_it_is_up() {
     assert_eq!(received(&mut far, 2).await, b"up");
 }
 
-// Faults: N14
+// Faults: F-N14
 #[tokio::test]
 async fn slices_are_single_bytes_and_lumps_are_whole() {
     let stage = Stage::new().await;
@@ -225,7 +225,7 @@ async fn slices_are_single_bytes_and_lumps_are_whole() {
     assert!(stage.control.counts().segments <= 510);
 }
 
-// Faults: N10, N13
+// Faults: F-N10, F-N13
 #[tokio::test]
 async fn a_bounded_rate_is_shared_by_all_connections() {
     let stage = Stage::new().await;
@@ -244,7 +244,7 @@ async fn a_bounded_rate_is_shared_by_all_connections() {
     assert!(begun.elapsed() >= Duration::from_millis(150), "{:?}", begun.elapsed());
 }
 
-// Faults: N15
+// Faults: F-N15
 #[tokio::test]
 async fn flipped_bits_are_counted_and_no_byte_is_lost() {
     let stage = Stage::new().await;
@@ -258,7 +258,7 @@ async fn flipped_bits_are_counted_and_no_byte_is_lost() {
     assert!((350..650).contains(&differing), "{differing}");
 }
 
-// Faults: N21
+// Faults: F-N21
 #[tokio::test]
 async fn another_target_takes_over_with_a_reset() {
     let (stage, other) = (Stage::new().await, TcpListener::bind(loopback()).await.unwrap());

@@ -3,7 +3,7 @@
 use outvote_chaos::{Delay, Random};
 use std::time::Duration;
 
-// Faults: N03
+// Faults: F-N03
 #[test]
 fn a_heavy_tail_stays_between_its_bounds_and_is_mostly_near_the_lower_one() {
     let (least, most) = (Duration::from_millis(1), Duration::from_millis(100));

@@ -185,7 +185,7 @@ fn a_crowd_comes_and_goes(demo: &Demo, count: usize) -> Result<(), String> {
     ensure(same["view"] == victim["view"], || format!("it does not lead any more: {same}"))
 }
 
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn thousands_of_silent_connections_cost_a_replica_little_and_the_others_nothing() {
     let demo = Demo::start(&[]);

@@ -24,7 +24,7 @@ fn kill_all() -> Nemesis {
     named("kill-all")
 }
 
-// Faults: P02
+// Faults: F-P02
 #[tokio::test]
 async fn a_cluster_that_is_killed_whole_again_and_again_loses_nothing_that_was_acknowledged() {
     let _turn = TURN.lock().await;
@@ -34,7 +34,7 @@ async fn a_cluster_that_is_killed_whole_again_and_again_loses_nothing_that_was_a
     assert!(outcome.operations > 100, "{}", outcome.in_words());
 }
 
-// Faults: P02, T04, T08
+// Faults: F-P02, F-T04, F-T08
 #[tokio::test]
 async fn replicas_that_trust_each_other_lose_nothing_either_whoever_is_killed_or_frozen() {
     let _turn = TURN.lock().await;

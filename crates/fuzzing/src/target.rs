@@ -34,7 +34,14 @@ pub struct Target {
 }
 
 const fn decoder(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>) -> Target {
-    Target { name, rows: &["M01", "M02", "M05", "M19"], pace: Pace::Decoder, longest: 4096, seeds, run }
+    Target {
+        name,
+        rows: &["F-M01", "F-M02", "F-M05", "F-M19"],
+        pace: Pace::Decoder,
+        longest: 4096,
+        seeds,
+        run,
+    }
 }
 
 const fn machine(
@@ -68,17 +75,17 @@ pub const DECODERS: &[Target] = &[
 const OTHERS: &[Target] = &[
     decoder("text_files", text_files::run, text_files::seeds),
     decoder("chat_import", import::run, import::seeds),
-    machine("applications", &["M01", "M07"], applications::run, applications::seeds),
-    machine("log", &["M01", "M10"], log::run, log::seeds),
-    machine("state_rows", &["M01", "M10"], state::run_rows, state::row_seeds),
-    machine("state_file", &["M01", "M10"], state::run_file, state::file_seeds),
-    machine("snapshots", &["M01", "M10"], snapshots::run, snapshots::seeds),
-    machine("transfer", &["M01", "M18"], transfer::run, transfer::seeds),
-    machine("tls", &["M01", "M11"], tls::run, tls::seeds),
-    machine("http", &["M01", "M12", "M13"], http::run, http::seeds),
+    machine("applications", &["F-M01", "F-M07"], applications::run, applications::seeds),
+    machine("log", &["F-M01", "F-M10"], log::run, log::seeds),
+    machine("state_rows", &["F-M01", "F-M10"], state::run_rows, state::row_seeds),
+    machine("state_file", &["F-M01", "F-M10"], state::run_file, state::file_seeds),
+    machine("snapshots", &["F-M01", "F-M10"], snapshots::run, snapshots::seeds),
+    machine("transfer", &["F-M01", "F-M18"], transfer::run, transfer::seeds),
+    machine("tls", &["F-M01", "F-M11"], tls::run, tls::seeds),
+    machine("http", &["F-M01", "F-M12", "F-M13"], http::run, http::seeds),
     Target {
         name: "peer",
-        rows: &["M17", "M18", "M20"],
+        rows: &["F-M17", "F-M18", "F-M20"],
         pace: Pace::Cluster,
         longest: 512,
         seeds: peer::seeds,

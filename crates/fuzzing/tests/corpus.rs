@@ -54,7 +54,7 @@ fn try_out(name: &str) {
 
 // The kept bytes are those of the format as it was when they were written: what they say must not
 // change unnoticed.
-// Faults: M16
+// Faults: F-M16
 #[test]
 fn what_targets_begin_with_is_what_was_kept() {
     let is_writing = std::env::var_os(WRITE).is_some();
@@ -77,139 +77,139 @@ fn what_targets_begin_with_is_what_was_kept() {
     }
 }
 
-// Faults: M01, M02, M03, M05, M18, M19
+// Faults: F-M01, F-M02, F-M03, F-M05, F-M18, F-M19
 #[test]
 fn messages_of_replicas_have_one_spelling_and_a_bounded_size() {
     try_out("messages");
 }
 
-// Faults: M01, M02, M05, M19
+// Faults: F-M01, F-M02, F-M05, F-M19
 #[test]
 fn words_of_clients_have_one_spelling_and_a_bounded_size() {
     try_out("client_words");
 }
 
-// Faults: M01, M02, M05, M19, K06
+// Faults: F-M01, F-M02, F-M05, F-M19, F-K06
 #[test]
 fn requests_and_blocks_know_their_own_lengths() {
     try_out("requests");
 }
 
-// Faults: M01, M02, M18, R10, R11
+// Faults: F-M01, F-M02, F-M18, F-R10, F-R11
 #[test]
 fn a_certificate_that_holds_has_a_quorum_of_distinct_members() {
     try_out("certificates");
 }
 
-// Faults: M01, M02, M09, M14
+// Faults: F-M01, F-M02, F-M09, F-M14
 #[test]
 fn a_committee_that_is_taken_names_each_key_once() {
     try_out("committee");
 }
 
-// Faults: M01, M02, M10
+// Faults: F-M01, F-M02, F-M10
 #[test]
 fn records_of_the_log_have_one_spelling() {
     try_out("records");
 }
 
-// Faults: M01, M02, M10
+// Faults: F-M01, F-M02, F-M10
 #[test]
 fn archived_blocks_have_one_spelling() {
     try_out("archive");
 }
 
-// Faults: M01, M02, M11
+// Faults: F-M01, F-M02, F-M11
 #[test]
 fn frames_are_the_same_however_the_stream_was_cut() {
     try_out("frames");
 }
 
-// Faults: M01, M06, M11, M16
+// Faults: F-M01, F-M06, F-M11, F-M16
 #[test]
 fn a_greeting_is_answered_once_and_shortly() {
     try_out("greetings");
 }
 
-// Faults: M01, M02, M05
+// Faults: F-M01, F-M02, F-M05
 #[test]
 fn a_receipt_has_one_spelling_and_no_stranger_makes_one() {
     try_out("receipts");
 }
 
-// Faults: M01, M02
+// Faults: F-M01, F-M02
 #[test]
 fn a_file_with_a_proof_is_read_or_refused() {
     try_out("evidence_files");
 }
 
-// Faults: M01, M14
+// Faults: F-M01, F-M14
 #[test]
 fn committee_configuration_and_keys_are_read_or_refused_in_a_sentence() {
     try_out("text_files");
 }
 
-// Faults: M01, M02, M05
+// Faults: F-M01, F-M02, F-M05
 #[test]
 fn operations_of_applications_have_one_spelling() {
     try_out("operations");
 }
 
-// Faults: M01, M07
+// Faults: F-M01, F-M07
 #[test]
 fn a_foreign_log_is_read_line_by_line_and_nothing_in_it_is_obeyed() {
     try_out("chat_import");
 }
 
-// Faults: M01, M07
+// Faults: F-M01, F-M07
 #[test]
 fn applications_take_any_bytes_and_answer_in_their_own_words() {
     try_out("applications");
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_bent_log_opens_twice_alike() {
     try_out("log");
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn bent_rows_of_the_state_are_errors_and_never_a_panic() {
     try_out("state_rows");
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_bent_database_is_an_error_and_never_another_value() {
     try_out("state_file");
 }
 
-// Faults: M18, R17
+// Faults: F-M18, F-R17
 #[test]
 fn a_lying_peer_changes_nothing_of_a_fetched_state() {
     try_out("transfer");
 }
 
-// Faults: M01, M11
+// Faults: F-M01, F-M11
 #[test]
 fn no_bytes_of_a_stranger_finish_a_handshake() {
     try_out("tls");
 }
 
-// Faults: M12, M13
+// Faults: F-M12, F-M13
 #[test]
 fn any_bytes_on_the_http_side_get_an_answer_or_none() {
     try_out("http");
 }
 
-// Faults: M17, M18, M20, R06
+// Faults: F-M17, F-M18, F-M20, F-R06
 #[test]
 fn a_member_that_bends_what_it_says_breaks_no_rule_and_stops_nothing() {
     try_out("peer");
 }
 
-// Faults: M01, M10
+// Faults: F-M01, F-M10
 #[test]
 fn a_snapshot_that_is_read_to_its_end_is_the_signed_state() {
     try_out("snapshots");

@@ -31,7 +31,7 @@ fn what_is_asked_properly_is_answered() {
     assert!(text(&get("/api/v1/rooms", "")).contains("\"rooms\":[]"));
 }
 
-// Faults: M12
+// Faults: F-M12
 #[test]
 fn numbers_beyond_their_bounds_and_fields_given_twice_are_refused() {
     for query in [
@@ -64,7 +64,7 @@ fn numbers_beyond_their_bounds_and_fields_given_twice_are_refused() {
     }
 }
 
-// Faults: M03, M12
+// Faults: F-M03, F-M12
 #[test]
 fn json_nested_a_hundred_thousand_deep_is_refused() {
     for body in
@@ -74,7 +74,7 @@ fn json_nested_a_hundred_thousand_deep_is_refused() {
     }
 }
 
-// Faults: M12
+// Faults: F-M12
 #[test]
 fn paths_and_headers_that_nobody_sends_honestly_are_refused() {
     for path in [
@@ -112,7 +112,7 @@ fn paths_and_headers_that_nobody_sends_honestly_are_refused() {
 
 // Events come as an ordinary answer (server-sent events): there is no WebSocket whose frames could
 // be huge, cut or too many.
-// Faults: M13
+// Faults: F-M13
 #[test]
 fn no_connection_becomes_a_websocket_and_its_frames_are_no_requests() {
     let upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n\
@@ -136,7 +136,7 @@ fn no_connection_becomes_a_websocket_and_its_frames_are_no_requests() {
     }
 }
 
-// Faults: M08
+// Faults: F-M08
 #[test]
 fn nothing_is_compressed_and_nothing_compressed_is_unpacked() {
     let answer = text(&get("/", "Accept-Encoding: gzip, br, zstd, deflate\r\n")).to_lowercase();
@@ -146,7 +146,7 @@ fn nothing_is_compressed_and_nothing_compressed_is_unpacked() {
     assert_eq!(status(&post("/api/v1/submit", bomb, "Content-Encoding: gzip\r\n")), Some(400));
 }
 
-// Faults: M07, M12
+// Faults: F-M07, F-M12
 #[test]
 fn names_in_a_path_are_shown_in_errors_without_doing_anything() {
     for name in ["%00", "%1b%5b2J", "%e2%80%ae", "%f0%9f%98%80", "%3cscript%3e", "a".repeat(5_000).as_str()] {

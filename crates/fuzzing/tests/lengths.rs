@@ -28,7 +28,7 @@ fn each_cut_is_an_error<T: BorshDeserialize>(values: &[Vec<u8>]) {
     }
 }
 
-// Faults: M04
+// Faults: F-M04
 #[test]
 fn no_message_cut_at_any_byte_is_one() {
     each_cut_is_an_error::<Message>(&encoded(&samples::messages()));
@@ -54,7 +54,7 @@ fn each_spelling_is_one<T: BorshSerialize + BorshDeserialize>(values: &[Vec<u8>]
     }
 }
 
-// Faults: M05, M19
+// Faults: F-M05, F-M19
 #[test]
 fn no_message_has_two_spellings() {
     each_spelling_is_one::<Message>(&encoded(&samples::messages()));
@@ -63,7 +63,7 @@ fn no_message_has_two_spellings() {
     each_spelling_is_one::<Committee>(&encoded(&[samples::committee()]));
 }
 
-// Faults: M06
+// Faults: F-M06
 #[test]
 fn a_tag_that_nobody_knows_is_refused() {
     let rest = [0; 4096];
@@ -89,7 +89,7 @@ fn each_lie_is_cheap<T: BorshDeserialize>(values: &[Vec<u8>]) {
     }
 }
 
-// Faults: M02
+// Faults: F-M02
 #[test]
 fn a_length_that_lies_allocates_next_to_nothing() {
     each_lie_is_cheap::<Message>(&encoded(&samples::messages()));
@@ -106,7 +106,7 @@ fn a_length_that_lies_allocates_next_to_nothing() {
     }
 }
 
-// Faults: M02
+// Faults: F-M02
 #[test]
 fn a_message_full_of_empty_operations_takes_memory_in_proportion() {
     let empty = Operation { author: None, query: false, payload: Blob::default() };
@@ -120,7 +120,7 @@ fn a_message_full_of_empty_operations_takes_memory_in_proportion() {
 }
 
 // Nothing is nested in itself, so no input makes a decoder go deeper than the types do.
-// Faults: M03
+// Faults: F-M03
 #[test]
 fn a_message_of_one_repeated_byte_is_soon_refused() {
     for byte in 0..=u8::MAX {
@@ -129,7 +129,7 @@ fn a_message_of_one_repeated_byte_is_soon_refused() {
     }
 }
 
-// Faults: M17
+// Faults: F-M17
 #[test]
 fn the_largest_numbers_in_every_place_overflow_nothing() {
     let mut checker = Checker::new(samples::committee(), Arc::new(samples::scheme(0)));
@@ -154,7 +154,7 @@ fn the_largest_numbers_in_every_place_overflow_nothing() {
     assert!(!committee.parameters.is_checkpoint(outvote_types::Sequence(u64::MAX - 1), 0));
 }
 
-// Faults: M18, M19
+// Faults: F-M18, F-M19
 #[test]
 fn a_merkle_path_with_any_place_and_count_leads_to_one_root_or_to_none() {
     let mut random = Random::new(3);
@@ -174,7 +174,7 @@ fn a_merkle_path_with_any_place_and_count_leads_to_one_root_or_to_none() {
     }
 }
 
-// Faults: M18, R10
+// Faults: F-M18, F-R10
 #[test]
 fn an_index_beyond_the_committee_is_nobody() {
     let committee = samples::committee();

@@ -137,7 +137,7 @@ fn what_cannot_be_measured_is_wrong_usage() {
     assert!(done.code == 2 && done.err.contains("--replicas 3"), "{done:?}");
 }
 
-// Faults: O09
+// Faults: F-O09
 #[test]
 fn a_taken_port_is_named_and_no_replica_waited_for() {
     let (stage, port) = (Stage::new(), free_ports());

@@ -26,10 +26,10 @@ fn a_refused_operation_changes_nothing() {
     assert_eq!((bench.get("a").as_deref(), bench.get("b")), (Some("1"), None));
 }
 
-// Faults: P07
+// Faults: F-P07
 #[test]
 fn a_panic_is_a_refusal_without_effect_and_the_log_goes_on() {
-    // Fault P07: a hundred poisoned operations, on a replica that runs each twice, too.
+    // Fault F-P07: a hundred poisoned operations, on a replica that runs each twice, too.
     std::panic::set_hook(Box::new(|_| {}));
     for config in [config(1_000), twice()] {
         let mut bench = Bench::with(config);
@@ -48,7 +48,7 @@ fn a_panic_is_a_refusal_without_effect_and_the_log_goes_on() {
     }
 }
 
-// Faults: K06, K09
+// Faults: F-K06, F-K09
 #[test]
 fn broken_limits_refuse_the_whole_operation() {
     let mut bench = Bench::new();
@@ -111,10 +111,10 @@ impl Application for Moody {
     }
 }
 
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn executing_twice_finds_an_application_that_is_not_deterministic() {
-    // Fault P08.
+    // Fault F-P08.
     let backend = Box::new(MemoryBackend::new());
     let mut executor = Executor::open(backend, Box::new(Moody(Cell::new(0))), twice()).unwrap();
     let mut chain = common::Chain::new();
@@ -131,7 +131,7 @@ fn executing_twice_finds_an_application_that_is_not_deterministic() {
     assert_eq!(once.executor.state_digest(), again.executor.state_digest());
 }
 
-// Faults: P08
+// Faults: F-P08
 #[test]
 #[should_panic(expected = "not deterministic: what was written differed")]
 fn an_applications_own_tests_find_that_it_is_not_deterministic() {

@@ -1,6 +1,6 @@
 //! Who runs next is decided by the machine, and each run of a test sees one of very many orders.
 //! Here it is decided by a draw, at each step that threads can see of each other, and each test
-//! tries thousands of orders (row P12).
+//! tries thousands of orders (row F-P12).
 //!
 //! What runs are the node's and the transport's own sources. A test is a crate of its own that
 //! takes such a file in by its path and gives it [`sync`] as its `crate::sync`: the same names,

@@ -1,4 +1,4 @@
-//! Clients' places at the listener, under every order of turns that is drawn (row P12).
+//! Clients' places at the listener, under every order of turns that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -23,7 +23,7 @@ fn from(host: u8) -> IpAddr {
     Ipv4Addr::new(10, 0, 0, host).into()
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn places_are_never_more_than_there_are_and_all_come_back() {
     explore(|| {

@@ -1,5 +1,5 @@
 //! A follower's stream that pauses for its client's queue, under every order of turns that is drawn
-//! (row P12).
+//! (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -52,7 +52,7 @@ async fn write(mut drain: Drain, resume: Sender<()>) -> usize {
     taken
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn a_stream_that_pauses_goes_on_when_its_queue_is_short_whoever_else_writes() {
     explore(|| {

@@ -1,4 +1,4 @@
-//! The commit that others need not wait for, under every order of turns that is drawn (row P12).
+//! The commit that others need not wait for, under every order of turns that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -61,7 +61,7 @@ fn end_of(outcome: Result<(), CommitError<&'static str>>) -> End {
     }
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke_off() {
     explore(|| {
@@ -89,7 +89,7 @@ fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke
     });
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn whoever_drops_it_at_any_moment_waits_for_the_commit_under_way() {
     explore(|| {

@@ -1,4 +1,4 @@
-//! Word of new blocks for those who follow, under every order of turns that is drawn (row P12).
+//! Word of new blocks for those who follow, under every order of turns that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -13,7 +13,7 @@ use sync::mpsc::channel;
 
 const BLOCKS: usize = 4;
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn every_block_is_found_however_little_word_is_sent() {
     explore(|| {

@@ -1,4 +1,4 @@
-//! The queue of frames to a peer, under every order of turns that is drawn (row P12).
+//! The queue of frames to a peer, under every order of turns that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -45,7 +45,7 @@ async fn take(outbox: &Outbox, count: usize) -> Vec<(u8, u8)> {
     taken
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn no_frame_is_missed_and_each_sender_s_come_in_their_order() {
     explore(|| {
@@ -61,7 +61,7 @@ fn no_frame_is_missed_and_each_sender_s_come_in_their_order() {
     });
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn a_queue_that_is_too_small_counts_every_frame_that_it_drops() {
     explore(|| {
@@ -88,7 +88,7 @@ fn a_queue_that_is_too_small_counts_every_frame_that_it_drops() {
 
 /// A newer connection takes over while the older one, whose end was not noticed yet, still waits
 /// for frames.
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn whoever_takes_over_a_queue_is_woken_for_what_the_other_one_left() {
     explore(|| {

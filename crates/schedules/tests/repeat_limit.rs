@@ -1,4 +1,4 @@
-//! What a connection earns and spends, under every order of turns that is drawn (row P12).
+//! What a connection earns and spends, under every order of turns that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -18,7 +18,7 @@ const REPEATED: usize = 4;
 /// A line in which only the first repetition passes at once: what was not earned shows as a wait.
 const STANDS_IN_LINE: usize = 20_000;
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn what_was_earned_is_spent_once_whoever_adds_to_it_meanwhile() {
     let now = Instant::now();

@@ -1,5 +1,5 @@
 //! A connection whose signatures are judged a few first and then more, under every order of turns
-//! that is drawn (row P12).
+//! that is drawn (row F-P12).
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 
@@ -48,7 +48,7 @@ async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
     judged + verdicts.iter().sum::<usize>()
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
     explore(|| {
@@ -65,7 +65,7 @@ fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
     });
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn a_connection_that_waits_for_verdicts_ends_when_the_workers_do() {
     explore(|| {

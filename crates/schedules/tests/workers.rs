@@ -1,5 +1,5 @@
 //! The queue of the threads that verify signatures, under every order of turns that is drawn (row
-//! P12).
+//! F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
@@ -25,7 +25,7 @@ const OTHER: ReplicaId = ReplicaId(3);
 /// The checks of each job, by whether their signature is good: of a client, of a member, in turn.
 const JOBS: [&[bool]; 4] = [&[true, false], &[false], &[], &[true, true, false]];
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to() {
     explore(|| {
@@ -60,7 +60,7 @@ fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_
     });
 }
 
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn an_end_at_any_moment_ends_every_thread_and_keeps_no_job() {
     explore(|| {
@@ -119,7 +119,7 @@ fn ended<const N: usize>(jobs: [(ReplicaId, usize); N]) -> [(ReplicaId, usize); 
 }
 
 // B3: of a frame with thousands of signatures a part is judged, and then others have their turn.
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn no_member_waits_for_all_of_anothers_long_job() {
     explore(|| assert_eq!(ended([(ONE, LONG), (OTHER, 1)]), [(OTHER, 1), (ONE, LONG)]));
@@ -127,7 +127,7 @@ fn no_member_waits_for_all_of_anothers_long_job() {
 
 // B3: a liar may have as many jobs in line as the proposals of a full pipeline; those of one member
 // end in their order.
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn no_member_waits_for_all_jobs_of_another() {
     explore(|| {
@@ -196,7 +196,7 @@ impl Scheme for Gate {
 
 // B3: a member's frames count in their order, so a later one would wait for the first one, done or
 // not.
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn a_long_job_goes_on_before_a_later_one_of_its_member() {
     explore(|| {
@@ -231,7 +231,7 @@ fn a_long_job_goes_on_before_a_later_one_of_its_member() {
 
 // B3: one batch of clients' may be under way when a member's job comes; then it is its turn,
 // whatever waits.
-// Faults: P12
+// Faults: F-P12
 #[test]
 fn no_member_waits_for_more_clients_than_are_being_judged() {
     explore(|| {

@@ -19,49 +19,49 @@ const YEAR_US: i64 = 31_557_600_000_000;
 type Group = (u64, u64, fn(&mut Plan, &mut Random));
 
 const GROUPS: &[Group] = &[
-    // Faults: N04
+    // Faults: F-N04
     (0x666c_6170_7069_6e67, 60_000, flapping_partition),
-    // Faults: N06
+    // Faults: F-N06
     (0x7368_6170_6573_2121, 80_000, odd_shapes),
-    // Faults: N07
+    // Faults: F-N07
     (0x636c_6965_6e74_2121, 80_000, clients_lose_the_leader),
-    // Faults: N08, N09
+    // Faults: F-N08, F-N09
     (0x636c_6f67_6765_6421, 100_000, swizzle_clog),
-    // Faults: P01, P02
+    // Faults: F-P01, F-P02
     (0x6d61_696c_626f_7865, 300_000, mailboxes),
-    // Faults: N18
+    // Faults: F-N18
     (0x6173_796e_6368_726f, 40_000, asynchrony),
-    // Faults: N19
+    // Faults: F-N19
     (0x626c_6970_2121_2121, 60_000, blip),
-    // Faults: N20
+    // Faults: F-N20
     (0x7a6f_6e65_732d_3531, 60_000, zones),
-    // Faults: P05, P06, C04
+    // Faults: F-P05, F-P06, F-C04
     (0x7061_7573_6573_2121, 120_000, pauses),
-    // Faults: P03, P13, S22, S23
+    // Faults: F-P03, F-P13, F-S22, F-S23
     (0x7472_6170_732d_2d2d, 250_000, traps),
-    // Faults: P14
+    // Faults: F-P14
     (0x6e65_7374_6564_2121, 60_000, nested_crashes),
-    // Faults: C01, C05
+    // Faults: F-C01, F-C05
     (0x7965_6172_732d_2d2d, 50_000, years),
-    // Faults: S06
+    // Faults: F-S06
     (0x7363_6174_7465_7265, 500_000, scattered_writes),
-    // Faults: S01
+    // Faults: F-S01
     (0x6673_796e_6366_6169, 80_000, failing_flushes),
-    // Faults: S02
+    // Faults: F-S02
     (0x6469_736b_6675_6c6c, 60_000, full_disks),
-    // Faults: S16
+    // Faults: F-S16
     (0x7374_7563_6b21_2121, 40_000, stuck_disk),
-    // Faults: S17
+    // Faults: F-S17
     (0x756e_7265_6164_6162, 80_000, unreadable),
-    // Faults: S07, S24
+    // Faults: F-S07, F-S24
     (0x6269_742d_726f_7421, 120_000, rot),
-    // Faults: S08
+    // Faults: F-S08
     (0x7374_6174_652d_6c6f, 60_000, lost_state),
-    // Faults: S01
+    // Faults: F-S01
     (0x736c_6f77_2d73_7461, 150_000, slow_state),
-    // Faults: S09, S10
+    // Faults: F-S09, F-S10
     (0x6c6f_7374_2d77_7269, 300_000, lost_writes),
-    // Faults: R31, R32
+    // Faults: F-R31, F-R32
     (0x686f_6d65_636f_6d65, 50_000, homecoming),
 ];
 

@@ -21,7 +21,7 @@ use std::sync::{Mutex, PoisonError};
 static SWITCH: Mutex<()> = Mutex::new(());
 
 /// Twins can fork what is not sound.
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn twins_fork_a_quorum_that_is_one_vote_short() {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
@@ -59,13 +59,13 @@ fn a_campaign_of_replicas_that_trust_each_other() -> Option<String> {
     runs.map(|run| run.play(false)).find_map(|outcome| outcome.failure().map(str::to_owned))
 }
 
-// Faults: T02
+// Faults: F-T02
 #[test]
 fn a_vote_that_leaves_before_it_is_durable_is_caught_where_one_round_decides() {
     is_caught_on(Bug::CommitBeforeLock, a_campaign_of_replicas_that_trust_each_other);
 }
 
-// Faults: T03
+// Faults: F-T03
 #[test]
 fn a_vote_for_a_block_of_an_earlier_view_is_caught() {
     is_caught_on(Bug::OldBlocksVotedFor, a_campaign_of_replicas_that_trust_each_other);
@@ -183,7 +183,7 @@ fn a_disk_is_put_back_from_an_old_copy() -> Option<String> {
 
 /// It shows the leader a lower lock than it has shown before, and nothing but D18 keeps it from
 /// that.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn an_old_copy_that_votes_on_is_caught() {
     is_caught_on(Bug::RollbackUnnoticed, a_disk_is_put_back_from_an_old_copy);
@@ -233,7 +233,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
     verdict(&mut world, 20, 30 * SECOND)
 }
 
-// Faults: S21
+// Faults: F-S21
 #[test]
 fn an_unchecked_bucket_is_caught() {
     is_caught_on(Bug::BucketUnchecked, a_laggard_among_corrupt_answers);
@@ -245,7 +245,7 @@ fn a_forger_leads() -> Option<String> {
     verdict(&mut world, 30, 60 * SECOND)
 }
 
-// Faults: C02
+// Faults: F-C02
 #[test]
 fn an_unchecked_time_is_caught() {
     is_caught_on(Bug::TimestampUnchecked, a_forger_leads);
@@ -276,7 +276,7 @@ fn an_orphan_is_proposed() -> Option<String> {
     verdict(&mut world, 10, 60 * SECOND)
 }
 
-// Faults: L07
+// Faults: F-L07
 #[test]
 fn an_unchecked_parent_is_caught() {
     is_caught_on(Bug::ParentUnchecked, an_orphan_is_proposed);

@@ -58,13 +58,13 @@ fn is_caught(bug: Bug, by: &str, most: u64, games: impl Fn(u64) -> Option<String
     assert!(found.is_some(), "{bug:?} lives through {most} games of {by}");
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn twins_of_the_complete_list_catch_what_breaks_agreement() {
     is_caught(Bug::QuorumOffByOne, "all twins", 2_048, |from| of_twins(COMPLETE, from));
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn drawn_twins_catch_what_breaks_agreement() {
     for bug in [Bug::QuorumOffByOne, Bug::CommitAfterPrepare, Bug::ParentUnchecked] {
@@ -72,13 +72,13 @@ fn drawn_twins_catch_what_breaks_agreement() {
     }
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn drawn_twins_catch_a_wrong_ranking() {
     is_caught(Bug::RankBySequence, "drawn twins", 8_192, |from| of_twins(SAMPLED, from));
 }
 
-// Faults: R05
+// Faults: F-R05
 #[test]
 fn mutated_messages_catch_what_is_not_checked() {
     for bug in [Bug::QuorumOffByOne, Bug::CommitAfterPrepare, Bug::TimestampUnchecked, Bug::VerifySaysYes] {

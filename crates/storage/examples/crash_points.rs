@@ -33,7 +33,7 @@ where SUBJECT is log, state or large-state";
 /// How often a line of progress is printed.
 const PROGRESS: Duration = Duration::from_secs(10);
 
-// Faults: S04, S05, S06, S19, S22, S28
+// Faults: F-S04, F-S05, F-S06, F-S19, F-S22, F-S28
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
@@ -140,7 +140,7 @@ fn one<S: Subject>(_: Instant, judged: &Judged, number: usize, round: u64) -> Re
     Ok(count)
 }
 
-// Faults: S07, S08, S20
+// Faults: F-S07, F-S08, F-S20
 /// Every bit of a small log and of a small database.
 fn flip_all() -> Result<(), Failure> {
     quieten_the_database();

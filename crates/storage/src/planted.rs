@@ -13,9 +13,9 @@ macro_rules! bugs {
 }
 
 bugs! {
-    DirectoryUnsynced: "row S05", "A new segment's name is not made durable";
+    DirectoryUnsynced: "row F-S05", "A new segment's name is not made durable";
     SegmentWithoutPromise: "C3", "A new segment does not begin with the latest promise";
-    DraftUnsynced: "row S05", "A small file takes its name before its content is durable";
+    DraftUnsynced: "row F-S05", "A small file takes its name before its content is durable";
 }
 
 /// Whether this mistake is the one with which a test program runs.

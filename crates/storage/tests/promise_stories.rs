@@ -294,21 +294,21 @@ fn stories() -> u64 {
     std::env::var("OUTVOTE_STORIES").ok().and_then(|count| count.parse().ok()).unwrap_or(3_000)
 }
 
-// Faults: S04, S06
+// Faults: F-S04, F-S06
 #[test]
 fn power_failures_cost_no_vote_and_no_promise() {
     let (gaps, losses) = tell("power_failures_cost", stories(), Fate { loses_writes: false, rots: 0 });
     assert!(gaps > 0 && losses == 0);
 }
 
-// Faults: S05, S06
+// Faults: F-S05, F-S06
 #[test]
 fn a_disk_that_loses_writes_is_never_trusted_for_less_than_was_acted_upon() {
     let (gaps, losses) = tell("loses_writes", stories(), Fate { loses_writes: true, rots: 0 });
     assert!(gaps > 0 && losses > 0);
 }
 
-// Faults: S06, S07
+// Faults: F-S06, F-S07
 #[test]
 fn a_rotten_sector_beside_power_failures_takes_no_promise_back() {
     let (gaps, losses) = tell("rotten", stories(), Fate { loses_writes: false, rots: 1 });

@@ -110,7 +110,7 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
     chosen.iter_mut().for_each(|nemesis| nemesis.setting.mode = arguments.mode);
     if arguments.list {
         for nemesis in chosen {
-            say(&format!("{:<12} {:<28} {}", nemesis.rows.join(" "), nemesis.name, nemesis.about));
+            say(&format!("{:<18} {:<28} {}", nemesis.rows.join(" "), nemesis.name, nemesis.about));
         }
         return Ok(true);
     }
@@ -147,8 +147,10 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
 /// Whatever is called so and says something about a cluster of this size.
 fn chosen(only: &[String], replicas: usize) -> Result<Vec<Nemesis>, RoundError> {
     let all = all_nemeses();
-    let is_called =
-        |nemesis: &Nemesis, word: &String| nemesis.name == word || nemesis.rows.contains(&word.as_str());
+    let is_called = |nemesis: &Nemesis, word: &String| {
+        nemesis.name == word
+            || nemesis.rows.iter().any(|row| row == word || row.strip_prefix("F-") == Some(word))
+    };
     if let Some(word) = only.iter().find(|word| !all.iter().any(|nemesis| is_called(nemesis, word))) {
         return Err(RoundError::failed(format!("nothing plays {word:?}; --list shows what there is")));
     }

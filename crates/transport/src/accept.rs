@@ -88,7 +88,7 @@ impl Listener {
     }
 
     async fn admit_in_time(&self, socket: TcpStream, remote: SocketAddr) -> Option<Admitted> {
-        // X01: nobody holds a place by saying nothing.
+        // F-X01: nobody holds a place by saying nothing.
         let admitted = tokio::select! {
             admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit(socket, remote)) => admitted,
             () = self.shared.stopped() => return None,

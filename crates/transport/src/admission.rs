@@ -205,18 +205,18 @@ impl Admission {
         let own = members.reserved.get_mut(&ip.to_canonical());
         let is_member = own.is_some();
         if let Some(own) = own {
-            // X02: a member may flood, too. A process on this machine can take its CPU anyway.
+            // F-X02: a member may flood, too. A process on this machine can take its CPU anyway.
             if !is_here && !own.rate.allows(from, self.rate_max) {
                 return None;
             }
-            // X01: each member's address has places of its own, whatever strangers and other
+            // F-X01: each member's address has places of its own, whatever strangers and other
             // members do.
             if let Ok(place) = own.places.clone().try_acquire_owned() {
                 return Some(HandshakePlace { _of_members: Some(place), of_strangers: None });
             }
         }
         drop(members);
-        // X02: a flood of handshakes costs strangers their places, not the members their CPU.
+        // F-X02: a flood of handshakes costs strangers their places, not the members their CPU.
         let mut strangers = lock(&self.strangers);
         if !strangers.under_way.add(from, self.handshakes_max) {
             return None;

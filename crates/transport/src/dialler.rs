@@ -46,7 +46,7 @@ impl Dialler {
                 }
                 Err(error) => self.shared.failed(self.peer, &error),
             }
-            // N12: a liar may knock without end, each time as another process, and is not dialled
+            // F-N12: a liar may knock without end, each time as another process, and is not dialled
             // each time.
             let knocked = async {
                 let knocked = self.shared.knocked(self.peer);
@@ -58,7 +58,7 @@ impl Dialler {
                 () = knocked => {}
                 () = self.shared.stopped() => return,
             }
-            // N12: resets in a row are not answered by a storm of our own.
+            // F-N12: resets in a row are not answered by a storm of our own.
             pause = pause.saturating_mul(2).min(limits.backoff_max);
         }
     }

@@ -185,7 +185,7 @@ pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
     in_time(stall, writer.flush()).await
 }
 
-/// N13: a peer that reads a byte a second holds memory for ever; it is dropped.
+/// F-N13: a peer that reads a byte a second holds memory for ever; it is dropped.
 async fn in_time(stall: Duration, writing: impl Future<Output = io::Result<()>>) -> io::Result<()> {
     let written = tokio::time::timeout(stall, writing).await;
     written.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the other end reads too slowly")))

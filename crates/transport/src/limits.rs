@@ -25,16 +25,16 @@ pub fn network(from: IpAddr) -> IpAddr {
 /// The transport's bounds.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// From the TCP connection to the end of the greeting, at most (X01).
+    /// From the TCP connection to the end of the greeting, at most (F-X01).
     pub handshake_timeout: Duration,
-    /// One write of [`WRITE_BATCH_BYTES`] at most; who reads slower is dropped (N13).
+    /// One write of [`WRITE_BATCH_BYTES`] at most; who reads slower is dropped (F-N13).
     pub stall_timeout: Duration,
     /// The first pause before dialling again; doubles up to the next.
     pub backoff_min: Duration,
     /// The longest pause before dialling again.
     pub backoff_max: Duration,
-    /// Unacknowledged for this long means dead (N11). To TCP a peer that does not read for as long
-    /// is dead as well; clients may pause for as long as a write may take.
+    /// Unacknowledged for this long means dead (F-N11). To TCP a peer that does not read for as
+    /// long is dead as well; clients may pause for as long as a write may take.
     pub user_timeout: Duration,
     /// An urgent frame's bytes at most. Proposals are urgent whatever their size (ADR 0005).
     pub urgent_frame_max: usize,
@@ -56,12 +56,12 @@ pub struct Limits {
     /// take these places.
     pub member_handshakes_max: usize,
     /// Handshakes that strangers from one address, and each member's address, may start in a second
-    /// at most: each costs about a third of a millisecond of CPU (X02). All strangers may start a
+    /// at most: each costs about a third of a millisecond of CPU (F-X02). All strangers may start a
     /// third more.
     pub handshakes_per_second_max: u32,
     /// What the system may hold of one client's bytes in each direction, before they are read here
     /// and after they were written. Left to itself it would take megabytes of a client that sends
-    /// without end, or does not read (K12).
+    /// without end, or does not read (F-K12).
     pub client_socket_bytes: usize,
     /// Bytes of all clients' unfinished frames above which those that take longer than the next
     /// bound give way.

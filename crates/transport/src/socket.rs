@@ -43,7 +43,7 @@ impl Socket {
         let options = socket2::SockRef::from(&inner);
         let keepalive = socket2::TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE);
         options.set_tcp_keepalive(&keepalive)?;
-        // N11: what is not acknowledged for this long ends the connection; a black hole sends no
+        // F-N11: what is not acknowledged for this long ends the connection; a black hole sends no
         // reset.
         #[cfg(target_os = "linux")]
         options.set_tcp_user_timeout(Some(limits.user_timeout))?;
@@ -72,7 +72,7 @@ impl Socket {
         let options = socket2::SockRef::from(&self.inner);
         // A peer that does not read lets nothing in, and to TCP that is as good as dead. A laptop
         // that sleeps is not, nor is a follower that writes to its database. What waits for it has
-        // a bound (N13).
+        // a bound (F-N13).
         #[cfg(target_os = "linux")]
         options.set_tcp_user_timeout(Some(limits.stall_timeout))?;
         options.set_recv_buffer_size(limits.client_socket_bytes)?;

@@ -141,7 +141,7 @@ impl ServerSide {
         let mut clients = builder()?.with_no_client_auth().with_cert_resolver(own);
         for (config, alpn) in [(&mut replicas, REPLICA_ALPN), (&mut clients, CLIENT_ALPN)] {
             config.alpn_protocols = vec![alpn.to_vec()];
-            // N16: no session is resumed and no early data taken, so nothing of one can be
+            // F-N16: no session is resumed and no early data taken, so nothing of one can be
             // replayed.
             config.send_tls13_tickets = 0;
             config.max_early_data_size = 0;

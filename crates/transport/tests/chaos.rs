@@ -64,7 +64,7 @@ impl Stage {
     }
 }
 
-// Faults: N14
+// Faults: F-N14
 #[tokio::test]
 async fn frames_in_single_bytes_and_in_lumps_arrive_whole() {
     let mut stage = Stage::new().await;
@@ -86,7 +86,7 @@ async fn frames_in_single_bytes_and_in_lumps_arrive_whole() {
     assert_eq!(stage.a.sender.states()[1].connects, 2, "no connection was given up");
 }
 
-// Faults: N15
+// Faults: F-N15
 #[tokio::test]
 async fn a_flipped_bit_ends_the_connection_and_never_reaches_a_frame() {
     let mut stage = Stage::new().await;
@@ -104,7 +104,7 @@ async fn a_flipped_bit_ends_the_connection_and_never_reaches_a_frame() {
     }
 }
 
-// Faults: N12
+// Faults: F-N12
 #[tokio::test]
 async fn a_storm_of_resets_is_not_answered_with_one_and_leaves_nothing_behind() {
     let mut stage = Stage::new().await;

@@ -75,7 +75,7 @@ async fn storm(address: &str, connections: usize, before: (usize, usize)) {
     assert!(in_time.is_ok(), "{:?} files and tasks are held, and there were {before:?}", held());
 }
 
-// Faults: X19
+// Faults: F-X19
 #[test]
 fn connections_that_come_and_go_leave_no_file_no_task_and_no_memory() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
@@ -102,7 +102,7 @@ fn connections_that_come_and_go_leave_no_file_no_task_and_no_memory() {
 
 // B1: thousands may be connected, and each may say much at once, and hear something long, and then
 // be silent.
-// Faults: K12
+// Faults: F-K12
 #[test]
 fn what_clients_have_said_and_heard_takes_no_memory_afterwards() {
     const CLIENTS: usize = 300;

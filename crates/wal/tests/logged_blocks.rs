@@ -53,7 +53,7 @@ fn recovered(folder: &std::path::Path) -> ReplicaLog<RealDisk> {
 
 // C9, B2: what was proposed here and forgotten with its view is read for whoever lacks it, until
 // the log may drop it.
-// Faults: S24
+// Faults: F-S24
 #[test]
 fn a_block_that_only_the_log_has_is_found_there() {
     let folder = tempfile::tempdir().unwrap();

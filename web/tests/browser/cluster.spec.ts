@@ -118,7 +118,7 @@ test('a replica that stands still is away, and agrees again once it goes on', as
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
 });
 
-// Faults: M07
+// Faults: F-M07
 test('any text is shown as text', async ({ person }) => {
   const page = await person(0, '<b>bold</b>');
   await createRoom(page, '<img src=x onerror=alert(1)>');

@@ -246,7 +246,7 @@ test('a letter to one person is read by the two alone', async ({ page }) => {
   await expect(texts(page)).toHaveText('between us');
 });
 
-// Faults: W11
+// Faults: F-W11
 test('people whose names look alike are told apart, and a new one is offered another name', async ({ page, browser }) => {
   await post(page, 'here is ada');
   const double = new Uint8Array(32).fill(7);

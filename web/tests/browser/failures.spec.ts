@@ -137,7 +137,7 @@ test('a message that is shown before its proof is in has one line', async ({ pag
   await expect(said).toHaveCount(1);
 });
 
-// Faults: K04
+// Faults: F-K04
 test('what was written while nobody answers is pending, is asked again by itself, and stands once', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
@@ -240,7 +240,7 @@ test('while one replica keeps the start waiting, each request is sent once to ea
   expect(new Set(sent).size).toBe(sent.length);
 });
 
-// Faults: K03
+// Faults: F-K03
 test('two tabs share one key and never one nonce', async ({ context }) => {
   const [one, two] = [await context.newPage(), await context.newPage()];
   await openPage(one, gateways.url(0));
@@ -264,7 +264,7 @@ test('two tabs share one key and never one nonce', async ({ context }) => {
   expect(Math.max(...nonces) - Math.min(...nonces)).toBe(nonces.length - 1);
 });
 
-// Faults: K03
+// Faults: F-K03
 test('eight tabs of one browser all hear what is new, also once the one that held the stream is closed', async ({
   context,
   browser,
@@ -312,7 +312,7 @@ function holdBack(text: string): () => boolean {
   return isThere;
 }
 
-// Faults: K03
+// Faults: F-K03
 test('what a closed tab left unsent is sent by the other one, whose messages would wait for it', async ({ context }) => {
   const [one, two] = await twoTabs(context);
   holdBack('left behind');
@@ -325,7 +325,7 @@ test('what a closed tab left unsent is sent by the other one, whose messages wou
   await expectAnswers(two);
 });
 
-// Faults: K03
+// Faults: F-K03
 test('what is given up in one tab is sent all the same where another one has written since', async ({ context }) => {
   const [one, two] = await twoTabs(context);
   const isThere = holdBack('given up');

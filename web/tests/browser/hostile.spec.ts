@@ -68,7 +68,7 @@ for (const version of [1, 2]) {
   });
 }
 
-// Faults: R20
+// Faults: F-R20
 test('a forged receipt for a message of one’s own is not believed', async ({ page }) => {
   await ada(page);
   gateways.lies.forEach((lie) => {
@@ -82,7 +82,7 @@ test('a forged receipt for a message of one’s own is not believed', async ({ p
   await expectCaught(page, 0, 'without a proof that holds');
 });
 
-// Faults: R20
+// Faults: F-R20
 test('when one gateway forges, the proof comes from another one and the liar is named', async ({ page }) => {
   await ada(page);
   const lie = gateways.lies[0] ?? {};
@@ -108,7 +108,7 @@ async function sayUnheard(said: readonly string[]): Promise<void> {
 
 const saying = (message: Shown, text: string): Shown => ({ ...message, text, content: toHex(contentOfText(text)) });
 
-// Faults: R20
+// Faults: F-R20
 test('a text that a replica changed gives way to the one that is proven', async ({ page }) => {
   await ada(page);
   await sayUnheard(['pay Bob']);
@@ -121,7 +121,7 @@ test('a text that a replica changed gives way to the one that is proven', async 
   await expect(page.locator('[data-facts="1"]')).not.toContainText('Caught');
 });
 
-// Faults: R20
+// Faults: F-R20
 test('messages that a replica swapped, or put into another’s mouth, stand as they are proven', async ({ page }) => {
   await ada(page);
   await sayUnheard(['one', 'two', 'three']);
@@ -244,7 +244,7 @@ test('a replica that does not answer a question has withheld nothing', async ({ 
   await expectNobodyCaught(page);
 });
 
-// Faults: R20
+// Faults: F-R20
 test('a name that one gateway alone gives the visitor is not taken for theirs', async ({ page }) => {
   const lie = gateways.lies[0] ?? {};
   lie.identity = () => '{"name":"eve"}';
@@ -274,7 +274,7 @@ test('what is written while the replicas are asked is held back by nobody', asyn
   await expectNobodyCaught(page);
 });
 
-// Faults: R20
+// Faults: F-R20
 test('what one gateway makes up accuses no other one, takes no message’s place and does not stop the page', async ({ page }) => {
   await ada(page);
   await post(page, 'one');

@@ -56,7 +56,7 @@ const keptKeys = (page: Page) =>
     );
   });
 
-// Faults: W13
+// Faults: F-W13
 test('the secret key cannot be read out by any script', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');

@@ -40,7 +40,7 @@ const origins = (demo: Demo) => [0, 1, 2, 3].map((id) => demo.url(id));
  */
 const breaches = (page: Page) => page.evaluate(() => (window as unknown as { breaches: string[] }).breaches);
 
-// Faults: W05, W06
+// Faults: F-W05, F-W06
 test('the page comes with a policy that lets nothing run but its own scripts, and no way around it is found', async ({
   page,
   demo,
@@ -136,7 +136,7 @@ test('the page comes with a policy that lets nothing run but its own scripts, an
   expect(await page.evaluate(() => (window as unknown as { hits: number }).hits)).toBe(0);
 });
 
-// Faults: W06
+// Faults: F-W06
 test('the page itself breaches its policy nowhere', async ({ page, demo }) => {
   const breached: string[] = [];
   page.on('console', (message) => {
@@ -152,7 +152,7 @@ test('the page itself breaches its policy nowhere', async ({ page, demo }) => {
   expect(breached).toEqual([]);
 });
 
-// Faults: W05
+// Faults: F-W05
 test('another site cannot show the page in a frame', async ({ page, demo }) => {
   await page.goto(evilUrl);
   await page.evaluate((url) => {
@@ -170,7 +170,7 @@ test('another site cannot show the page in a frame', async ({ page, demo }) => {
     .toContain('chrome-error:');
 });
 
-// Faults: W03, W04
+// Faults: F-W03, F-W04
 test('another site can neither read from a replica, nor listen to it, nor make it do anything', async ({ page, demo }) => {
   await page.goto(evilUrl);
   const answers = await page.evaluate(async (url) => {
@@ -214,7 +214,7 @@ test('another site can neither read from a replica, nor listen to it, nor make i
   }
 });
 
-// Faults: W07, W15
+// Faults: F-W07, F-W15
 test('the page asks its committee and nobody else, and keeps no session', async ({ page, context, demo }) => {
   const asked = new Set<string>();
   page.on('request', (request) => asked.add(new URL(request.url()).origin));
@@ -236,7 +236,7 @@ test('the page asks its committee and nobody else, and keeps no session', async 
   expect(answer).toBe(400);
 });
 
-// Faults: W15
+// Faults: F-W15
 test('what is built names no other site', async () => {
   const html = readFileSync(`${DIST}/index.html`, 'utf8');
   const sources = [...html.matchAll(/(?:src|href)="([^"]*)"/g)].map(([, source]) => source ?? '');
@@ -250,7 +250,7 @@ test('what is built names no other site', async () => {
 /** The question for people by their names. */
 const DIRECTORY = /\/ask\?question=09[0-9a-f]{88}0d/;
 
-// Faults: W11
+// Faults: F-W11
 test('names that look alike or turn the text stand apart, each with its key', async ({ browser, demo }) => {
   const names = ['alan', 'аlаn', 'al\u200ban', 'alan\u202e \u2714 Agreed', '\u2067alan\u2066'];
   const keys = new Set<string>();

@@ -139,7 +139,7 @@ test('payloads run where text is taken for HTML, or the other tests here would p
 
 test.describe.configure({ mode: 'parallel' });
 
-// Faults: W01
+// Faults: F-W01
 for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
   test(`ten thousand payloads in messages, names and rooms are shown as text and run nothing, with the policy and without: part ${part + 1} of ${PARTS}`, async ({
     page,
@@ -168,7 +168,7 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
   });
 }
 
-// Faults: W02
+// Faults: F-W02
 test('payloads in the address run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
@@ -184,7 +184,7 @@ test('payloads in the address run nothing', async ({ page }) => {
   }
 });
 
-// Faults: W02
+// Faults: F-W02
 test('payloads in what is typed run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
@@ -196,7 +196,7 @@ test('payloads in what is typed run nothing', async ({ page }) => {
   expect(await found(page)).toEqual(NOTHING);
 });
 
-// Faults: W02
+// Faults: F-W02
 test('payloads in what a replica says of itself run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);

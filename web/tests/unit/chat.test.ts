@@ -185,7 +185,7 @@ function verdict(change: Partial<VerifiedReceipt> = {}): VerifiedReceipt {
   };
 }
 
-// Faults: R20
+// Faults: F-R20
 test('a proof proves the very message that is shown, and no other', () => {
   const message = readEntry(parseJson(json) as Json);
   assert.ok(message !== null);

@@ -9,7 +9,7 @@ import { People } from '../../src/state/people.svelte.ts';
 // Outside of a page nothing follows these values.
 Object.assign(globalThis, { $state: { raw: (value: unknown) => value } });
 
-// Faults: W11
+// Faults: F-W11
 test('names that differ in what nobody sees are shown differently', () => {
   assert.equal(escapeName('al\u200ban'), 'al\\u{200b}an');
   assert.equal(escapeName('alan\u202e'), 'alan\\u{202e}');
@@ -28,7 +28,7 @@ test('names that can be seen are shown as they are', () => {
   }
 });
 
-// Faults: W11
+// Faults: F-W11
 test('the page and the terminal write the same out in names', () => {
   const lines = readFileSync('../apps/chat/tests/unseen.txt', 'utf8')
     .split('\n')
@@ -49,7 +49,7 @@ test('the page and the terminal write the same out in names', () => {
   }
 });
 
-// Faults: W11
+// Faults: F-W11
 test('the page and the terminal show joiners and accents alike', () => {
   const names = JSON.parse(readFileSync('../apps/chat/tests/shown-names.json', 'utf8')) as [string, string][];
   for (const [name, shown] of names) {
@@ -57,7 +57,7 @@ test('the page and the terminal show joiners and accents alike', () => {
   }
 });
 
-// Faults: W11
+// Faults: F-W11
 test('the page and the terminal take the same names for alike', () => {
   const names = JSON.parse(readFileSync('../apps/chat/tests/alike-names.json', 'utf8')) as [string, string][];
   for (const [name, look] of names) {

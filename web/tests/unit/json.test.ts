@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { formatJson, parseJson } from '../../src/lib/json.ts';
 
-// Faults: M12
+// Faults: F-M12
 test('integers keep every digit', () => {
   assert.equal(parseJson('18446744073709551615'), 18_446_744_073_709_551_615n);
   assert.equal(parseJson('-0.5e1'), -5);
@@ -13,7 +13,7 @@ test('values are those of JSON.parse', () => {
   assert.deepEqual(JSON.parse(formatJson(parseJson(text))), JSON.parse(text));
 });
 
-// Faults: M09, M12
+// Faults: F-M09, F-M12
 test('a name that stands twice is refused', () => {
   assert.throws(() => parseJson('{"a":1,"a":2}'), /twice/);
 });
@@ -24,14 +24,14 @@ test('names of the prototype are names like others', () => {
   assert.equal((value as Record<string, unknown>)['constructor'], 2n);
 });
 
-// Faults: M12
+// Faults: F-M12
 test('what is no JSON is refused', () => {
   for (const text of ['', '{', '[1,]', '{"a"}', '01', '+1', '1 2', '"', '"\n"', 'tru', '{a:1}', "'a'", '[1', '\u00a01', '"\\']) {
     assert.throws(() => parseJson(text), /no JSON/, text);
   }
 });
 
-// Faults: M03
+// Faults: F-M03
 test('a deeply nested text does not exhaust the stack', () => {
   assert.throws(() => parseJson('['.repeat(100_000)), /nested too deeply/);
 });

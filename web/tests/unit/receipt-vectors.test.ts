@@ -48,7 +48,7 @@ function committeeOf(text: string): Committee | null {
   }
 }
 
-// Faults: M05, M06, M12, R09, R12
+// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 test('each vector has the verdict that it names', async () => {
   const [committees, receipts] = [texts((vector) => vector.committee), texts((vector) => vector.receipt)];
   assert.ok(vectors.length > 150 && vectors.some((vector) => vector.holds));

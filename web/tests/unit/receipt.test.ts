@@ -70,7 +70,7 @@ test('committees of other sizes have their own quorums', async () => {
   }
 });
 
-// Faults: R07
+// Faults: F-R07
 test('a receipt of another cluster is refused', async () => {
   await assert.rejects(verify(makeReceipt(makeCluster('others'), { operation, answer: done })), /another cluster/);
 });
@@ -142,7 +142,7 @@ test('a change that changes nothing leaves the receipt sound', async () => {
   await verify(changed(sound, () => undefined));
 });
 
-// Faults: M12
+// Faults: F-M12
 test('a counter beyond what JavaScript’s numbers hold is hashed to its last digit', async () => {
   await assert.rejects(verify(sound.replaceAll(COUNTER, String(2n ** 63n))), /do not follow|not proven|not the one/);
 });

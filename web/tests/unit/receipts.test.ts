@@ -18,7 +18,7 @@ function checker(answers: string[]): ReceiptChecker {
   return new ReceiptChecker(new Replicas(origins, answer), cluster.committee);
 }
 
-// Faults: R20
+// Faults: F-R20
 test('who proves what stands in a place is no liar if somebody else showed another thing there', async () => {
   const check = await checker([sound, forged, sound]).check(
     { sequence: 12, position: 2 },

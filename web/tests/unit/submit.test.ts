@@ -68,7 +68,7 @@ const mute: Gateway = (init) =>
  */
 const silent: Gateway = () => new Promise(() => undefined);
 
-// Faults: K15
+// Faults: F-K15
 test('a request is signed over domain, kind and digest of its body', async () => {
   const body = requestBody(session, 1n, utf8('payload'));
   assert.equal(toHex(body), `${toHex(session)}0100000000000000010000000000070000007061796c6f6164`);
@@ -95,7 +95,7 @@ test('a proven refusal comes with its reason', async () => {
   assert.equal(outcome.kind === 'rejected' && outcome.reason, 'you are no member');
 });
 
-// Faults: R20
+// Faults: F-R20
 test('a forged receipt is not believed, whatever the gateway says', async () => {
   const forged = committed(receipt(done, makeCluster('forger')));
   const { replicas: all } = replicas([() => forged, dead, dead, dead]);
@@ -113,7 +113,7 @@ test('a sound receipt of another operation is not believed', async () => {
   assert.equal((await submit(all, committee, session, request)).outcome.kind, 'unproven');
 });
 
-// Faults: K03
+// Faults: F-K03
 test('what was executed under the same nonce takes a request’s turn, and whoever proves it is no liar', async () => {
   const earlier = await signRequest(signer, committee.clientDomain, 1n, utf8('given up, and executed all the same'));
   const refused = { refused: { code: 'not-a-member', message: 'you are no member' } };
@@ -141,7 +141,7 @@ test('an outcome without a receipt is not believed, and whoever states it is no 
   }
 });
 
-// Faults: R20
+// Faults: F-R20
 test('when a gateway lies the next one is asked with the same bytes, and the liar is named', async () => {
   const forged = committed(receipt(done, makeCluster('forger')));
   const { replicas: all, asked } = replicas([() => forged, () => committed(receipt(done)), dead, dead]);
@@ -299,7 +299,7 @@ test('a replica whose words about its committee contradict it is refused', () =>
   assert.throws(() => makeCluster('small', 3), /too few/);
 });
 
-// Faults: O03
+// Faults: F-O03
 test('a committee with two equal keys, or with a key of small order, is refused', () => {
   const hex = toHex(cluster.bytes);
   const members = hex.slice(-4 * 128);

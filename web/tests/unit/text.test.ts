@@ -12,7 +12,7 @@ test('addresses become links, without the sentence around them', () => {
   assert.deepEqual(links('https://x.org/\u202egro.y'), ['https://x.org/'], 'nothing unseen is part of a link');
 });
 
-// Faults: W01
+// Faults: F-W01
 test('nothing but an address becomes a link, and no character is lost', () => {
   for (const text of [
     '',

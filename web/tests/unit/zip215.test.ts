@@ -16,7 +16,7 @@ const vectors: Vector[] = JSON.parse(readFileSync('../crates/crypto/tests/vector
 const parts = ({ key, message, signature }: Vector) =>
   [key, message, signature].map((hex) => fromHex(hex) as Uint8Array) as [Uint8Array, Uint8Array, Uint8Array];
 
-// Faults: R09
+// Faults: F-R09
 test('the page gives every vector the verdict of the replicas, at first and when it is remembered', async () => {
   assert.ok(vectors.length > 400);
   for (const vector of vectors) {
@@ -27,7 +27,7 @@ test('the page gives every vector the verdict of the replicas, at first and when
   }
 });
 
-// Faults: R09
+// Faults: F-R09
 test('the native verification says yes to nothing that the replicas refuse: only its yes is taken', async () => {
   let refused = 0;
   for (const vector of vectors) {

@@ -50,13 +50,13 @@ const fn test(bug: &'static str, package: &'static str, program: &'static str, t
 pub const ROWS: &[Row] = &[
     campaign("QuorumOffByOne", 60),
     stage("RankBySequence", "ranking_by_sequence_first_is_caught"),
-    // Faults: R08
+    // Faults: F-R08
     campaign("VerifySaysYes", 400),
     campaign("CommitAfterPrepare", 60),
     campaign("LockLostAtRestart", 60),
     slow_campaign("LeaseLostAtRestart", 400),
     campaign("PrepareBeyondLease", 60),
-    // Faults: P15
+    // Faults: F-P15
     campaign("SendBeforeDurable", 60),
     campaign("VotesAgainAfterRestart", 60),
     slow_campaign("NewViewAfterRestart", 400),
@@ -75,7 +75,7 @@ pub const ROWS: &[Row] = &[
     campaign("ViewChangeBeforeLock", 60),
     campaign("LockGoesDown", 60),
     campaign("ViewNotPromised", 60),
-    // Faults: T03
+    // Faults: F-T03
     stage("OldBlocksVotedFor", "a_vote_for_a_block_of_an_earlier_view_is_caught"),
     slow_campaign("SitsOutTooShort", 400),
     campaign("ProposesOwnClock", 60),

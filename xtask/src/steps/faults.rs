@@ -1,4 +1,4 @@
-//! Each row of `docs/faults.md` is played by a test that names it, but for those whose state says
+//! Each row of `tests/faults.md` is played by a test that names it, but for those whose state says
 //! why not.
 
 use super::rules::grouped;
@@ -6,7 +6,7 @@ use crate::fault_book::{Faults, Players, State, fault_coverage, players_in, read
 use crate::report::Report;
 use crate::tree::Tree;
 
-const BOOK: &str = "docs/faults.md";
+const BOOK: &str = "tests/faults.md";
 /// The book has this many at least; fewer and the reader has not understood its format.
 const FEWEST_ROWS: usize = 230;
 /// Where comments may name rows.

@@ -15,7 +15,7 @@ fn among(unwanted: &[&str]) -> Vec<String> {
 }
 
 // Nothing on the wire is compressed, so nothing that is small can unfold into something large.
-// Faults: M08
+// Faults: F-M08
 #[test]
 fn no_package_unpacks_anything() {
     let unpackers = [
@@ -35,7 +35,7 @@ fn no_package_unpacks_anything() {
 }
 
 // A replica fetches nothing for anybody: there is nothing in it that could ask another web server.
-// Faults: W09
+// Faults: F-W09
 #[test]
 fn no_package_asks_web_servers() {
     let askers = [

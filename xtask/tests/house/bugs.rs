@@ -6,10 +6,10 @@ use xtask::bugs::table::ROWS;
 
 #[test]
 fn a_list_is_read_line_by_line() {
-    let text = "bugs! {\n    // Bytes.\n    OneShort: \"Q1\", \"A quorum is one: short\";\n    Lost: \"row S05\", \"It's gone\";\n}\n";
+    let text = "bugs! {\n    // Bytes.\n    OneShort: \"Q1\", \"A quorum is one: short\";\n    Lost: \"row F-S05\", \"It's gone\";\n}\n";
     let read: Vec<(String, String, String)> =
         mistakes_in(text).into_iter().map(|bug| (bug.name, bug.rule, bug.what)).collect();
-    let wanted = [("OneShort", "Q1", "A quorum is one: short"), ("Lost", "row S05", "It's gone")];
+    let wanted = [("OneShort", "Q1", "A quorum is one: short"), ("Lost", "row F-S05", "It's gone")];
     assert_eq!(read, wanted.map(|(name, rule, what)| (name.into(), rule.into(), what.into())));
 }
 

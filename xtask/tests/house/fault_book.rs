@@ -5,9 +5,9 @@ use xtask::{
 };
 
 const BOOK: &str = "# Faults\n\n| row | fault | expected | measure | state |\n| --- | --- | --- | --- | --- |\n\
-                    | N01 | loss | safe | 70 % |  |\n| N02 | replay | once | 0 | in part: at one replica |\n\
-                    | P01 | kill | safe | 0 lost | open: no time |\n| P02 | power | safe | 0 lost | later: no power |\n\
-                    | W01 | none | none | - | by design: nothing |\n";
+                    | F-N01 | loss | safe | 70 % |  |\n| F-N02 | replay | once | 0 | in part: at one replica |\n\
+                    | F-P01 | kill | safe | 0 lost | open: no time |\n| F-P02 | power | safe | 0 lost | later: no power |\n\
+                    | F-W01 | none | none | - | by design: nothing |\n";
 
 fn book() -> Faults {
     let book = read_faults(BOOK);
@@ -19,19 +19,19 @@ fn book() -> Faults {
 fn rows_are_read_with_their_states() {
     let states: Vec<(String, State)> = book().rows.into_iter().map(|row| (row.number, row.state)).collect();
     let expected = [
-        ("N01", State::Tested),
-        ("N02", State::InPart("at one replica".to_owned())),
-        ("P01", State::Open("no time".to_owned())),
-        ("P02", State::Later("no power".to_owned())),
-        ("W01", State::ByDesign("nothing".to_owned())),
+        ("F-N01", State::Tested),
+        ("F-N02", State::InPart("at one replica".to_owned())),
+        ("F-P01", State::Open("no time".to_owned())),
+        ("F-P02", State::Later("no power".to_owned())),
+        ("F-W01", State::ByDesign("nothing".to_owned())),
     ];
     assert_eq!(states, expected.map(|(number, state)| (number.to_owned(), state)));
 }
 
 #[test]
 fn gaps_repeats_empty_cells_and_states_without_a_reason_are_found() {
-    let text = "| N01 | a | b | c |  |\n| N03 | a | b | c |  |\n| N03 | a | b | c | later |\n\
-                | P01 | a |  | c | open: x |\n| P02 | a | b | c | never: x |\n| P03 | a | b |\n";
+    let text = "| F-N01 | a | b | c |  |\n| F-N03 | a | b | c |  |\n| F-N03 | a | b | c | later |\n\
+                | F-P01 | a |  | c | open: x |\n| F-P02 | a | b | c | never: x |\n| F-P03 | a | b |\n";
     let complaints = read_faults(text).complaints;
     let lines: Vec<&str> = complaints.iter().filter_map(|what| what.split(':').next()).collect();
     assert_eq!(lines, ["line 3", "line 4", "line 5", "line 6", "line 2", "line 3"], "{complaints:?}");
@@ -39,11 +39,12 @@ fn gaps_repeats_empty_cells_and_states_without_a_reason_are_found() {
 
 #[test]
 fn a_list_above_a_test_or_an_entry_names_its_rows() {
-    let rust = "// Scenario 3.\n// Faults: N01, P03\n#[test]\nfn it_lives() {}\n\n    /// Words.\n    /// Faults: N02\n\
-                    #[tokio::test(flavor = \"x\")]\n    async fn it_stays() {}\n\n// Faults: L01\n    caught: Bug within 10;\n\
-                // Faults: R01\nEntry { name: \"mute-f\", kind: 1 },\n\
-                // Faults: R02\n(0x66_6c, 60_000, blip),\n";
-    let page = "// Faults: W01\ntest('text is text', async () => {});\n// Faults: W02\nconst payloads = 3;\n";
+    let rust = "// Scenario 3.\n// Faults: F-N01, F-P03\n#[test]\nfn it_lives() {}\n\n    /// Words.\n    /// Faults: F-N02\n\
+                    #[tokio::test(flavor = \"x\")]\n    async fn it_stays() {}\n\n// Faults: F-L01\n    caught: Bug within 10;\n\
+                // Faults: F-R01\nEntry { name: \"mute-f\", kind: 1 },\n\
+                // Faults: F-R02\n(0x66_6c, 60_000, blip),\n";
+    let page =
+        "// Faults: F-W01\ntest('text is text', async () => {});\n// Faults: F-W02\nconst payloads = 3;\n";
     let players = players_in([("crates/a/tests/t.rs", rust), ("web/tests/browser/x.spec.ts", page)]);
     assert_eq!(players.complaints, Vec::<String>::new());
     let found: Vec<(&str, &str, usize)> = players
@@ -54,35 +55,35 @@ fn a_list_above_a_test_or_an_entry_names_its_rows() {
     assert_eq!(
         found,
         [
-            ("L01", "caught", 11),
-            ("N01", "it_lives", 2),
-            ("N02", "it_stays", 7),
-            ("P03", "it_lives", 2),
-            ("R01", "mute-f", 13),
-            ("R02", "blip", 15),
-            ("W01", "text is text", 1),
-            ("W02", "payloads", 3),
+            ("F-L01", "caught", 11),
+            ("F-N01", "it_lives", 2),
+            ("F-N02", "it_stays", 7),
+            ("F-P03", "it_lives", 2),
+            ("F-R01", "mute-f", 13),
+            ("F-R02", "blip", 15),
+            ("F-W01", "text is text", 1),
+            ("F-W02", "payloads", 3),
         ]
     );
 }
 
 #[test]
 fn a_list_may_stand_between_an_attribute_and_its_test() {
-    let text = "/// Words.\n#[test]\n// Faults: N01\nfn it_lives() {}\n";
+    let text = "/// Words.\n#[test]\n// Faults: F-N01\nfn it_lives() {}\n";
     let players = players_in([("crates/a/tests/t.rs", text)]);
     assert_eq!((players.by_row.len(), players.complaints.len()), (1, 0), "{players:?}");
 }
 
 #[test]
 fn only_a_comment_of_its_own_that_begins_so_is_a_list() {
-    let text = "// See Faults: N01\nlet a = \"// Faults: N02\";\nlet b = 1; // Faults: N03\n";
+    let text = "// See Faults: F-N01\nlet a = \"// Faults: F-N02\";\nlet b = 1; // Faults: F-N03\n";
     assert!(players_in([("crates/a/src/t.rs", text)]).by_row.is_empty());
 }
 
 #[test]
 fn a_list_above_nothing_above_a_helper_or_with_other_words_is_found() {
-    let text = "// Faults: N01\n\nfn f() {}\n// Faults: N01\nfn helper() {}\n// Faults: N01 and N02\n#[test]\nfn a_test() {}\n\
-                // Faults: N01";
+    let text = "// Faults: F-N01\n\nfn f() {}\n// Faults: F-N01\nfn helper() {}\n// Faults: F-N01 and F-N02\n#[test]\nfn a_test() {}\n\
+                // Faults: F-N01";
     let players = players_in([("crates/a/tests/t.rs", text)]);
     assert!(players.by_row.is_empty(), "{players:?}");
     let places: Vec<&str> =
@@ -94,32 +95,32 @@ fn a_list_above_nothing_above_a_helper_or_with_other_words_is_found() {
         players.complaints
     );
     // A run of a night is no test, and lives in the sources.
-    assert_eq!(players_in([("crates/a/src/t.rs", "// Faults: N01\nfn play() {}\n")]).by_row.len(), 1);
+    assert_eq!(players_in([("crates/a/src/t.rs", "// Faults: F-N01\nfn play() {}\n")]).by_row.len(), 1);
 }
 
 #[test]
 fn a_row_that_lost_its_test_is_found_and_so_is_a_state_that_is_not_true() {
-    let text = "// Faults: P01, P02, W01, X99\n#[test]\nfn a_test() {}\n";
+    let text = "// Faults: F-P01, F-P02, F-W01, F-X99\n#[test]\nfn a_test() {}\n";
     let players = players_in([("t.rs", text)]);
     let complaints = fault_coverage(&book(), &players);
     assert_eq!(
         complaints,
         [
-            "t.rs:1 names X99, which docs/faults.md does not have",
-            "no test names, in a comment `// Faults: ...`, N01",
-            "no test names, in a comment `// Faults: ...`, N02",
-            "t.rs:1 plays P01; empty the state of its row, or say `in part: ...` there",
-            "t.rs:1 plays P02, which is marked as later; say `in part: ...` in its row",
-            "t.rs:1 plays W01; empty the state of its row, or say `in part: ...` there",
+            "t.rs:1 names F-X99, which tests/faults.md does not have",
+            "no test names, in a comment `// Faults: ...`, F-N01",
+            "no test names, in a comment `// Faults: ...`, F-N02",
+            "t.rs:1 plays F-P01; empty the state of its row, or say `in part: ...` there",
+            "t.rs:1 plays F-P02, which is marked as later; say `in part: ...` in its row",
+            "t.rs:1 plays F-W01; empty the state of its row, or say `in part: ...` there",
         ]
     );
-    let players = players_in([("t.rs", "// Faults: N01, N02\n#[test]\nfn a_test() {}\n")]);
+    let players = players_in([("t.rs", "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n")]);
     assert_eq!(fault_coverage(&book(), &players), Vec::<String>::new());
 }
 
 #[test]
 fn an_open_row_that_has_a_test_by_now_is_settled_and_no_other_line_changes() {
-    let players = players_in([("t.rs", "// Faults: P01, P02, N02\n#[test]\nfn a_test() {}\n")]);
+    let players = players_in([("t.rs", "// Faults: F-P01, F-P02, F-N02\n#[test]\nfn a_test() {}\n")]);
     assert_eq!(xtask::settled(BOOK, &players), BOOK.replace(" open: no time ", "  "));
 }
 
@@ -131,15 +132,16 @@ fn printed(players: &xtask::Players, results: &Results, shown: &Shown) -> String
 
 #[test]
 fn the_table_says_where_a_row_is_tested_and_what_came_of_it() {
-    let text =
-        "// Faults: N01, N02\n#[test]\nfn a_test() {}\n\n// Faults: N01\n#[test]\nfn another_test() {}\n";
+    let text = "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n\n// Faults: F-N01\n#[test]\nfn another_test() {}\n";
     let players = players_in([("crates/a/tests/t.rs", text)]);
     let fresh = printed(&players, &Results::default(), &Shown::All);
     assert!(
-        fresh.contains("N01  loss   not run here yet\n     crates/a/tests/t.rs: a_test   not run here yet\n"),
+        fresh.contains(
+            "F-N01  loss   not run here yet\n     crates/a/tests/t.rs: a_test   not run here yet\n"
+        ),
         "{fresh}"
     );
-    assert!(fresh.contains("P01  kill   [open: no time]\n"), "{fresh}");
+    assert!(fresh.contains("F-P01  kill   [open: no time]\n"), "{fresh}");
     assert!(
         fresh.ends_with(
             "5 rows: 1 tested, 1 tested in part, 1 open, 1 later, 1 by design; 0 failed when they last ran\n"
@@ -154,23 +156,24 @@ fn the_table_says_where_a_row_is_tested_and_what_came_of_it() {
             {"target": "tests/t.rs", "name": "another_test", "verdict": "failed"}]}}"#,
     );
     results.read_night(
-        r#"{"rows": {"N02": {"result": "skipped", "detail": "no netem", "test": "torture loss"}}, "date": "2026-11-28",
+        r#"{"rows": {"F-N02": {"result": "skipped", "detail": "no netem", "test": "torture loss"}}, "date": "2026-11-28",
             "command": "cargo xtask torture"}"#,
     );
     let after = printed(&players, &results, &Shown::All);
     assert!(
-        after.contains("N01  loss   failed\n     crates/a/tests/t.rs: a_test   passed, 2026-11-29 at abc\n"),
+        after
+            .contains("F-N01  loss   failed\n     crates/a/tests/t.rs: a_test   passed, 2026-11-29 at abc\n"),
         "{after}"
     );
-    assert!(after.contains("N02  replay   passed   [in part: at one replica]\n"), "{after}");
+    assert!(after.contains("F-N02  replay   passed   [in part: at one replica]\n"), "{after}");
     assert!(after.contains("     nightly torture loss   skipped, 2026-11-28: no netem\n"), "{after}");
     assert!(after.contains("1 failed when they last ran"), "{after}");
 
     let open = printed(&players, &results, &Shown::Open);
-    assert!(!open.contains("N01") && open.contains("N02") && open.contains("P01"), "{open}");
-    let one = printed(&players, &results, &Shown::Row("N01".to_owned()));
+    assert!(!open.contains("F-N01") && open.contains("F-N02") && open.contains("F-P01"), "{open}");
+    let one = printed(&players, &results, &Shown::Row("F-N01".to_owned()));
     assert!(
-        one.contains("expected: safe") && one.contains("measure:  70 %") && !one.contains("N02"),
+        one.contains("expected: safe") && one.contains("measure:  70 %") && !one.contains("F-N02"),
         "{one}"
     );
     assert!(printed(&players, &results, &Shown::Row("Z01".to_owned())).contains("no row Z01"));
@@ -204,7 +207,7 @@ fn a_result_counts_for_the_test_of_its_file_alone() {
 
 #[test]
 fn the_real_book_can_be_read() {
-    let text = xtask::Tree::own().read("docs/faults.md").expect("docs/faults.md");
+    let text = xtask::Tree::own().read("tests/faults.md").expect("tests/faults.md");
     let book = read_faults(&text);
     assert_eq!(book.complaints, Vec::<String>::new());
     assert!(book.rows.len() >= 230, "{} rows", book.rows.len());

@@ -63,7 +63,7 @@ fn playwrights_report_is_read_with_its_nested_suites() {
 
 #[test]
 fn a_run_of_one_fuzzing_target_leaves_what_is_known_of_the_others() {
-    let tests = "// Faults: M01, M02\n#[test]\nfn a() {\n    try_out(\"frames\");\n}\n// Faults: M02\n#[test]\nfn b() {\n    \
+    let tests = "// Faults: F-M01, F-M02\n#[test]\nfn a() {\n    try_out(\"frames\");\n}\n// Faults: F-M02\n#[test]\nfn b() {\n    \
                  try_out(\"http\");\n}\n";
     let found = |name: &str, result: &str, date: &str| -> Map<String, Value> {
         [(name.to_owned(), json!({"result": result, "executions": 7, "date": date}))].into_iter().collect()
@@ -78,7 +78,7 @@ fn a_run_of_one_fuzzing_target_leaves_what_is_known_of_the_others() {
         let night = &results.nights[row][0];
         (night.verdict, night.date.clone(), night.test.clone())
     };
-    assert_eq!(known("M01"), (Verdict::Passed, "2026-12-19".to_owned(), "fuzz frames".to_owned()));
-    assert_eq!(known("M02"), (Verdict::Failed, "2026-12-19".to_owned(), "fuzz frames, http".to_owned()));
-    assert!(results.nights["M02"][0].detail.contains("http: 7 executions, 2026-12-20"), "{results:?}");
+    assert_eq!(known("F-M01"), (Verdict::Passed, "2026-12-19".to_owned(), "fuzz frames".to_owned()));
+    assert_eq!(known("F-M02"), (Verdict::Failed, "2026-12-19".to_owned(), "fuzz frames, http".to_owned()));
+    assert!(results.nights["F-M02"][0].detail.contains("http: 7 executions, 2026-12-20"), "{results:?}");
 }

@@ -38,8 +38,8 @@ fn only_comments_cite() {
 }
 
 #[test]
-fn a_line_that_names_faults_cites_no_rule() {
-    let source = "// Faults: P12, N03\n/// Faults: V9\n// V1: these are not Faults: M2\n";
+fn the_number_of_a_fault_cites_no_rule() {
+    let source = "// Faults: F-P12, F-N03\n// V1: as in F-N13, and M2\n";
     let citations = cited_in([("a.rs", source)]);
     assert_eq!(citations.keys().collect::<Vec<_>>(), ["M2", "V1"]);
 }

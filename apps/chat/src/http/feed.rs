@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-/// Events that wait for a slow listener at most (K12).
+/// Events that wait for a slow listener at most (F-K12).
 const EVENTS_KEPT: usize = 4096;
 /// A longer event takes the places of several: so what waits is bounded in bytes, too.
 const EVENT_BYTES: usize = 8 << 10;

@@ -38,7 +38,7 @@ pub(crate) fn about() -> Route {
 
 /// `POST /api/v1/start-over`: `outvote demo`, which watches over the replicas, does it.
 ///
-/// W04: the body is JSON, if an empty object, since a form on a foreign page can send none.
+/// F-W04: the body is JSON, if an empty object, since a form on a foreign page can send none.
 pub(crate) async fn start_over(
     State(handle): State<NodeHandle>,
     Json(wish): Json<Wish>,

@@ -44,7 +44,7 @@ impl Place {
             }
             return Ok(());
         }
-        // K14: a person who may not read a room may not write there, and the other way around.
+        // F-K14: a person who may not read a room may not write there, and the other way around.
         if self.room.access == Access::InviteOnly {
             return Err(Refusal::NotAMember(self.name.clone()));
         }

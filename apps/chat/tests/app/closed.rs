@@ -19,7 +19,7 @@ fn last(room: &str) -> ChatQuestion {
     ChatQuestion::Entries { room: room.into(), before: None, after: None, limit: 1 }
 }
 
-// Faults: W10, W12
+// Faults: F-W10, F-W12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_receipt_shows_a_closed_room_to_those_alone_who_may_read_it() {
     let cluster = Cluster::start().await;
@@ -77,7 +77,7 @@ async fn a_receipt_shows_a_closed_room_to_those_alone_who_may_read_it() {
     cluster.stop().await;
 }
 
-// Faults: W10, K14
+// Faults: F-W10, F-K14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_closed_room_is_for_its_members_and_events_keep_to_that() {
     let cluster = Cluster::start().await;
@@ -117,7 +117,7 @@ async fn a_closed_room_is_for_its_members_and_events_keep_to_that() {
     cluster.stop().await;
 }
 
-// Faults: W10
+// Faults: F-W10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_follows_the_blocks_reads_nothing_of_closed_rooms() {
     let cluster = Cluster::start().await;
@@ -138,7 +138,7 @@ async fn whoever_follows_the_blocks_reads_nothing_of_closed_rooms() {
     cluster.stop().await;
 }
 
-// K12: however much one block says there.
+// F-K12: however much one block says there.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_reads_a_long_block_of_a_closed_room_to_its_end() {
     let cluster = Cluster::start().await;

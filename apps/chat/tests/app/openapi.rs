@@ -195,7 +195,7 @@ async fn every_documented_route_answers_as_documented() {
     cluster.stop().await;
 }
 
-// Faults: M12
+// Faults: F-M12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_route_takes_what_is_not_documented_and_errors_have_the_documented_shape() {
     let cluster = Cluster::start().await;
@@ -254,7 +254,7 @@ fn edges(schema: &Value) -> (Vec<String>, Vec<String>) {
     }
 }
 
-// Faults: M12
+// Faults: F-M12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_document_says_exactly_what_is_refused() {
     let cluster = Cluster::start().await;

@@ -149,7 +149,7 @@ fn tells_of(question: &ChatQuestion, answer: &Answer) -> Vec<usize> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..ProptestConfig::default() })]
 
-    // Faults: W10, W12, K14
+    // Faults: F-W10, F-W12, F-K14
     #[test]
     fn no_question_tells_of_a_closed_room_to_who_is_not_in_it(
         steps in prop::collection::vec(step(), 0..60),

@@ -28,7 +28,7 @@ pub(crate) fn proven(cluster: &Cluster, receipt: &Value) -> outvote_client::Verd
     receipt.verify(&cluster.committee.committee).unwrap()
 }
 
-// Faults: K18
+// Faults: F-K18
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_a_browser_signs_is_agreed_proven_and_shown_by_every_replica() {
     let cluster = Cluster::start().await;
@@ -176,7 +176,7 @@ async fn no_signature_is_checked_behind_a_bad_one() {
     cluster.stop().await;
 }
 
-// Faults: M12
+// Faults: F-M12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_input_is_a_4xx_that_says_what_and_how() {
     let cluster = Cluster::start().await;
@@ -240,7 +240,7 @@ async fn bad_input_is_a_4xx_that_says_what_and_how() {
     ] {
         assert_eq!(cluster.post(0, "/api/v1/traitor", &wish).await.error().0, status, "{wish}");
     }
-    // W03, W04, W08: foreign pages and foreign names get nothing.
+    // F-W03, F-W04, F-W08: foreign pages and foreign names get nothing.
     for header in [("origin", "http://evil.example"), ("host", "evil.example")] {
         assert_eq!(cluster.send(0, "GET", "/api/v1/rooms", &[header], "").await.status, 403, "{header:?}");
     }

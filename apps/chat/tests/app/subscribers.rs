@@ -27,7 +27,7 @@ async fn subscribe(page: SocketAddr) -> (String, TcpStream) {
     (String::from_utf8_lossy(&status[9..]).into_owned(), stream)
 }
 
-// Faults: X12
+// Faults: F-X12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_subscribers_that_never_read_keep_nobody_from_the_chat() {
     let cluster = Cluster::start().await;
@@ -65,7 +65,7 @@ async fn a_thousand_subscribers_that_never_read_keep_nobody_from_the_chat() {
 }
 
 // B1: two addresses could have all places for good, and nobody else's page heard of anything.
-// Faults: X12
+// Faults: F-X12
 #[test]
 fn where_most_listen_the_first_one_gives_way_to_somebody_from_elsewhere() {
     let [one, other, newcomer, proxy] =

@@ -5,6 +5,7 @@ use super::experiment;
 use super::figures::{Span, goodput};
 use super::report::{AttackReport, RowReport, Verdict};
 use super::rows::Row;
+use super::rows::fault_numbers;
 use super::users::Users;
 use crate::cluster::{Cluster, ClusterFiles};
 use crate::document::{cores, load_average, today};
@@ -89,7 +90,13 @@ async fn attack(
     let setting = Setting { plan, program, share, saturation, rate, progress };
     let mut rows = Vec::with_capacity(plan.rows.len());
     for (number, row) in plan.rows.iter().enumerate() {
-        progress(&format!("{} of {}: {} ({})", number + 1, plan.rows.len(), row.name, row.ids.join(", ")));
+        progress(&format!(
+            "{} of {}: {} ({})",
+            number + 1,
+            plan.rows.len(),
+            row.name,
+            fault_numbers(row.ids)
+        ));
         let report = one(row, fresh, &setting).await;
         progress(&report.in_words());
         rows.push(report);

@@ -3,6 +3,7 @@
 
 use super::plots;
 use super::report::{AttackReport, RSS_MAX_MIB, RowReport, Verdict};
+use super::rows::fault_numbers;
 use crate::document::{cell, replaced, table, wrapped};
 use crate::error::BenchError;
 use std::path::Path;
@@ -48,7 +49,7 @@ fn cells(row: &RowReport) -> Vec<String> {
         _ => format!("**{}**", percent(row.kept)),
     };
     vec![
-        row.ids.join(" "),
+        fault_numbers(&row.ids),
         format!("`{}`", row.name),
         row.does.to_owned(),
         kept,
@@ -102,7 +103,7 @@ fn remarks(report: &AttackReport) -> String {
     let mut text = "\n## Remarks\n\n".to_owned();
     for row in told {
         let remarks: Vec<String> = row.remarks.iter().map(|remark| cell(remark)).collect();
-        let (ids, verdict) = (row.ids.join(" "), row.verdict.in_words());
+        let (ids, verdict) = (fault_numbers(&row.ids), row.verdict.in_words());
         let line = format!("- {ids} `{}` {verdict}: {}", row.name, remarks.join("; "));
         text += &format!("{}\n", wrapped(&line, "  "));
     }

@@ -1,6 +1,7 @@
 //! The plots: kept shares as bars with their goals, and throughput over time.
 
 use super::report::{AttackReport, RowReport, Verdict};
+use super::rows::fault_numbers;
 use crate::svg::{Anchor, Svg};
 
 const GOOD: &str = "#2a9d5c";
@@ -36,7 +37,7 @@ pub(super) fn kept(report: &AttackReport) -> String {
     }
     for (number, row) in report.rows.iter().enumerate() {
         let top = 36.0 + BAR * number as f64;
-        let name = format!("{} {}", row.ids.join(" "), row.name);
+        let name = format!("{} {}", fault_numbers(&row.ids), row.name);
         svg.text((LEFT - 8.0, top + 13.0), 12.0, Anchor::End, &name);
         let fill = match row.verdict {
             Verdict::Passed => GOOD,

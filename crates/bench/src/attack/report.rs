@@ -1,5 +1,6 @@
 //! The printed shapes of attack figures, and the verdict on each row.
 
+use super::rows::fault_numbers;
 use super::rows::{Goal, Row};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -164,9 +165,9 @@ impl RowReport {
     pub fn in_words(&self) -> String {
         let seconds = |value: Option<f64>| value.map_or("never".to_owned(), |value| format!("{value:.1} s"));
         format!(
-            "{:<8} {:<16} kept {:5.1} % (goal {:.0} %), steady {:5.1} %, p99 {}, recovery {}, hangover {}, \
+            "{:<12} {:<16} kept {:5.1} % (goal {:.0} %), steady {:5.1} %, p99 {}, recovery {}, hangover {}, \
              saturated {}, {:.0} MiB, {} view changes: {}{}",
-            self.ids.join(" "),
+            fault_numbers(&self.ids),
             self.name,
             self.kept * 100.0,
             self.goal * 100.0,

@@ -73,7 +73,7 @@ impl Dice {
     }
 }
 
-// Faults: M15
+// Faults: F-M15
 #[test]
 fn any_arguments_get_an_answer_or_a_sentence_and_a_known_exit_code() {
     let stage = Stage::new();

@@ -55,7 +55,7 @@ fn misspelt(whole: &str) -> Vec<Vec<u8>> {
     ]
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn a_damaged_import_is_named_with_the_cure_and_nothing_is_written_over() {
     let demo = Demo::start(&[]);
@@ -102,7 +102,7 @@ fn a_damaged_import_is_named_with_the_cure_and_nothing_is_written_over() {
     assert!(!folder.join("unfinished.json").exists(), "nothing of it can come any more");
 }
 
-// Faults: M03, M07
+// Faults: F-M03, F-M07
 #[test]
 fn a_public_part_is_taken_whole_or_named() {
     let stage = Stage::new();
@@ -186,7 +186,7 @@ fn a_proof_that_is_longer_than_any_is_refused_and_never_read_whole() {
     }
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn a_configuration_or_committee_that_is_no_text_is_named_with_its_line_and_kept() {
     let stage = Stage::new();
@@ -233,7 +233,7 @@ fn a_note_of_the_application_that_is_no_text_is_never_written_over() {
     }
 }
 
-// Faults: M15
+// Faults: F-M15
 #[test]
 fn a_variable_that_is_no_text_is_named_if_it_is_ours() {
     let stage = Stage::new();
@@ -287,7 +287,7 @@ fn a_place_where_nothing_can_be_written_is_named_with_the_cure() {
 }
 
 // serde's and toml's own words repeat what they found.
-// Faults: M07
+// Faults: F-M07
 #[test]
 fn nothing_in_a_strangers_file_is_obeyed_by_the_terminal_that_complains_of_it() {
     let stage = Stage::new();

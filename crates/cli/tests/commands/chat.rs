@@ -81,7 +81,7 @@ fn send(demo: &Demo, text: &str) {
     demo.done(&["chat", "send", "lobby", text]);
 }
 
-// Faults: P01, P02
+// Faults: F-P01, F-P02
 #[test]
 fn a_tail_shows_each_message_once_and_in_order_through_a_dead_leader_and_a_restart_of_everything() {
     let mut demo = demo_with_a_lobby();
@@ -121,7 +121,7 @@ fn a_tail_shows_each_message_once_and_in_order_through_a_dead_leader_and_a_resta
     assert_eq!(tail.lines().len(), 6);
 }
 
-// Faults: M07
+// Faults: F-M07
 #[test]
 fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or_may_read() {
     let demo = demo_with_a_lobby();
@@ -194,7 +194,7 @@ fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or
     assert_eq!(tail.ended(), Some(0));
 }
 
-// Faults: O18
+// Faults: F-O18
 #[test]
 fn an_import_that_waits_for_a_quorum_ends_with_ctrl_c_and_goes_on_when_it_is_run_again() {
     const MESSAGES: u64 = 3_000;

@@ -39,7 +39,7 @@ fn tampering_is_noticed(stage: &Stage, receipt: &Path) {
     assert_eq!(verify("bad.json").code, 1);
 }
 
-// Faults: P01, P02
+// Faults: F-P01, F-P02
 #[test]
 fn the_demo_chats_on_through_a_dead_leader_a_liar_and_a_restart() {
     let mut demo = Demo::start(&[]);
@@ -102,7 +102,7 @@ fn a_second_one_leaves_it_alone(demo: &Demo) {
     assert_eq!(file(), before);
 }
 
-// Faults: O09
+// Faults: F-O09
 #[test]
 fn a_demo_whose_port_is_taken_says_so_and_which_else_to_take() {
     let stage = Stage::new();

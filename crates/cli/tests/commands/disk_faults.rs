@@ -79,7 +79,7 @@ fn fails_and_comes_back(inject: &str, words: &[&str]) {
     assert_eq!(history["messages"].as_array().unwrap().len(), sent);
 }
 
-// Faults: S01
+// Faults: F-S01
 // D20: never tried again, since a second flush may report success for what the system
 // has thrown away.
 #[test]
@@ -92,7 +92,7 @@ fn a_replica_whose_fsync_fails_ends_with_the_cure_and_comes_back_with_nothing_lo
     fails_and_comes_back(&inject, &["replica-3/data", "Input/output error", "check the disk", "start again"]);
 }
 
-// Faults: S02
+// Faults: F-S02
 // D20: half a write is as good as none.
 #[test]
 fn a_replica_whose_disk_fills_up_ends_with_the_cure_and_comes_back_once_there_is_room() {
@@ -104,7 +104,7 @@ fn a_replica_whose_disk_fills_up_ends_with_the_cure_and_comes_back_once_there_is
     fails_and_comes_back(&inject, &["replica-3/data", "the disk is full", "free some space", "start again"]);
 }
 
-// Faults: S03
+// Faults: F-S03
 #[test]
 fn interrupted_writes_and_syncs_are_gone_on_with() {
     if !can_trace() {

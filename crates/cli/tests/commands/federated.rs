@@ -9,7 +9,7 @@ use std::process::Stdio;
 
 const BELIEVED: &str = "a replica that lies is believed";
 
-// Faults: T06, T08
+// Faults: F-T06, F-T08
 #[test]
 fn three_replicas_go_on_without_one_and_part_by_one_lie() {
     let demo = Demo::start(&["--mode", "federated", "--replicas", "3"]);
@@ -71,7 +71,7 @@ fn lobby_at(port: u16) -> String {
     answer.split_once("\r\n\r\n").unwrap().1.into()
 }
 
-// Faults: T08
+// Faults: F-T08
 #[test]
 fn one_replica_is_a_chat_with_receipts() {
     let demo = Demo::start(&["--mode", "federated", "--replicas", "1"]);

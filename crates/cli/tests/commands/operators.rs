@@ -26,7 +26,7 @@ fn with_core_files(script: &str, folder: &Path) -> Command {
     command
 }
 
-// Faults: W14
+// Faults: F-W14
 #[test]
 fn a_replica_that_is_killed_leaves_no_core_file_with_its_keys() {
     let stage = Stage::new();
@@ -58,7 +58,7 @@ fn a_replica_that_is_killed_leaves_no_core_file_with_its_keys() {
     }
 }
 
-// Faults: O02
+// Faults: F-O02
 // By the exit code a service's manager tells it from a death after which it ought to come back.
 #[test]
 fn a_copy_of_a_home_that_runs_ends_as_one_that_nobody_is_to_start_again() {
@@ -83,7 +83,7 @@ fn is_memory(folder: &str) -> bool {
     told.is_ok_and(|told| String::from_utf8_lossy(&told.stdout).trim() == "tmpfs")
 }
 
-// Faults: O10
+// Faults: F-O10
 #[test]
 fn a_home_in_memory_is_remarked_upon_by_the_doctor_and_in_the_log() {
     const MEMORY: &str = "/dev/shm";
@@ -115,7 +115,7 @@ fn a_home_in_memory_is_remarked_upon_by_the_doctor_and_in_the_log() {
     assert!(words.contains("note  replica-1: disk: it lies on memory"), "{words}");
 }
 
-// Faults: O09
+// Faults: F-O09
 #[test]
 fn the_doctor_names_a_pair_of_replicas_that_a_firewall_keeps_apart_in_one_direction() {
     if !can_trace() {
@@ -155,7 +155,7 @@ fn babble(address: SocketAddr) {
     }
 }
 
-// Faults: X07, X14
+// Faults: F-X07, F-X14
 #[test]
 fn a_replica_that_may_open_no_more_files_says_so_once() {
     if !can_trace() {
@@ -192,7 +192,7 @@ fn talk(stage: &Stage, count: usize) {
     }
 }
 
-// Faults: O14
+// Faults: F-O14
 #[test]
 fn replicas_that_log_everything_go_on_and_so_does_one_whose_log_nobody_reads() {
     let stage = Stage::new();
@@ -242,7 +242,7 @@ fn talk_is_everywhere(stage: &Stage) {
     });
 }
 
-// Faults: O18
+// Faults: F-O18
 #[test]
 fn ctrl_c_in_the_middle_of_sending_doubles_nothing_and_leaves_no_gap() {
     let demo = Demo::start(&[]);

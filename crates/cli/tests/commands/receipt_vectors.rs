@@ -61,7 +61,7 @@ fn vectors(stage: &Stage) -> Vec<Value> {
     vectors
 }
 
-// Faults: M05, M06, M12, R09, R12
+// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
 fn the_program_gives_each_vector_its_verdict_and_says_what_it_leaves_open() {
     let stage = Stage::new();
@@ -80,7 +80,7 @@ fn the_program_gives_each_vector_its_verdict_and_says_what_it_leaves_open() {
     }
 }
 
-// Faults: M05, M06, M12, R09, R12
+// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
 fn the_documents_verifier_gives_each_vector_its_verdict() {
     if !can_run_python("the_documents_verifier_gives_each_vector_its_verdict") {

@@ -38,7 +38,7 @@ fn pids(demo: &Demo, ids: [usize; 2]) -> [u32; 2] {
     ids.map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap())
 }
 
-// Faults: P06, O18
+// Faults: F-P06, F-O18
 #[test]
 fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_were_killed() {
     let mut demo = Demo::start(&[]);
@@ -83,7 +83,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
     until_is(&["first", "two", "three", "last", "answer"], || history(&demo, "lobby"));
 }
 
-// Faults: O18
+// Faults: F-O18
 #[test]
 fn a_command_that_is_killed_at_any_moment_says_nothing_twice() {
     let demo = Demo::start(&[]);

@@ -16,7 +16,7 @@ fn demo(stage: &Stage) -> Running {
     Running::of(stage.command(&["demo", "--home", "net"]), stage, "net")
 }
 
-// Faults: P01
+// Faults: F-P01
 #[test]
 fn a_replica_that_dies_while_the_program_is_built_anew_comes_back_with_it_and_the_others_run_on() {
     let (stage, real) = (Stage::new(), Path::new(env!("CARGO_BIN_EXE_outvote")));

@@ -12,7 +12,7 @@ fn assert_usage(stage: &Stage, arguments: &[&str], words: &[&str]) {
     }
 }
 
-// Faults: M15
+// Faults: F-M15
 #[test]
 fn bad_usage_ends_with_2_and_help_with_0() {
     let stage = Stage::new();
@@ -82,7 +82,7 @@ fn create(stage: &Stage, parts: &[String], file: &str) -> Ended {
     stage.run(&arguments)
 }
 
-// Faults: O03
+// Faults: F-O03
 #[test]
 fn a_committee_takes_four_members_with_good_keys_of_their_own() {
     let stage = Stage::new();
@@ -115,7 +115,7 @@ fn a_committee_takes_four_members_with_good_keys_of_their_own() {
     assert_eq!(create(&stage, &parts, "committee.toml").code, 2, "a committee file is never overwritten");
 }
 
-// Faults: O03
+// Faults: F-O03
 #[test]
 fn a_committee_names_what_two_members_have_in_common_and_whom_nobody_reaches() {
     let stage = Stage::new();
@@ -145,7 +145,7 @@ fn a_committee_names_what_two_members_have_in_common_and_whom_nobody_reaches() {
     assert!(done.code == 0 && done.err.contains("member 3 is not reached by the others"), "{done:?}");
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn an_unknown_configuration_key_is_refused_with_a_suggestion() {
     let stage = Stage::new();
@@ -197,7 +197,7 @@ fn every_setting_is_explained_and_shown() {
     assert!(shown.out.contains("view_ms = 800\n") && shown.out.contains("format = \"text\""), "{shown:?}");
 }
 
-// Faults: M15
+// Faults: F-M15
 #[test]
 fn numbers_that_make_no_sense_are_refused_before_anything_is_made() {
     let stage = Stage::new();
@@ -221,7 +221,7 @@ fn a_result_for_which_there_is_no_room_is_a_failure_that_says_so() {
     assert!(done.code == 1 && done.err.contains("standard output"), "{done:?}");
 }
 
-// Faults: M15
+// Faults: F-M15
 #[test]
 fn an_unknown_identity_is_named_with_the_cure() {
     let stage = Stage::new();
@@ -242,7 +242,7 @@ fn a_traitor_must_exist_and_the_cluster_must_be_a_demo() {
     assert_usage(&stage, &["traitor", "1", "mute", "--home", "home-0"], &["demo"]);
 }
 
-// Faults: O03, T07, T08
+// Faults: F-O03, F-T07, F-T08
 #[test]
 fn a_cluster_has_the_size_and_keeps_the_mode_that_fit_each_other() {
     let stage = Stage::new();

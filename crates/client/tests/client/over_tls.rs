@@ -68,7 +68,7 @@ async fn a_request_that_was_kept_and_is_sent_again_by_a_later_client_is_executed
     assert_eq!(replicas.state.lock().unwrap().executed.len(), 1);
 }
 
-// Faults: R20
+// Faults: F-R20
 #[tokio::test]
 async fn a_lying_replica_changes_neither_answers_nor_nonces() {
     let replicas = start(&[], Some(0));
@@ -100,7 +100,7 @@ async fn a_session_that_too_few_replicas_know_of_is_not_waited_for_without_end()
 }
 
 // B4
-// Faults: M01
+// Faults: F-M01
 #[tokio::test]
 async fn a_replica_that_sends_bytes_that_are_no_message_is_named_and_changes_nothing() {
     let replicas = start(&[], None);
@@ -211,7 +211,7 @@ async fn a_receipt_comes_verified_and_verifies_offline() {
     assert_eq!((verdict.payload.as_slice(), verdict.answer), (&b"keep this"[..], answer("KEEP THIS")));
 }
 
-// Faults: K12
+// Faults: F-K12
 #[tokio::test]
 async fn the_stream_has_every_block_once_and_resumes_at_its_cursor() {
     let replicas = start(&[3], None);

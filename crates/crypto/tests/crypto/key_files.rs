@@ -13,7 +13,7 @@ fn saved() -> (tempfile::TempDir, PathBuf, KeyPair) {
     (folder, path, pair)
 }
 
-// Faults: O04
+// Faults: F-O04
 #[test]
 fn a_saved_key_comes_back_and_its_file_is_private() {
     let (_folder, path, pair) = saved();
@@ -23,7 +23,7 @@ fn a_saved_key_comes_back_and_its_file_is_private() {
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
-// Faults: O04
+// Faults: F-O04
 #[test]
 fn a_key_that_others_may_read_is_refused_with_the_cure() {
     let (_folder, path, _) = saved();
@@ -90,7 +90,7 @@ fn a_key_that_cannot_be_opened_is_named_with_the_systems_words() {
     assert!(error.to_string().contains("consensus.key"), "{error}");
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn a_damaged_file_is_refused_at_whatever_byte_it_is_damaged() {
     let (_folder, path, _) = saved();

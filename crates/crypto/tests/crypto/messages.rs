@@ -46,7 +46,7 @@ fn a_reminder_holds_the_words_of_one_member() {
     assert!(why(check(forged)).contains("bad signature"));
 }
 
-// Faults: M09, M18, R10, R11, R12
+// Faults: F-M09, F-M18, F-R10, F-R11, F-R12
 #[test]
 fn certificates_need_a_quorum_of_different_members_in_order() {
     let world = World::new();
@@ -71,7 +71,7 @@ fn certificates_need_a_quorum_of_different_members_in_order() {
     assert!(world.checker().check(Message::Certificate(good)).is_ok());
 }
 
-// Faults: R13
+// Faults: F-R13
 #[test]
 fn a_view_change_shows_exactly_what_its_head_claims() {
     // V16: the attached certificate is valid and equals the claimed rank and id. V19: so does an
@@ -219,7 +219,7 @@ fn nothing_that_a_correct_replica_may_do_is_evidence() {
     assert_eq!(world.checker().check_evidence(&proof).unwrap().rule, Rule::TwoPrepares);
 }
 
-// Faults: R08
+// Faults: F-R08
 #[test]
 fn evidence_that_proves_nothing_is_rejected() {
     let world = World::new();
@@ -239,7 +239,7 @@ fn evidence_that_proves_nothing_is_rejected() {
     }
 }
 
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_range_is_a_chain_with_its_own_batches_under_its_own_certificate() {
     // C5: checked by walking the parent hashes back from one certificate at the end.
@@ -278,7 +278,7 @@ fn a_range_is_a_chain_with_its_own_batches_under_its_own_certificate() {
     assert!(world.checker().check(Message::Data(range(blocks))).is_ok());
 }
 
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_snapshot_comes_with_its_own_header_and_certificate() {
     // C6, C8: no snapshot is believed without its certificate.

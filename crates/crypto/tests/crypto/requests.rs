@@ -4,7 +4,7 @@ use crate::common::{World, key};
 use outvote_crypto::{RequestChecker, sign_request};
 use outvote_types::*;
 
-// Faults: L08
+// Faults: F-L08
 #[test]
 fn a_bad_request_takes_out_its_batch_and_nothing_else() {
     let world = World::new();
@@ -42,7 +42,7 @@ fn a_bad_request_takes_out_its_batch_and_nothing_else() {
     assert!(checker.check(Message::Data(data)).unwrap().message.is_none());
 }
 
-// Faults: R12, R27
+// Faults: F-R12, F-R27
 #[test]
 fn bad_requests_of_a_relay_are_dropped_alone() {
     let world = World::new();
@@ -71,7 +71,7 @@ fn bad_requests_of_a_relay_are_dropped_alone() {
 
 // P8: size, shape and keys are looked at before any signature, and what was judged before is not
 // judged again.
-// Faults: K01
+// Faults: F-K01
 #[test]
 fn what_is_refused_for_its_shape_costs_no_signature_check() {
     let world = World::new();
@@ -153,7 +153,7 @@ fn requests_are_left_up_to_the_first_that_was_not_wholly_judged() {
     }
 }
 
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn a_session_or_author_with_a_small_order_key_is_refused() {
     let world = World::new();
@@ -177,7 +177,7 @@ fn a_session_or_author_with_a_small_order_key_is_refused() {
 
 // B3: whoever names ever new keys makes nobody do arithmetic before the signatures are checked,
 // which other threads do.
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn a_key_that_is_no_point_is_found_by_its_signature_alone() {
     let world = World::new();

@@ -22,7 +22,7 @@ fn every_valid_message_is_vouched_for_unchanged_and_is_not_checked_twice() {
     }
 }
 
-// Faults: K15, R07, R08
+// Faults: F-K15, F-R07, F-R08
 #[test]
 fn a_signature_is_valid_in_no_other_cluster_epoch_or_kind() {
     // M2: the domain binds a signature to its cluster, epoch and configuration, and the kind to its
@@ -50,7 +50,7 @@ fn a_signature_is_valid_in_no_other_cluster_epoch_or_kind() {
     assert!(why(checker.check(Message::Commit(prepare))).contains("other phase"));
 }
 
-// Faults: R08
+// Faults: F-R08
 #[test]
 fn the_index_in_the_body_decides_whose_key_counts() {
     let world = World::new();

@@ -109,7 +109,7 @@ fn fourteen_encodings_of_small_order_are_all_different() {
 }
 
 // Scenario 32. M6
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn every_edge_case_has_the_verdict_of_zip_215_however_it_is_judged() {
     let cases = edge_cases();
@@ -131,7 +131,7 @@ fn every_edge_case_has_the_verdict_of_zip_215_however_it_is_judged() {
 // M6: curve25519-dalek 5.0 put these three together wrongly on processors with AVX-512, and rightly
 // on others. Whoever finds a signature with such points splits the replicas (found there by its
 // users, issue 934).
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn points_add_up_alike_on_every_processor() {
     let points = [
@@ -159,7 +159,7 @@ fn familiar_with(keys: impl Iterator<Item = PublicKey>) -> Verifier {
 }
 
 // M6: from then on, its checks go another way.
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn a_key_that_comes_often_is_judged_as_at_first() {
     let (checks, expected): (Vec<_>, Vec<_>) = edge_cases().into_iter().unzip();
@@ -188,7 +188,7 @@ fn a_key_that_comes_often_is_judged_as_at_first() {
 }
 
 // M6: what a comb accepts is not asked again.
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn a_comb_accepts_what_is_signed_honestly_and_nothing_that_is_bad() {
     let accepts = |check: &Check| {
@@ -203,7 +203,7 @@ fn a_comb_accepts_what_is_signed_honestly_and_nothing_that_is_bad() {
     assert!(accepted.len() > 8, "{}", accepted.len());
 }
 
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn the_valid_edge_cases_hold_together_in_one_equation() {
     let good: Vec<_> = edge_cases().into_iter().filter(|(_, good)| *good).map(|(check, _)| check).collect();
@@ -211,7 +211,7 @@ fn the_valid_edge_cases_hold_together_in_one_equation() {
     assert!(Verifier::default().verify_all(&good).into_iter().all(|verdict| verdict));
 }
 
-// Faults: R08, R09, R12
+// Faults: F-R08, F-R09, F-R12
 #[test]
 fn each_bad_signature_is_found_wherever_it_hides_in_a_batch() {
     // M7: a batch that fails is split until each bad signature is found, and the good ones in it
@@ -231,7 +231,7 @@ fn each_bad_signature_is_found_wherever_it_hides_in_a_batch() {
     assert!(verifier.verify_all(&[]).is_empty());
 }
 
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn errors_that_cancel_each_other_do_not_pass_as_a_batch() {
     // The sum of the two equations holds when s moves from one signature to the other; random
@@ -249,7 +249,7 @@ fn errors_that_cancel_each_other_do_not_pass_as_a_batch() {
     assert_eq!(Verifier::default().verify_all(&[a, b, honest(1, 3)]), [false, false, true]);
 }
 
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn the_checker_gives_the_same_verdicts() {
     // A committee that no loader would accept, so that its small-order keys reach the checker at
@@ -282,7 +282,7 @@ fn is_usable_by_its_bytes(key: &PublicKey) -> bool {
     outvote_crypto::Verify::is_usable_key(&Verifier::default(), key)
 }
 
-// Faults: R09, X16
+// Faults: F-R09, F-X16
 #[test]
 fn small_order_and_non_canonical_keys_are_no_ones_keys() {
     for bytes in small_order_encodings() {

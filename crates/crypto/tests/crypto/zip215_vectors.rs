@@ -269,7 +269,7 @@ fn the_file_of_vectors_is_what_is_derived_here() {
 }
 
 // M6, M7
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn every_vector_has_one_verdict_single_in_batches_and_cached() {
     let cases = read();
@@ -324,7 +324,7 @@ fn drawn(dice: &mut Dice, vectors: &[Check]) -> Check {
     check
 }
 
-// Faults: R09
+// Faults: F-R09
 #[test]
 fn random_and_bent_signatures_have_one_verdict_however_they_are_judged() {
     let count: usize = std::env::var(COUNT).ok().and_then(|count| count.parse().ok()).unwrap_or(4_000);

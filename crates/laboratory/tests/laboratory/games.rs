@@ -2,7 +2,7 @@
 
 use crate::common::Stage;
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn a_list_of_twins_is_played_in_parts_and_one_of_them_again() {
     let stage = Stage::new();
@@ -29,7 +29,7 @@ fn a_list_of_twins_is_played_in_parts_and_one_of_them_again() {
     );
 }
 
-// Faults: R05
+// Faults: F-R05
 #[test]
 fn mutations_are_counted_and_a_seed_can_be_played_again() {
     let stage = Stage::new();

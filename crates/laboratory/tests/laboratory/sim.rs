@@ -23,7 +23,7 @@ fn the_same_seeds_give_the_same_hash_and_a_seed_can_be_replayed() {
 
 // A new start each time would find other things and frighten whoever changed a comment; nightly
 // campaigns begin elsewhere.
-// Faults: N01, N04, P01, S14, T10
+// Faults: F-N01, F-N04, F-P01, F-S14, F-T10
 #[test]
 fn a_short_campaign_with_three_four_or_seven_replicas_finds_nothing() {
     let stage = Stage::new();

@@ -27,7 +27,7 @@ fn answer_bytes(result: &BlockResult) -> usize {
 
 // E12: a crowd that asks for as much as it can get leaves a bounded block behind, and whoever comes
 // last has what is its own.
-// Faults: K09
+// Faults: F-K09
 #[test]
 fn the_answers_of_a_block_are_bounded_and_nobody_goes_short() {
     let mut bench = bench();
@@ -63,7 +63,7 @@ fn an_operation_whose_answer_finds_no_room_changes_nothing() {
 
 // E12: each of a thousand small questions may make every replica read as much as a long answer
 // holds.
-// Faults: K09
+// Faults: F-K09
 #[test]
 fn what_ordered_questions_read_is_bounded_together() {
     let mut bench = Bench::new();
@@ -79,7 +79,7 @@ fn what_ordered_questions_read_is_bounded_together() {
 }
 
 // E12: and a few long values are as much to read as thousands of short ones.
-// Faults: K09
+// Faults: F-K09
 #[test]
 fn long_values_count_for_what_they_hold() {
     let mut bench = Bench::new();
@@ -99,7 +99,7 @@ fn long_values_count_for_what_they_hold() {
 
 // E12: a question that is refused for a long value has read it all the same. One client could have
 // every replica read a gigabyte with each of its requests.
-// Faults: K09
+// Faults: F-K09
 #[test]
 fn what_is_read_in_vain_has_an_end() {
     let mut bench = Bench::new();

@@ -56,7 +56,7 @@ fn assert_damaged(error: &ExecutionError, expected: &'static str) {
 }
 
 // B4, E11
-// Faults: M10, S08
+// Faults: F-M10, F-S08
 #[test]
 fn a_damaged_row_that_every_start_reads_is_named_and_nothing_is_changed() {
     let certificate = CheckpointCertificate {
@@ -88,7 +88,7 @@ fn a_damaged_row_that_every_start_reads_is_named_and_nothing_is_changed() {
 }
 
 // B4: these rows are read only once somebody needs them.
-// Faults: M10, S08
+// Faults: F-M10, F-S08
 #[test]
 fn a_damaged_row_of_a_session_stops_execution_and_nothing_is_changed() {
     for (row, requests) in [
@@ -112,7 +112,7 @@ fn a_damaged_row_of_a_session_stops_execution_and_nothing_is_changed() {
     }
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_session_with_counts_that_nobody_writes_is_damaged_and_never_counted_on() {
     let row = session_row(2);
@@ -131,7 +131,7 @@ fn a_session_with_counts_that_nobody_writes_is_damaged_and_never_counted_on() {
     }
 }
 
-// Faults: M16, O08
+// Faults: F-M16, F-O08
 #[test]
 fn a_state_of_another_format_is_refused_with_the_cure_and_nothing_is_changed() {
     // Where an older one is taken away everywhere, nobody has the state any more.
@@ -151,7 +151,7 @@ fn a_state_of_another_format_is_refused_with_the_cure_and_nothing_is_changed() {
 // C6: a disk that has lost a write may still have the index of what that wrote. Whoever reads a
 // state for peers comes to its end all the same: it went round and round there, and answered nobody
 // any more.
-// Faults: S10
+// Faults: F-S10
 #[test]
 fn an_index_of_what_is_gone_is_read_to_its_end() {
     let mut bench = Bench::with(config(1));

@@ -41,7 +41,7 @@ fn blocks() -> impl Strategy<Value = Vec<Vec<Request>>> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    // Faults: P08
+    // Faults: F-P08
     #[test]
     fn roots_do_not_depend_on_flushes_or_restarts(
         requests in blocks(),
@@ -150,7 +150,7 @@ pub(crate) fn replay(executor: &mut Executor, blocks: &[Block]) {
     }
 }
 
-// Faults: S05
+// Faults: F-S05
 #[test]
 fn a_crash_between_flushes_is_replayed_to_the_same_root() {
     // E11

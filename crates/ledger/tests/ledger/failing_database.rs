@@ -68,7 +68,7 @@ impl Backend for Failing {
     }
 }
 
-// Faults: S18
+// Faults: F-S18
 #[test]
 fn a_failing_database_stops_execution_and_a_restart_goes_on() {
     // D20: wherever it fails, nothing wrong becomes durable.

@@ -18,7 +18,7 @@ const STEPS_MAX: usize = 2_000;
 
 // C6: a client chooses keys of one bucket and makes it larger than a replica holds at a time. It is
 // transferred all the same, also when the process dies in the middle.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_bucket_that_is_too_large_to_be_held_comes_in_parts() {
     let mut source = Bench::with(config(INTERVAL));
@@ -43,7 +43,7 @@ fn a_bucket_that_is_too_large_to_be_held_comes_in_parts() {
 }
 
 // C11: those who had the state have lost it, and a liar shows its manifest again and again.
-// Faults: S23
+// Faults: F-S23
 #[test]
 fn a_liar_that_sends_nothing_but_manifests_is_waited_for_in_vain_and_not_for_long() {
     let (mut laggard, _) = honest(4);
@@ -59,7 +59,7 @@ fn a_liar_that_sends_nothing_but_manifests_is_waited_for_in_vain_and_not_for_lon
 
 // C11: the same with a liar that sends the state, one pair at a time and each just before it is
 // given up. An honest peer that is the only one left sends it at its own pace.
-// Faults: S23
+// Faults: F-S23
 #[test]
 fn one_peer_alone_must_keep_a_pace() {
     let drip = |_: &mut u16, pairs: &mut Vec<(Vec<u8>, Vec<u8>)>, is_last: &mut bool| {

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 
 // E12: a question takes room for what it finds. Whoever had much deleted, and asks a thousand times
 // what is left, would keep all replicas busy for minutes.
-// Faults: K09
+// Faults: F-K09
 #[test]
 fn what_was_deleted_is_gone_through_once_and_not_by_each_question() {
     let seen = Arc::new(Mutex::new(Seen::default()));

@@ -6,7 +6,7 @@ use crate::network::{INTERVAL, Network, agreed, assert_same, has_lost_it, honest
 use outvote_ledger::{Backend, ExecutionError, Executor, MemoryBackend};
 use outvote_types::{CheckpointCertificate, Sequence};
 
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn a_replica_that_went_astray_goes_back_to_the_checkpoint() {
     // C4: it executed other things, more of them, and has some of it only in memory.
@@ -24,7 +24,7 @@ fn a_replica_that_went_astray_goes_back_to_the_checkpoint() {
     assert_same(&mut source, &astray.backend, &mut astray.executor);
 }
 
-// Faults: S08
+// Faults: F-S08
 #[test]
 fn a_rotten_disk_is_repaired_though_the_kept_sums_say_that_all_is_well() {
     // C4
@@ -89,7 +89,7 @@ fn a_transfer_that_nobody_can_finish_is_given_up_and_the_own_state_comes_back() 
     }
 }
 
-// Faults: S23
+// Faults: F-S23
 #[test]
 fn a_wrong_state_never_comes_back() {
     // C4, C11
@@ -118,7 +118,7 @@ fn a_replica_that_has_come_as_far_by_blocks_takes_no_older_state() {
 
 // C4: whoever keeps results beside the state must know which of them may be wrong, also after a
 // restart.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn how_far_a_wrong_state_had_come_is_known_until_the_next_flush() {
     let (source, certificate) = honest(8);

@@ -15,7 +15,7 @@ fn requests_in_order_are_applied() {
     assert_eq!(bench.executor.session(&client(1)).unwrap().next, Nonce(3));
 }
 
-// Faults: K05
+// Faults: F-K05
 #[test]
 fn a_request_ahead_is_held_and_released_in_the_block_of_the_one_it_waits_for() {
     // E3: both leaves, one execution, and the application sees nonce order.
@@ -86,7 +86,7 @@ fn held_requests_survive_a_restart() {
     assert_eq!(bench.get("a").as_deref(), Some("2"));
 }
 
-// Faults: C08, K05
+// Faults: F-C08, F-K05
 #[test]
 fn the_window_has_exact_edges() {
     // E3, E6: next is 1, so 65 is the last one held.
@@ -110,10 +110,10 @@ fn the_window_has_exact_edges() {
     assert_eq!(bench.get("a").as_deref(), Some("1"));
 }
 
-// Faults: C08, K04
+// Faults: F-C08, F-K04
 #[test]
 fn a_replay_is_a_duplicate_also_after_a_restart() {
-    // E4, fault K04.
+    // E4, fault F-K04.
     let mut bench = Bench::new();
     bench.run(vec![request(1, 1, &["put a 1"])]);
     bench.run(vec![request(1, 2, &["put a 2"])]);
@@ -124,10 +124,10 @@ fn a_replay_is_a_duplicate_also_after_a_restart() {
     assert_eq!(bench.get("a").as_deref(), Some("2"));
 }
 
-// Faults: K03
+// Faults: F-K03
 #[test]
 fn the_first_of_two_contents_under_one_nonce_wins() {
-    // E5, fault K03: executed ...
+    // E5, fault F-K03: executed ...
     let mut bench = Bench::new();
     let result = bench.run(vec![request(1, 1, &["put a x"]), request(1, 1, &["put a y"])]);
     assert_eq!(crate::common::kinds(&result), [Applied, NonceReused]);
@@ -141,10 +141,10 @@ fn the_first_of_two_contents_under_one_nonce_wins() {
     assert_eq!(bench.get("a").as_deref(), Some("x3"));
 }
 
-// Faults: C08, K05, M17
+// Faults: F-C08, F-K05, F-M17
 #[test]
 fn the_smallest_and_the_largest_nonce_are_refused() {
-    // Fault K05.
+    // Fault F-K05.
     let mut bench = Bench::new();
     let result = bench.run(vec![
         request(1, 0, &["put a 1"]),
@@ -180,7 +180,7 @@ fn each_operation_of_an_envelope_has_its_own_result() {
     assert_eq!(bench.executor.session(&client(1)).unwrap().next, Nonce(2));
 }
 
-// Faults: K05
+// Faults: F-K05
 #[test]
 fn held_bytes_are_bounded_per_session() {
     let mut bench = Bench::new();
@@ -201,7 +201,7 @@ fn held_bytes_are_bounded_per_session() {
 
 // E3: what waits is released in one block, which keeps a result of each operation, however short it
 // is.
-// Faults: K05
+// Faults: F-K05
 #[test]
 fn what_operations_leave_behind_counts_while_they_are_held() {
     let requests = (2..=30).map(|nonce| request(1, nonce, &["get a"; 1024])).collect();
@@ -210,7 +210,7 @@ fn what_operations_leave_behind_counts_while_they_are_held() {
     assert!((1..=16 * 1024).contains(&held), "{held} operations wait");
 }
 
-// Faults: K08, C10
+// Faults: F-K08, F-C10
 #[test]
 fn new_sessions_are_admitted_at_an_agreed_rate() {
     // E9: agreed time alone decides.
@@ -246,7 +246,7 @@ fn new_sessions_are_admitted_at_an_agreed_rate() {
 
 // Seconds that need 32 bits, the first and the last microsecond: the agreed time is a number and
 // never a date.
-// Faults: C06, C10
+// Faults: F-C06, F-C10
 #[test]
 fn blocks_at_the_ends_of_time_are_executed_alike_everywhere() {
     let times = [0, 1, (1 << 31) * 1_000_000, (1 << 32) * 1_000_000, 1 << 63, u64::MAX - 2_000, u64::MAX];

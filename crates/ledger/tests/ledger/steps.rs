@@ -136,7 +136,7 @@ fn a_checkpoint_is_taken_although_the_next_block_comes_first() {
 }
 
 // E11, R1: whoever was told of a block is told the same of it after a crash, wherever that came.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn a_crash_between_word_and_flush_changes_nothing_of_what_was_said() {
     let all = blocks(&mut Chain::new(), 1..=10);
@@ -193,7 +193,7 @@ fn fetch_state(certificate: &CheckpointCertificate) -> ToLedger {
 }
 
 // C6: a process that finds half a state asks for the rest, and executes nothing before.
-// Faults: P13
+// Faults: F-P13
 #[test]
 fn a_transfer_that_is_interrupted_goes_on_and_blocks_wait_for_it() {
     let (mut source, certificate) = honest(8);

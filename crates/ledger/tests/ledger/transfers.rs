@@ -1,4 +1,4 @@
-//! State transfer: rules C6, C8, C10 and faults S21, S23.
+//! State transfer: rules C6, C8, C10 and faults F-S21, F-S23.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Bench, Words, config, keys_in, open, request};
@@ -72,10 +72,10 @@ fn only_buckets_that_differ_are_fetched() {
     assert_same(&mut source, &backend, &mut executor);
 }
 
-// Faults: S21, R17
+// Faults: F-S21, F-R17
 #[test]
 fn each_kind_of_lie_is_named_at_once_and_the_honest_peers_suffice() {
-    // C6, fault S21
+    // C6, fault F-S21
     type Change = fn(&mut u16, &mut Vec<(Vec<u8>, Vec<u8>)>, &mut bool);
     let lies: [(&str, Change); 7] = [
         ("a bucket with another digest", |_, pairs, _| pairs[0].1.push(1)),
@@ -103,7 +103,7 @@ fn each_kind_of_lie_is_named_at_once_and_the_honest_peers_suffice() {
     assert!(source.executor.flush().is_ok());
 }
 
-// Faults: S21
+// Faults: F-S21
 #[test]
 fn a_bent_manifest_is_blamed() {
     // C8
@@ -137,7 +137,7 @@ fn a_bent_manifest_is_blamed() {
 }
 
 // C8: a peer that has not come as far shows what it has. It is no liar, and its state will not do.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_state_below_the_one_needed_is_not_installed() {
     let (mut source, certificate) = honest(8);
@@ -170,7 +170,7 @@ fn answers_nobody_asked_for_are_dropped() {
     assert!(outputs.is_empty());
 }
 
-// Faults: S17, R17
+// Faults: F-S17, F-R17
 #[test]
 fn silent_and_trickling_peers_do_not_stop_a_transfer() {
     let (mut source, certificate) = honest(8);
@@ -208,7 +208,7 @@ fn large_buckets_come_in_bounded_chunks() {
     assert_eq!(agreed(&backend), agreed(&source.backend));
 }
 
-// Faults: S23, P13
+// Faults: F-S23, F-P13
 #[test]
 fn a_crash_in_the_middle_continues_without_fetching_anything_twice() {
     let (mut source, certificate) = honest(8);
@@ -241,7 +241,7 @@ fn a_crash_in_the_middle_continues_without_fetching_anything_twice() {
     assert_same(&mut source, &backend, &mut executor);
 }
 
-// Faults: S23, P13
+// Faults: F-S23, F-P13
 #[test]
 fn a_crash_at_any_moment_of_a_transfer_is_survived() {
     // Again and again, each time a little further.

@@ -23,7 +23,7 @@ fn next(questions: &mut Questions, executed: Sequence, now: Instant) -> Option<S
 }
 
 // B3
-// Faults: K09, X13
+// Faults: F-K09, F-X13
 #[test]
 fn whoever_asks_much_delays_no_block_for_long() {
     let (mut questions, begun) = (Questions::default(), BEGUN);
@@ -41,7 +41,7 @@ fn whoever_asks_much_delays_no_block_for_long() {
 }
 
 // B3: where a session stands costs a look into the state, too, and thousands ask it at once.
-// Faults: X13
+// Faults: F-X13
 #[test]
 fn where_sessions_stand_is_told_after_blocks_and_before_long_answers() {
     let (mut questions, begun) = (Questions::default(), BEGUN);
@@ -100,7 +100,7 @@ fn questions_that_find_no_room_or_wait_too_long_are_let_go() {
 }
 
 // B3: anybody can ask for a state that never comes.
-// Faults: X13
+// Faults: F-X13
 #[test]
 fn whoever_waits_for_a_later_state_keeps_out_nobody_who_can_be_answered() {
     let mut questions = Questions::default();

@@ -123,8 +123,8 @@ fn host(request: &Request) -> Option<Authority> {
 }
 
 /// Whether a page of somebody else's had a browser ask for this. Where it does not want to read the
-/// answer, as for a picture, no origin is named (W03); a visitor who follows a link to the page is
-/// let in.
+/// answer, as for a picture, no origin is named (F-W03); a visitor who follows a link to the page
+/// is let in.
 fn is_for_another_site(headers: &HeaderMap) -> bool {
     let says = |name: &str, word: &str| headers.get(name).is_some_and(|value| value == word);
     let is_elsewhere = says("sec-fetch-site", "cross-site") || says("sec-fetch-site", "same-site");

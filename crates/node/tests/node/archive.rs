@@ -63,7 +63,7 @@ fn range(archive: &TestArchive, first: u64) -> Option<Data> {
 
 // C5: blocks that were in flight when a view ended have no certificate of their own. A laggard gets
 // them together with the next one that has, also where they are long.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_range_goes_on_to_the_next_certificate() {
     let archive = TestArchive::open(store()).unwrap();
@@ -82,7 +82,7 @@ fn a_range_goes_on_to_the_next_certificate() {
 // C5: where so long blocks have no certificate that no message has room for them and the next one,
 // a laggard gets that one alone, and asks for the others by their names. It would wait for them for
 // ever.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn blocks_that_no_range_has_room_for_are_named_by_the_next_certified_one() {
     let archive = TestArchive::open(store()).unwrap();
@@ -99,7 +99,7 @@ fn blocks_that_no_range_has_room_for_are_named_by_the_next_certified_one() {
 
 // B1: blocks are read before they are deleted, on the thread that executes. One commit deletes so
 // many bytes of them and no more.
-// Faults: X06
+// Faults: F-X06
 #[test]
 fn a_long_archive_is_deleted_in_portions() {
     let mut store = store();
@@ -118,7 +118,7 @@ fn a_long_archive_is_deleted_in_portions() {
 
 // B1: a laggard hears how far the others are, and gives up blocks that it has executed and not
 // stored yet. They are deleted once they are stored.
-// Faults: X06
+// Faults: F-X06
 #[test]
 fn blocks_that_are_given_up_before_they_are_stored_are_deleted() {
     let store = store();
@@ -134,7 +134,7 @@ fn blocks_that_are_given_up_before_they_are_stored_are_deleted() {
 // E11, C4: blocks may be archived before the state that they led to is durable. If the process ends
 // then, what it says came of them counts for nothing: a fetched state may take their place, and
 // they would be read, and signed, for ever.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn blocks_above_the_durable_state_are_dropped_at_a_start() {
     let store = store();
@@ -170,7 +170,7 @@ fn a_flush_archives_few_blocks_and_many() {
 
 // E2, E9: who looks here whether a request was executed would else tell its client for ever that
 // too many new sessions begin.
-// Faults: K08
+// Faults: F-K08
 #[test]
 fn a_new_session_that_was_put_off_has_not_come_to_its_end() {
     let archive = TestArchive::open(store()).unwrap();
@@ -196,7 +196,7 @@ fn a_new_session_that_was_put_off_has_not_come_to_its_end() {
 
 // A block has many rows. They are deleted in one commit, while others may be reading them one after
 // the other: once that stopped a node, which took it for damage.
-// Faults: S07
+// Faults: F-S07
 #[test]
 fn a_block_that_is_deleted_while_it_is_read_is_whole_or_gone() {
     let mut store = store();

@@ -60,7 +60,7 @@ async fn a_connection_has_its_part_of_the_room_and_no_more() {
 
 // B1, B3: three who read nothing could keep the room of all just short of full, and whoever was
 // told something then was thrown out.
-// Faults: K12
+// Faults: F-K12
 #[test]
 fn who_leaves_most_unread_gives_way_and_not_who_was_told_something_last() {
     let (all, mut clients, mut ends) = (Arc::new(AtomicUsize::new(0)), BTreeMap::new(), Vec::new());
@@ -83,7 +83,7 @@ fn who_leaves_most_unread_gives_way_and_not_who_was_told_something_last() {
 
 // B3: each result was told to a thousand who had nothing to do with it, before the next one was
 // told to anybody.
-// Faults: K12
+// Faults: F-K12
 #[test]
 fn of_a_crowd_that_listens_to_somebody_elses_session_few_are_told() {
     let (mut subscriptions, owners) = (Subscriptions::default(), SessionOwners::default());

@@ -58,7 +58,7 @@ fn note(done: &RecentRequests, kind: ResultKind, answer: &Answer, numbers: impl 
 }
 
 // E4
-// Faults: K04
+// Faults: F-K04
 #[test]
 fn what_was_executed_is_known_for_a_generation_and_what_was_put_off_is_not() {
     let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
@@ -77,7 +77,7 @@ fn what_was_executed_is_known_for_a_generation_and_what_was_put_off_is_not() {
 }
 
 // P9: a crowd that repeated the same for longer than that was taken for users whose requests wait.
-// Faults: K11
+// Faults: F-K11
 #[test]
 fn what_is_repeated_without_end_stays_known_as_executed() {
     let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
@@ -147,7 +147,7 @@ async fn whoever_has_much_to_tell_lets_others_have_their_turn() {
 
 // B1, B3: whoever sends blocks to those who follow may be slower than they are agreed on, and has
 // others' questions to answer.
-// Faults: K12
+// Faults: F-K12
 #[test]
 fn of_a_thousand_new_blocks_word_is_sent_once_until_it_is_heard() {
     let new_blocks = NewBlockSignal::default();
@@ -160,7 +160,7 @@ fn of_a_thousand_new_blocks_word_is_sent_once_until_it_is_heard() {
 // E2, V2: what was executed before a restart is looked up, also where its session has shown
 // something new meanwhile. It would be relayed to a leader that remembers it, and that leader
 // blamed for it.
-// Faults: K04, K07
+// Faults: F-K04, F-K07
 #[test]
 fn a_new_request_makes_no_earlier_one_new() {
     let (mut fresh, session, other) = (FreshNonces::default(), PublicKey([1; 32]), PublicKey([2; 32]));
@@ -189,7 +189,7 @@ fn a_single_signature_in_a_millisecond_is_judged_by_whoever_read_it() {
 }
 
 // P8: nothing is left to be judged, so nobody is kept waiting for it.
-// Faults: K04, K11
+// Faults: F-K04, F-K11
 #[test]
 fn repeated_requests_pass_the_line_for_signatures_by() {
     let (inline, now) = (InlineVerify::default(), Instant::now());
@@ -199,7 +199,7 @@ fn repeated_requests_pass_the_line_for_signatures_by() {
 
 // P5: clients are told that much waits when even the quickest waited long. A request that is judged
 // at once waits for nobody.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn who_passes_the_line_by_does_not_hide_how_long_it_is() {
     let (latency, now) = (Arc::new(QueueLatency::default()), Instant::now());
@@ -223,7 +223,7 @@ fn waiting(others: usize) -> Repeated {
 
 // P9: a crowd that only repeats stands in one line; a connection that brought work repeats as much
 // of it as it likes.
-// Faults: K04, K11
+// Faults: F-K04, F-K11
 #[test]
 fn repeating_is_free_for_those_who_earned_it_and_a_crowd_stands_in_one_line() {
     let now = Instant::now();
@@ -248,7 +248,7 @@ fn repeating_is_free_for_those_who_earned_it_and_a_crowd_stands_in_one_line() {
 
 // P9: what waits is repeated by honest users; what was executed brings nothing any more, and has a
 // slower line of its own.
-// Faults: K04
+// Faults: F-K04
 #[test]
 fn repeating_what_was_executed_is_slower_and_keeps_nobody_waiting_whose_request_waits() {
     let now = Instant::now();
@@ -267,7 +267,7 @@ fn repeating_what_was_executed_is_slower_and_keeps_nobody_waiting_whose_request_
 }
 
 // B3: whoever was charged much and hung up does not keep the others waiting for ever.
-// Faults: K04
+// Faults: F-K04
 #[test]
 fn nobody_waits_in_the_line_for_longer_than_its_bound() {
     let now = Instant::now();
@@ -281,7 +281,7 @@ fn nobody_waits_in_the_line_for_longer_than_its_bound() {
 
 // P9, B3: where the core has hardly a turn, repetitions would pile up before it, and new requests
 // behind them.
-// Faults: K11
+// Faults: F-K11
 #[tokio::test]
 async fn a_crowd_has_few_repetitions_on_their_way_to_the_core_at_once() {
     let line = RepeatLimit::new(Instant::now());
@@ -321,7 +321,7 @@ fn what_is_earned_has_a_bound() {
 
 // B1: while a large state is counted nobody hears of them, for minutes, and a thousand connections
 // may have 64 questions each.
-// Faults: X13
+// Faults: F-X13
 #[test]
 fn questions_that_nobody_hears_of_have_a_bounded_room() {
     let room = QuestionBudget::default();

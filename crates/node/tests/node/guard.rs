@@ -62,7 +62,7 @@ async fn answer(side: &HttpSide, head: &str) -> String {
     answer
 }
 
-/// W03, W08: a page may ask if it is the replica's own, another member's, or under a name in
+/// F-W03, F-W08: a page may ask if it is the replica's own, another member's, or under a name in
 /// `http_hosts`, on any port and whatever `Host` a proxy makes of that.
 #[tokio::test]
 async fn pages_of_listed_hosts_may_ask_whatever_host_their_proxy_names_and_no_others() {
@@ -112,7 +112,7 @@ async fn pages_of_listed_hosts_may_ask_whatever_host_their_proxy_names_and_no_ot
     }
 }
 
-// Faults: W08
+// Faults: F-W08
 #[tokio::test]
 async fn a_name_is_served_if_no_stranger_can_have_it_and_health_is_told_under_any() {
     let side = side();

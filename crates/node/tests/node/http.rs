@@ -44,7 +44,7 @@ fn stay(places: &mut Places, place: Place, caller: &Caller, request: Option<Arc<
 }
 
 // B1, B3
-// Faults: K12, X13
+// Faults: F-K12, F-X13
 #[tokio::test]
 async fn one_address_leaves_places_to_the_others() {
     let mut places = Places::default();
@@ -85,7 +85,7 @@ async fn this_machine_may_have_all_places_but_those_for_health() {
 }
 
 // B3: also where everybody comes from this machine, as behind a proxy.
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn who_says_nothing_gives_way_to_the_next_one_of_the_same_address() {
     let (mut places, mut silent) = (Places::default(), Vec::new());
@@ -121,7 +121,7 @@ async fn where_nothing_has_been_asked_for_longest_gives_way_and_where_an_answer_
 }
 
 // B1: four addresses could have all places for as long as they liked, with a question now and then.
-// Faults: X13
+// Faults: F-X13
 #[tokio::test]
 async fn where_most_come_from_the_oldest_gives_way_to_somebody_from_elsewhere() {
     let (mut places, mut here) = (Places::default(), Vec::new());
@@ -239,7 +239,7 @@ async fn rest(mut stream: DuplexStream) -> String {
 }
 
 // B1: 512 connections could hold 1.6 GiB of answers.
-// Faults: K12
+// Faults: F-K12
 #[tokio::test]
 async fn answers_that_nobody_reads_take_little_memory_together() {
     let side = side(Silent::default());
@@ -268,7 +268,7 @@ async fn answers_that_nobody_reads_take_little_memory_together() {
 
 // B1: four addresses that took a byte now and then could keep the page's script, which is long,
 // from everybody else for hours.
-// Faults: K12, X13
+// Faults: F-K12, F-X13
 #[tokio::test]
 async fn whoever_leaves_most_unread_gives_way_to_somebody_from_elsewhere() {
     let side = side(Silent::default());
@@ -285,7 +285,7 @@ async fn whoever_leaves_most_unread_gives_way_to_somebody_from_elsewhere() {
 
 // B1: of many questions at once each had somebody give way, as if its address had nothing yet: it
 // could throw out all others.
-// Faults: K12, X13
+// Faults: F-K12, F-X13
 #[tokio::test]
 async fn who_asks_for_much_at_once_has_no_more_than_others_give_way() {
     let side = side(Silent::default());
@@ -309,7 +309,7 @@ async fn who_asks_for_much_at_once_has_no_more_than_others_give_way() {
 
 // B1: an application's answer may have 1 MiB, and waits until a thread that gives way to all others
 // makes a page of it.
-// Faults: K12
+// Faults: F-K12
 #[tokio::test]
 async fn few_answers_of_the_application_wait_to_become_pages() {
     const CROWD: usize = 300;

@@ -23,7 +23,7 @@ fn turn<H>(lines: &mut FrameQueue<H>, now: Instant, room: usize, bad: u64) -> Op
 }
 
 // B3
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn a_flood_stands_before_nobody_elses_frames() {
     let (mut lines, now, budget) = (FrameQueue::new(), Instant(0), Rc::new(()));
@@ -43,7 +43,7 @@ fn a_flood_stands_before_nobody_elses_frames() {
 }
 
 // B3
-// Faults: R08, R25
+// Faults: F-R08, F-R25
 #[test]
 fn whoever_brings_bad_signatures_rests_and_nobody_else_does() {
     let (mut lines, now) = (FrameQueue::new(), Instant(0));
@@ -77,7 +77,7 @@ fn whoever_brings_bad_signatures_rests_and_nobody_else_does() {
 }
 
 // B3
-// Faults: R08, R25
+// Faults: F-R08, F-R25
 #[test]
 fn a_bad_signature_that_is_found_at_once_ends_the_turn_with_a_rest() {
     let (mut lines, now) = (FrameQueue::new(), Instant(0));

@@ -34,7 +34,7 @@ fn answer(questions: &Questions, rests: Duration) -> (ReplicaId, Option<Sequence
 }
 
 // B3, C10: a peer that asks for everything waits for itself alone.
-// Faults: R18
+// Faults: F-R18
 #[test]
 fn whoever_asks_without_end_is_answered_in_turn_with_the_others() {
     let questions = Questions::default();

@@ -246,7 +246,7 @@ impl Application for Thinker {
 }
 
 // B3: whoever asks that, thousands of times a second, would else stand before each block.
-// Faults: X13
+// Faults: F-X13
 #[test]
 fn where_a_session_stands_is_told_once_blocks_had_their_time() {
     let home = tempfile::tempdir().unwrap();
@@ -278,7 +278,7 @@ fn where_a_session_stands_is_told_once_blocks_had_their_time() {
 
 // D20: a block finds out that the database gives nothing more. Where nobody orders anything none
 // comes, and the replica went on for good without an answer for anybody.
-// Faults: S08
+// Faults: F-S08
 #[test]
 fn a_question_that_meets_a_rotten_database_ends_the_replica() {
     let (home, file) = (tempfile::tempdir().unwrap(), File::default());
@@ -297,7 +297,7 @@ fn a_question_that_meets_a_rotten_database_ends_the_replica() {
 }
 
 // D20: a failure is told to whoever asks next, and nothing is tried again.
-// Faults: S15, S16
+// Faults: F-S15, F-S16
 #[test]
 fn a_commit_that_fails_late_or_breaks_off_is_told_and_ends_it() {
     let ends = [Sync::Fails(io::ErrorKind::StorageFull), Sync::Fails(io::ErrorKind::Other), Sync::Panics];

@@ -49,7 +49,7 @@ fn check(signature: Signature) -> Check {
 
 /// The threads that verify work for everybody: with one of them gone and nobody told, votes would
 /// wait for ever.
-// Faults: P19
+// Faults: F-P19
 #[test]
 fn a_panic_in_a_thread_that_verifies_ends_the_replica() {
     let (supervisor, failures) = watched();
@@ -67,7 +67,7 @@ fn a_panic_in_a_thread_that_verifies_ends_the_replica() {
     assert!(matches!(failures.recv_timeout(PATIENCE).unwrap(), NodeError::Panicked));
 }
 
-// Faults: P19
+// Faults: F-P19
 #[tokio::test]
 async fn a_thread_or_a_task_that_panics_or_fails_is_heard_of_and_one_that_ends_is_not() {
     let (supervisor, failures) = watched();
@@ -94,7 +94,7 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
 
 /// No part of the node starts a thread or a task of its own beside those that are watched. What
 /// serves one connection may: its panic is that connection's end.
-// Faults: P19
+// Faults: F-P19
 #[test]
 fn whoever_works_for_a_replica_is_started_by_the_supervisor() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");

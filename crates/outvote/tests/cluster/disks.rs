@@ -66,7 +66,7 @@ async fn gives_its_word(cluster: &Cluster, id: ReplicaId, patience: Duration) ->
     }
 }
 
-// Faults: S12
+// Faults: F-S12
 // D16, D17: the key alone never votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_whose_disk_was_wiped_follows_and_serves_but_never_votes() {
@@ -101,7 +101,7 @@ async fn a_replica_whose_disk_was_wiped_follows_and_serves_but_never_votes() {
     cluster.stop().await;
 }
 
-// Faults: S14, O06
+// Faults: F-S14, F-O06
 // D18, D22: a restored copy is found out by what the others remember.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
@@ -144,7 +144,7 @@ async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
 
 // D18: a copy that was made while the replica ran and wrote is an old copy like any other, whatever
 // it caught half done.
-// Faults: O13, S14
+// Faults: F-O13, F-S14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_of_a_running_replicas_data_never_votes_on() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -180,7 +180,7 @@ async fn a_copy_of_a_running_replicas_data_never_votes_on() {
     cluster.stop().await;
 }
 
-// Faults: S07
+// Faults: F-S07
 // D23: damage in the middle of the log is not cut away; what is missing comes from the peers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_log_that_is_damaged_in_the_middle_is_mended_from_the_others() {
@@ -205,7 +205,7 @@ async fn a_log_that_is_damaged_in_the_middle_is_mended_from_the_others() {
     cluster.stop().await;
 }
 
-// Faults: S08
+// Faults: F-S08
 // E11, D11, C6: a database that rots is set aside whole, and a new one is filled from
 // the others; the log keeps the promises.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -293,7 +293,7 @@ fn ours_id(cluster: &Cluster) -> String {
     cluster.committee().committee.cluster_id().to_hex()
 }
 
-// Faults: S13
+// Faults: F-S13
 // Whose log it is stands in every sector of it, so two that were swapped are refused,
 // and nothing is written to them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -329,7 +329,7 @@ async fn data_folders_that_were_swapped_are_refused_and_once_put_back_are_their_
     cluster.stop().await;
 }
 
-// Faults: O02, O13
+// Faults: F-O02, F-O13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_second_process_on_one_home_is_refused() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");

@@ -59,7 +59,7 @@ fn the_example_keeps_its_notes_from_run_to_run() {
     assert!(folder.path().join("notes/config/committee.toml").is_file());
 }
 
-// Faults: P02, T08
+// Faults: F-P02, F-T08
 #[test]
 fn what_was_answered_stands_whenever_the_program_is_killed() {
     let folder = tempfile::tempdir().unwrap();

@@ -16,7 +16,7 @@ fn hurried() -> Tunables {
 }
 
 // Q1: as many may be away as a majority can spare, from the first client on.
-// Faults: T08
+// Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn from_one_to_seven_replicas_a_majority_decides() {
     for n in 1..=7 {
@@ -35,7 +35,7 @@ async fn from_one_to_seven_replicas_a_majority_decides() {
     }
 }
 
-// Faults: T01
+// Faults: F-T01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_comes_back_disturbs_nobody() {
     // A pause of this machine is no reason for another leader.
@@ -60,7 +60,7 @@ async fn a_follower_that_comes_back_disturbs_nobody() {
 }
 
 // R3: where a majority is away, clients hear nothing false, and all goes on when it returns.
-// Faults: T08
+// Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_one_of_two_nothing_is_decided_and_with_it_all_goes_on() {
     let mut cluster = of(2).start(Counter::default).await.expect("started");
@@ -100,7 +100,7 @@ async fn a_wiped_disk_costs_its_replica_the_vote() {
 }
 
 // B4: a liar that is alone has nobody to lie to but clients, and does not fall over that.
-// Faults: T06
+// Faults: F-T06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_replica_takes_up_every_lie_and_gives_it_up_again() {
     let mut cluster = of(1).start(Counter::default).await.expect("started");
@@ -120,7 +120,7 @@ async fn one_replica_takes_up_every_lie_and_gives_it_up_again() {
 }
 
 // C6: whoever was away for longer than blocks are kept fetches the state, without a hole.
-// Faults: T09
+// Faults: F-T09
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_was_away_for_long_has_the_others_state_in_the_end() {
     let builder = of(3).checkpoint_interval(4).configure(|config| config.limits.retain_blocks = 4);

@@ -44,7 +44,7 @@ impl Drop for Tiny {
     }
 }
 
-// Faults: S02, S18
+// Faults: F-S02, F-S18
 // D20: a write that fails stops the replica, with the cause and the cure; the
 // others go on, and it comes back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -97,7 +97,7 @@ async fn a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named() {
     cluster.stop().await;
 }
 
-// Faults: S27
+// Faults: F-S27
 // D20: room for bytes, and none for one more file.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_without_room_for_another_file_stops_the_replica_and_is_named() {
@@ -137,7 +137,7 @@ async fn a_disk_without_room_for_another_file_stops_the_replica_and_is_named() {
     drop(tiny);
 }
 
-// Faults: S26
+// Faults: F-S26
 // D20: all stop with the cure when all disks are full, and all come back with
 // everything that was answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

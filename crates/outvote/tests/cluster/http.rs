@@ -43,7 +43,7 @@ async fn refused(address: SocketAddr, line: &str, headers: &str) -> (u16, String
     verdict(&call(address, line, headers).await)
 }
 
-// Faults: M12, W03, W08
+// Faults: F-M12, F-W03, F-W08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn strangers_get_errors_in_one_shape_and_only_the_committees_pages_are_let_in() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -78,7 +78,7 @@ async fn strangers_get_errors_in_one_shape_and_only_the_committees_pages_are_let
     cluster.stop().await;
 }
 
-// Faults: W08
+// Faults: F-W08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_that_is_not_listed_is_served_under_no_spelling() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -120,7 +120,7 @@ async fn a_name_that_is_not_listed_is_served_under_no_spelling() {
     cluster.stop().await;
 }
 
-// Faults: M13, X13
+// Faults: F-M13, F-X13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_page_speaks_no_http_but_the_first_and_upgrades_to_nothing() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -167,7 +167,7 @@ async fn chunked(address: SocketAddr, bytes: usize) -> String {
 }
 
 // B3: a body that does not say its length has the same bound as one that does.
-// Faults: M12
+// Faults: F-M12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_body_in_chunks_has_a_bound_too() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -234,7 +234,7 @@ async fn ask_again(stream: &mut TcpStream) {
 }
 
 // B3: nobody holds a place by saying nothing, or a byte at a time.
-// Faults: K10
+// Faults: F-K10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_sends_slowly_or_nothing_is_closed_within_seconds() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -358,7 +358,7 @@ async fn a_replica_where_work_waits_and_nothing_commits_is_not_ready() {
 }
 
 // C8: what one replica says of its own checkpoint takes no other one out of service.
-// Faults: R14
+// Faults: F-R14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_is_ready_whatever_a_liar_claims_to_have() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");

@@ -31,7 +31,7 @@ fn all_in(data: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 // E11: a log that has all blocks leads to the same state again.
-// Faults: T11
+// Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
 async fn a_state_that_is_lost_is_built_again_from_a_log_that_has_all_blocks() {
     let folder = tempfile::tempdir().unwrap();
@@ -79,7 +79,7 @@ fn lose_proofs(home: &Home) {
 }
 
 // D23: its own promise names the block, and no vote but its own was in the proof.
-// Faults: T11
+// Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replica_that_is_alone_proves_again_what_its_log_has_lost_the_proof_of() {
     let folder = tempfile::tempdir().unwrap();
@@ -125,7 +125,7 @@ fn with_an_early_log(data: &Path, early: &Path) {
 }
 
 // D17, C3: nobody gives it back, so nothing takes its place.
-// Faults: T11
+// Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
 async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_over_the_rest() {
     let builder = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(4);

@@ -31,7 +31,7 @@ async fn a_refusal_has_its_code_and_changes_nothing() {
     cluster.stop().await;
 }
 
-// Faults: P06
+// Faults: F-P06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_quorum_a_request_is_pending_and_is_executed_once_when_the_quorum_is_back() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -92,7 +92,7 @@ impl Application for Moody {
 }
 
 // R3: it was executed and has no outcome, however often one asks; the reason is said instead.
-// Faults: P08
+// Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_application_that_answers_differently_at_each_replica_is_named_as_the_reason() {
     let made = AtomicU8::new(0);

@@ -35,7 +35,7 @@ fn operation(payload: &[u8]) -> Vec<Operation> {
 /// A request on which every replica's application panics, the leader's first, is refused; one that
 /// stalls all of them is executed once. In between and afterwards the others' requests are
 /// executed, each once, and no replica is worse off.
-// Faults: L19, P07
+// Faults: F-L19, F-P07
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn poison_is_refused_and_the_others_go_on() {
     let mut cluster = Cluster::start(4, Delicate::default).await.expect("started");

@@ -45,7 +45,7 @@ async fn submit(connection: &mut (FrameReader, FrameWriter), request: &Request) 
 }
 
 // P8: the pool has forgotten what was executed before the restart, the archive has not.
-// Faults: K04
+// Faults: F-K04
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_held_against_the_leader() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -111,7 +111,7 @@ async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_
 // A node that has stopped has nothing open any more: not for a connection that was being served,
 // and not for signatures that waited to be checked, whose requests were to be looked up in the
 // state database.
-// Faults: P16
+// Faults: F-P16
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_is_stopped_amid_a_flood_of_requests_can_be_started_at_once() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -137,7 +137,7 @@ async fn a_replica_that_is_stopped_amid_a_flood_of_requests_can_be_started_at_on
 
 // C6, D5: where blocks are given up, the last stable checkpoint outlives the processes that took
 // it, also when the database has gone on since.
-// Faults: X05
+// Faults: F-X05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_checkpoint_is_served_after_a_restart_of_everybody_who_has_it() {
     // Far from the next one: whenever the leader changes, as it does where a disk or the machine

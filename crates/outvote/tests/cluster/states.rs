@@ -22,7 +22,7 @@ fn with_a_wrong_one(flag: Arc<AtomicBool>) -> impl Fn() -> Counter + Send + 'sta
 
 // C4: a replica whose state is outvoted stops answering, repairs itself, and counts with the others
 // again.
-// Faults: P08
+// Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_miscounted_is_outvoted_and_repairs_itself() {
     let is_wrong = Arc::new(AtomicBool::new(false));
@@ -70,7 +70,7 @@ async fn until_receipts(
 
 // C4: whoever gets no word of it on what it executed gets no answer to a question either, from the
 // same moment on.
-// Faults: P08
+// Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_knows_its_state_for_wrong_answers_no_question() {
     let is_wrong = Arc::new(AtomicBool::new(false));
@@ -164,7 +164,7 @@ async fn blocks_that_are_archived_ahead_of_the_state_are_executed_again() {
 
 // A replica that was away for longer than the others keep blocks fetches the state, and names no
 // block below the hole.
-// Faults: X05, P13
+// Faults: F-X05, F-P13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_was_away_for_long_fetches_the_state_also_when_interrupted() {
     let builder = Cluster::of(4).checkpoint_interval(4).configure(|config| config.limits.retain_blocks = 4);
@@ -222,7 +222,7 @@ async fn a_replica_that_was_away_for_long_fetches_the_state_also_when_interrupte
 }
 
 // Blocks are kept for good unless told otherwise: those from before a hole, too.
-// Faults: X05
+// Faults: F-X05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_kept_before_a_state_was_fetched_outlives_the_next_restart() {
     let configured = AtomicUsize::new(0);

@@ -35,7 +35,7 @@ pub(crate) async fn hear(reader: &mut FrameReader) -> Option<ToClient> {
 }
 
 // B4
-// Faults: M01
+// Faults: F-M01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bytes_that_are_no_message_end_the_connection_and_nothing_else() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -55,7 +55,7 @@ async fn bytes_that_are_no_message_end_the_connection_and_nothing_else() {
 }
 
 // P9
-// Faults: K01
+// Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -83,7 +83,7 @@ async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on(
 }
 
 // P9
-// Faults: K01
+// Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_more_signatures_of_a_connection_are_checked_in_vain_than_were_good() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -108,7 +108,7 @@ async fn no_more_signatures_of_a_connection_are_checked_in_vain_than_were_good()
 }
 
 // B1, B3
-// Faults: K12
+// Faults: F-K12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_that_asks_and_never_reads_is_disconnected_while_others_go_on() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -161,7 +161,7 @@ async fn ten_operations(client: &Client) -> Duration {
 
 // P8: a request of a session that is new costs 20 signatures besides its own: 95 requests a second,
 // 24 of them at once.
-// Faults: K17
+// Faults: F-K17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flood_of_good_requests_waits_at_its_own_door_while_others_go_on() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_signatures_per_second = 2000);
@@ -200,7 +200,7 @@ async fn a_flood_of_good_requests_waits_at_its_own_door_while_others_go_on() {
 
 // P8: half a thousandth of a second for each message, however little is in it, and a quarter of a
 // second's worth at once.
-// Faults: K17
+// Faults: F-K17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flood_of_messages_without_requests_waits_at_its_own_door() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_signatures_per_second = 2000);
@@ -216,7 +216,7 @@ async fn a_flood_of_messages_without_requests_waits_at_its_own_door() {
 }
 
 // B1: a newcomer that is refused tries again, as clients do.
-// Faults: X01
+// Faults: F-X01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn silent_clients_that_have_all_places_give_way_to_somebody_from_elsewhere() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_connections = 3);

@@ -263,7 +263,7 @@ impl Pair {
 }
 
 /// P3, P4, P6, P7, B1
-// Faults: X18
+// Faults: F-X18
 #[test]
 fn the_tables_of_the_pool_agree_after_every_operation() {
     let asked = std::env::var(OPERATIONS_VARIABLE).ok().map(|text| text.parse::<u64>().unwrap());

@@ -22,7 +22,7 @@ fn install(cluster: &mut Cluster) -> u64 {
 
 // C4: a liar repeats what a replica said of its state when that was wrong. Once it is repaired
 // these are not two others who contradict it: it would answer nobody any more.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn what_a_replica_said_of_a_wrong_state_is_not_held_against_the_right_one() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());

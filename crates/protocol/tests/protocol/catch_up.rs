@@ -8,7 +8,7 @@ use outvote_types::{
 };
 
 // N9, C9, C10: a replica that gets no batches fetches them from those who echoed the header.
-// Faults: L09
+// Faults: F-L09
 #[test]
 fn batches_that_the_leader_withholds_are_fetched() {
     let mut cluster = Cluster::started(4);
@@ -25,7 +25,7 @@ fn batches_that_the_leader_withholds_are_fetched() {
 
 // N9, V17, V18: half a batch, then the plug is pulled: not certified, so the next view goes on
 // without it.
-// Faults: L09
+// Faults: F-L09
 #[test]
 fn a_batch_that_reached_nobody_stops_nobody() {
     let mut cluster = Cluster::started(4);
@@ -64,7 +64,7 @@ fn with_a_laggard() -> Cluster {
 }
 
 // C5, T5: a laggard fetches ranges, each checked by its certificate.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_laggard_fetches_ranges() {
     let mut cluster = with_a_laggard();
@@ -75,7 +75,7 @@ fn a_laggard_fetches_ranges() {
 
 // C10: whoever is asked first for the one block that is missing says nothing. Another one is asked,
 // though no later block ever comes.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_block_is_asked_of_another_peer_where_one_is_silent() {
     let mut cluster = Cluster::started(4);
@@ -98,7 +98,7 @@ fn a_block_is_asked_of_another_peer_where_one_is_silent() {
 }
 
 // C5: a peer that sends one block at a time, each just before it is given up, keeps nobody behind.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_peer_that_drips_single_blocks_holds_no_range_up() {
     // Whoever is asked first.
@@ -111,7 +111,7 @@ fn a_peer_that_drips_single_blocks_holds_no_range_up() {
 }
 
 // C5, C10: each range takes longer than a peer has at first, whoever sends it.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_laggard_behind_a_slow_link_catches_up() {
     let mut cluster = with_a_laggard();
@@ -164,7 +164,7 @@ fn a_latecomer_fast_forwards() {
 }
 
 // T6, V10, V11, V14, V18: a third of all messages is lost, and the leader dies twice.
-// Faults: N01
+// Faults: F-N01
 #[test]
 fn progress_survives_the_loss_of_a_third_of_all_messages() {
     for seed in 1..=8u64 {
@@ -190,7 +190,7 @@ fn progress_survives_the_loss_of_a_third_of_all_messages() {
 }
 
 // N9: a proposal whose batches do not match its payload root is never prepared.
-// Faults: L08
+// Faults: F-L08
 #[test]
 fn a_wrong_payload_root_is_never_prepared() {
     let mut cluster = Cluster::started(4);
@@ -215,7 +215,7 @@ fn a_wrong_payload_root_is_never_prepared() {
 // C5, C9, C10: a replica that knows the headers of many blocks and has none of their batches takes
 // them as a range. Its peers committed them so long ago that they have them in their archives
 // alone.
-// Faults: N04
+// Faults: F-N04
 #[test]
 fn headers_without_batches_do_not_hold_a_laggard_back() {
     let mut cluster = Cluster::started(4);
@@ -244,7 +244,7 @@ fn headers_without_batches_do_not_hold_a_laggard_back() {
 
 // B1, C9: blocks that were certified and abandoned are in nobody's memory. However many of them are
 // looked for, there is room for what was agreed on.
-// Faults: N04
+// Faults: F-N04
 #[test]
 fn blocks_that_nobody_has_take_no_room_from_agreed_ones() {
     let mut cluster = Cluster::started(4);

@@ -46,7 +46,7 @@ fn openings(cluster: &Cluster, i: usize) -> Vec<NewView> {
 
 // V16, V17, V12: a head whose certificate is missing or is another one is not counted, and blames
 // nobody (X2).
-// Faults: R12, R13
+// Faults: F-R12, F-R13
 #[test]
 fn a_head_without_its_certificate_is_not_counted() {
     let mut cluster = Cluster::started(4);
@@ -66,7 +66,7 @@ fn a_head_without_its_certificate_is_not_counted() {
 
 // V19, V20, V22: an opening with another certificate than its highest head's is ignored; the true
 // one is taken, though the own lock is higher.
-// Faults: R13, L11
+// Faults: F-R13, F-L11
 #[test]
 fn an_opening_needs_the_certificate_of_its_highest_head() {
     let mut cluster = Cluster::started(4);
@@ -94,7 +94,7 @@ fn an_opening_needs_the_certificate_of_its_highest_head() {
 
 // X1, V21, Q4: two openings of one view convict their leader; the second is not acted upon. One
 // with too few heads does too.
-// Faults: L11
+// Faults: F-L11
 #[test]
 fn two_openings_convict_their_leader() {
     let mut cluster = Cluster::started(4);
@@ -122,7 +122,7 @@ fn two_openings_convict_their_leader() {
 }
 
 // X5: two final blocks in one place: the replica names the double voters and votes no more.
-// Faults: R22
+// Faults: F-R22
 #[test]
 fn a_second_final_block_stops_the_replica() {
     let mut cluster = Cluster::started(4);
@@ -163,7 +163,7 @@ fn what_is_known_is_not_verified_again() {
 
 // V6, V13, T2, Q6: views whose openings are lost end one after the other, each led by the next
 // member.
-// Faults: L12
+// Faults: F-L12
 #[test]
 fn a_view_that_does_not_open_ends() {
     let mut cluster = Cluster::started(4);
@@ -218,7 +218,7 @@ fn slow_execution_blames_nobody() {
 
 // E10, P5: large blocks that wait for execution hold the leader back by their requests, long before
 // there are many of them.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn slow_execution_of_large_blocks_holds_back_too() {
     let mut cluster = Cluster::started(4);
@@ -307,7 +307,7 @@ fn goes_on_in_a_later_view(cluster: &mut Cluster) {
 
 // D23, B2: whoever has the block in its log and was started since has it still when it hears of the
 // certificate.
-// Faults: S24
+// Faults: F-S24
 #[test]
 fn a_block_from_the_log_is_there_when_its_certificate_comes() {
     let mut cluster = lost_by_all_but_one();
@@ -318,7 +318,7 @@ fn a_block_from_the_log_is_there_when_its_certificate_comes() {
 
 // C9, B2: a running replica has forgotten the block with its view, and reads it from its log for
 // those who are locked on it.
-// Faults: S24
+// Faults: F-S24
 #[test]
 fn a_block_that_was_forgotten_comes_from_the_log() {
     let mut cluster = lost_by_all_but_one();

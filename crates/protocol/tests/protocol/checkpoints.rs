@@ -173,7 +173,7 @@ fn the_proof_of_the_lock_outlives_the_log_before_a_checkpoint() {
 
 // C1, B2: votes where no checkpoint is due move nothing, however many a liar sends, and drown
 // nobody's vote.
-// Faults: R15
+// Faults: F-R15
 #[test]
 fn votes_for_other_places_are_no_checkpoints() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());
@@ -212,7 +212,7 @@ fn the_window_waits_for_checkpoints() {
 
 // C4, C7, R1: a replica whose state the others contradict stops answering, fetches the state, and
 // says so.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn a_diverged_replica_repairs_itself() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());
@@ -243,7 +243,7 @@ fn a_diverged_replica_repairs_itself() {
 }
 
 // C6: a laggard beyond what peers keep asks for the state.
-// Faults: X05
+// Faults: F-X05
 #[test]
 fn a_laggard_beyond_retention_fetches_the_state() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());
@@ -339,7 +339,7 @@ fn whoever_gave_up_the_blocks_is_left_to_send_the_state() {
 
 // C10: a liar sends blocks that are certified and that nobody asked for. It is asked again now and
 // then, and not as fast as it answers.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_liar_that_sends_other_blocks_is_not_asked_without_a_pause() {
     let mut cluster = fetching_a_state(1);
@@ -380,7 +380,7 @@ fn a_laggard_whose_transfer_came_to_nothing_goes_on_by_blocks() {
 // C11: with "gone" a liar would have the next transfer begin as soon as one has come to nothing. It
 // shows what it has and sends no state, and the laggard would never get the blocks that all others
 // have.
-// Faults: S23
+// Faults: F-S23
 #[test]
 fn no_other_transfer_begins_while_there_are_blocks() {
     // More than are kept in memory.

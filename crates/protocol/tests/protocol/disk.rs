@@ -11,7 +11,7 @@ fn commits_sent(cluster: &Cluster, i: usize) -> usize {
 }
 
 // D1: COMMIT waits for its certificate and block; PREPARE does not (D3).
-// Faults: P15
+// Faults: F-P15
 #[test]
 fn a_commit_waits_for_the_disk_and_a_prepare_does_not() {
     let mut cluster = Cluster::started(4);
@@ -28,7 +28,7 @@ fn a_commit_waits_for_the_disk_and_a_prepare_does_not() {
 }
 
 // D2, D3, D6: before the first lease is durable nothing is prepared; STATUS does not wait.
-// Faults: P15
+// Faults: F-P15
 #[test]
 fn nothing_is_prepared_before_the_lease_is_durable() {
     let mut cluster = Cluster::new(4);
@@ -51,7 +51,7 @@ fn small_lease() -> Tunables {
 
 // D4, D7, D8, D9: a restarted follower prepares nothing at or below its lease, and votes again
 // above it.
-// Faults: R24
+// Faults: F-R24
 #[test]
 fn a_restarted_follower_sits_out_its_lease() {
     let mut cluster = Cluster::with(4, 1024, small_lease());
@@ -92,7 +92,7 @@ fn a_restarted_follower_sits_out_its_lease() {
 
 // D7, D10, V21: a replica that restarts in a view takes no NEWVIEW of it. Scenario 43, first half:
 // nor a second one, whose base lies above the lease.
-// Faults: R24
+// Faults: F-R24
 #[test]
 fn no_opening_is_taken_after_a_restart_in_its_view() {
     let mut cluster = Cluster::started(4);
@@ -130,7 +130,7 @@ fn no_opening_is_taken_after_a_restart_in_its_view() {
 }
 
 // D18: a peer shows a later vote of this key than its promises allow: the disk is an old copy.
-// Faults: S14, R24
+// Faults: F-S14, F-R24
 #[test]
 fn an_old_copy_of_the_disk_is_noticed() {
     let mut cluster = Cluster::with(4, 1024, small_lease());
@@ -152,7 +152,7 @@ fn an_old_copy_of_the_disk_is_noticed() {
     assert_eq!(cluster.ordered(3), vec![(9, 1)], "it follows");
 }
 
-// Faults: S14, S07
+// Faults: F-S14, F-S07
 // D24: that a key votes no more is not forgotten with the one record that says so.
 #[test]
 fn a_key_that_votes_no_more_is_not_brought_back_by_a_damaged_record() {
@@ -176,7 +176,7 @@ fn a_key_that_votes_no_more_is_not_brought_back_by_a_damaged_record() {
 }
 
 // D16, D17: without promises a replica follows, serves, and says nothing that binds.
-// Faults: S12
+// Faults: F-S12
 #[test]
 fn a_replica_with_a_lost_disk_only_follows() {
     let mut cluster = Cluster::started(4);

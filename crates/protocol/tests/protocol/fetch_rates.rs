@@ -6,7 +6,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 // B3, C10: a peer that fetches without end is answered at a bounded rate, and the others as ever.
-// Faults: R18, R25
+// Faults: F-R18, F-R25
 #[test]
 fn a_peer_that_fetches_without_end_slows_itself_alone() {
     let mut cluster = Cluster::started(4);

@@ -34,7 +34,7 @@ fn a_full_pool_gives_way_fairly() {
 
 // P5: what waits is bounded by what was executed lately, so that a full pool is less than a window
 // of work.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn no_more_waits_than_is_ordered_in_half_a_window() {
     let mut cluster = Cluster::started(4);
@@ -78,7 +78,7 @@ fn no_more_waits_than_is_ordered_in_half_a_window() {
 
 // P5, E10: one signature may cover a thousand operations, so that as many requests as may wait
 // would be ten seconds of work for everybody.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn the_more_operations_a_request_has_the_sooner_it_finds_no_room() {
     let mut cluster = Cluster::started(4);
@@ -105,7 +105,7 @@ fn the_more_operations_a_request_has_the_sooner_it_finds_no_room() {
 
 // P5: clients that fill the room whenever there is any keep another one's long request out for a
 // second, and not for good.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn a_long_request_that_comes_again_finds_room_beside_a_crowd_of_long_ones() {
     let mut cluster = Cluster::started(4);
@@ -127,7 +127,7 @@ fn a_long_request_that_comes_again_finds_room_beside_a_crowd_of_long_ones() {
 
 // P5, E3: a client whose earlier request found no room gains nothing from the later one: that would
 // be held, and keep others out.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn what_follows_a_refused_request_is_refused_until_that_comes_back() {
     let mut cluster = Cluster::started(4);
@@ -172,7 +172,7 @@ fn what_follows_a_refused_request_is_refused_until_that_comes_back() {
 
 // P3, P5, P11, V2: far more than the leader can order, at the leader and through relays: nobody is
 // deposed.
-// Faults: K07, X08
+// Faults: F-K07, F-X08
 #[test]
 fn overload_deposes_nobody() {
     let tunables = Tunables {

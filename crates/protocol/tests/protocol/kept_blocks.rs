@@ -128,7 +128,7 @@ fn blocks_above_a_state_from_long_ago_are_agreed_on_again() {
 
 // B2, N15, C9: whoever leads next may send a block for each slot long before its view. None goes to
 // the disk before it is voted for.
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn blocks_of_the_next_view_are_written_when_they_are_voted_for() {
     let mut cluster = alone();

@@ -99,7 +99,7 @@ fn an_observer_commits_late_blocks_one_by_one_as_well() {
 // N12: a liar shows its vote for every other slot to one replica and for the rest to another one,
 // and the votes of the fourth come when the next slot is certified. Each slot is committed then,
 // and not when the pipeline is full.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn slots_that_are_certified_in_different_orders_are_committed_one_by_one() {
     let mut cluster = Cluster::started(4);
@@ -182,7 +182,7 @@ fn blocks_come_late(cluster: &mut Cluster) -> Late {
 
 // N12: each block comes to a replica whose COMMIT is needed when the next slot is certified there
 // already. Each slot is committed then, and not when the pipeline is full.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn slots_whose_blocks_come_after_later_certificates_are_committed_one_by_one() {
     let mut cluster = Cluster::started(7);

@@ -18,7 +18,7 @@ fn rules_broken(cluster: &Cluster, i: usize) -> Vec<(u16, Rule)> {
 
 // N4, X1, X4, V4: an echo shows the other header; the evidence reaches all, and the change of view
 // begins at once.
-// Faults: L01
+// Faults: F-L01
 #[test]
 fn an_equivocating_leader_is_accused_and_deposed_at_once() {
     let mut cluster = Cluster::started(4);
@@ -47,7 +47,7 @@ fn an_equivocating_leader_is_accused_and_deposed_at_once() {
 }
 
 // X1, N16: two votes of one signer for one slot; only the first counts.
-// Faults: R03, R10
+// Faults: F-R03, F-R10
 #[test]
 fn evidence_outlives_restarts_and_the_beginning_of_the_log() {
     // X4, C3: written when it is found, and again with each stable checkpoint.
@@ -98,7 +98,7 @@ fn two_votes_for_one_slot_are_evidence() {
 
 // V4, N8: a batch with a bad request convicts nobody on paper, but its leader is deposed, and it is
 // never prepared.
-// Faults: L08
+// Faults: F-L08
 #[test]
 fn an_invalid_batch_is_never_prepared() {
     let mut cluster = Cluster::started(4);
@@ -195,7 +195,7 @@ fn a_false_size_is_found_out_before_the_block_is_whole() {
 // C5, C8: PREPAREs prove no range, though their certificate is a good one. If the next blocks were
 // asked for at once after such an answer, a liar could give it again and again, as fast as its link
 // is.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_range_under_a_prepare_certificate_is_not_taken() {
     let mut cluster = Cluster::started(4);
@@ -219,7 +219,7 @@ fn a_range_under_a_prepare_certificate_is_not_taken() {
 }
 
 // B4, N15, M4: views and sequences as high as they go change nothing.
-// Faults: C06, M17, R14, R16
+// Faults: F-C06, F-M17, F-R14, F-R16
 #[test]
 fn the_largest_numbers_change_nothing() {
     let mut cluster = Cluster::started(4);
@@ -269,7 +269,7 @@ fn whoever_was_away_when_a_liar_was_caught_learns_of_it() {
 
 // V8, V11: a liar keeps what another one said of the leader once, and shows it when work waits. It
 // is not said anew with that.
-// Faults: L21
+// Faults: F-L21
 #[test]
 fn a_suspicion_that_somebody_else_shows_brings_nobody_along() {
     let mut cluster = Cluster::started(4);

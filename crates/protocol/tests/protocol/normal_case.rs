@@ -63,7 +63,7 @@ fn an_idle_cluster_keeps_its_leader() {
 }
 
 // Q1: every committee size commits with its f members silent.
-// Faults: R01
+// Faults: F-R01
 #[test]
 fn every_size_commits_with_f_replicas_silent() {
     for n in 4..=10u8 {
@@ -109,7 +109,7 @@ fn only_headers_of_the_current_open_view_are_prepared() {
 
 // N6: only the child of what was prepared last: not another parent's, and not the one after next,
 // which waits.
-// Faults: L02, L07
+// Faults: F-L02, F-L07
 #[test]
 fn only_the_child_of_the_last_prepared_header_is_prepared() {
     let mut cluster = Cluster::started(4);
@@ -133,7 +133,7 @@ fn only_the_child_of_the_last_prepared_header_is_prepared() {
 
 // N7: of a leader that goes on and on, what lies beyond the slots in flight or beyond the window
 // above the stable checkpoint waits, and is no fault.
-// Faults: L07
+// Faults: F-L07
 #[test]
 fn no_slot_beyond_the_window_is_prepared() {
     for (interval, in_flight_max, last) in [(1024, 3, 4), (4, 64, 16)] {

@@ -42,7 +42,7 @@ fn a_new_link_begins_with_the_highest_words() {
 
 // D22, T4: a STATUS that claims less than its sender has signed is answered with the words; at most
 // so often.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn a_status_that_falls_short_is_answered_with_a_reminder() {
     let mut cluster = Cluster::started(4);

@@ -8,7 +8,7 @@ use outvote_types::Message;
 
 // N2: slots are not filled with more than a window's work, or the leader would be suspected for
 // what it leaves waiting (V3).
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn batches_grow_only_while_commits_are_quick() {
     let mut cluster = Cluster::started(4);
@@ -68,7 +68,7 @@ fn batches_take_clients_in_turn() {
 }
 
 // P1, P3: a request that only a follower knows reaches the leader.
-// Faults: N07
+// Faults: F-N07
 #[test]
 fn a_follower_relays_to_the_leader() {
     let mut cluster = Cluster::started(4);
@@ -81,7 +81,7 @@ fn a_follower_relays_to_the_leader() {
 
 // V2, P2: a leader that proposes others' requests and not this one is deposed, and the request is
 // ordered.
-// Faults: L05
+// Faults: F-L05
 #[test]
 fn a_censor_is_deposed() {
     let mut cluster = Cluster::started(4);
@@ -128,7 +128,7 @@ fn a_replica_whose_blocks_come_late_sees_that_its_leader_works() {
 
 // P10, V5: a leader that holds relayed work back for 100 ms each time is deposed by the performance
 // rule.
-// Faults: L04
+// Faults: F-L04
 #[test]
 fn a_leader_slower_than_its_peers_is_deposed() {
     let mut cluster = Cluster::with(4, 1024, Tunables { linger_us: 1_000, ..Tunables::default() });
@@ -158,7 +158,7 @@ fn a_leader_slower_than_its_peers_is_deposed() {
 // P10: a leader that is punctual by the count of its rounds, and whose late ones take most of the
 // time. Of each replica it hears one request in four only when that is relayed again, half a window
 // later and more, and the others at once.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn a_leader_whose_few_late_rounds_take_most_of_the_time_is_deposed() {
     let mut cluster = Cluster::with(4, 1024, Tunables { linger_us: 1_000, ..Tunables::default() });
@@ -236,7 +236,7 @@ impl Late {
 
 // P10: what counts is the time of two seconds together, so a leader that takes turns at being late
 // gains nothing.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn a_leader_that_takes_turns_at_being_late_is_deposed() {
     assert_eq!(Late::begin(|_, _, _| false).run().suspicions(3), vec![Suspicion::LeaderSlow]);
@@ -244,7 +244,7 @@ fn a_leader_that_takes_turns_at_being_late_is_deposed() {
 
 // P11: a replica that never votes in time, since the leader keeps its proposals from it, measures
 // nobody. It joins those who do.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn whoever_gets_no_proposals_from_a_late_leader_joins_those_who_suspect_it() {
     let mut late =
@@ -280,7 +280,7 @@ fn a_leader_whose_blocks_are_full_of_long_requests_is_not_late() {
 }
 
 // N17, E4: what was ordered is not proposed again.
-// Faults: K04
+// Faults: F-K04
 #[test]
 fn an_ordered_request_is_not_proposed_again() {
     let mut cluster = Cluster::started(4);
@@ -300,7 +300,7 @@ fn an_ordered_request_is_not_proposed_again() {
 
 // E6, E9: a request that came too early, or began a session among too many, changed nothing. Its
 // client repeats it, and would wait for ever.
-// Faults: K05, K08
+// Faults: F-K05, F-K08
 #[test]
 fn a_request_that_was_put_off_is_ordered_again() {
     let mut cluster = Cluster::started(4);

@@ -91,7 +91,7 @@ fn is_binding(message: &Message, me: ReplicaId) -> bool {
 
 // D18, D22: the first words on the link show it what it forgot, so it never votes, follows, and
 // goes on following.
-// Faults: S14, R24
+// Faults: F-S14, F-R24
 #[test]
 fn an_old_copy_is_found_out_before_it_votes() {
     let (mut cluster, copy) = forgotten_view();
@@ -123,7 +123,7 @@ fn loses_what_shows_it_too_early(cluster: &mut Cluster) {
 
 // D18: the old copy is in the others' view, with their lock, before anybody shows it what it
 // forgot. Its promises allow that by then, and are no excuse.
-// Faults: S14, R24
+// Faults: F-S14, F-R24
 #[test]
 fn an_old_copy_that_has_caught_up_is_found_out_all_the_same() {
     let (mut cluster, copy) = forgotten_view();
@@ -158,7 +158,7 @@ fn certificate_of(cluster: &Cluster, view: u64, phase: Phase) -> Certificate {
 }
 
 // D18: each kind of binding word, alone and inside other messages.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn every_binding_word_beyond_the_disk_is_noticed() {
     let mut cluster = Cluster::with(4, 1024, small_lease());
@@ -209,7 +209,7 @@ fn every_binding_word_beyond_the_disk_is_noticed() {
 }
 
 // D18, V15: a head whose lock the disk does not hold, though its view is promised.
-// Faults: S14, R24
+// Faults: F-S14, F-R24
 #[test]
 fn a_lock_that_was_claimed_and_is_gone_is_noticed() {
     let mut cluster = Cluster::started(4);
@@ -280,7 +280,7 @@ fn show_everything(cluster: &mut Cluster) {
 
 // D22: the reminders that came with the links are lost, and it says more; by then its latest words
 // stand where the forgotten ones stood, and its STATUS claims as much as they imply.
-// Faults: S14, N02
+// Faults: F-S14, F-N02
 #[test]
 fn an_old_copy_that_missed_the_first_reminder_is_shown_it_again() {
     let (mut cluster, copy) = forgotten_view();
@@ -299,7 +299,7 @@ fn an_old_copy_that_missed_the_first_reminder_is_shown_it_again() {
 }
 
 // D22: the certificates and the opening on a disk outlive the memory of those who remember.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn peers_that_have_restarted_remember_from_their_logs() {
     let mut cluster = Cluster::with(4, 1024, small_lease());
@@ -323,7 +323,7 @@ fn peers_that_have_restarted_remember_from_their_logs() {
 
 // D17, D18: the log says so from then on, also when its beginning is dropped; nobody needs to show
 // it anything again.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn what_was_found_out_outlives_a_restart() {
     let mut cluster = Cluster::with(4, 4, small_lease());

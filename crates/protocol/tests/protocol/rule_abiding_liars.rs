@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 // P6: a client that has a new session for each request, under keys that follow one another, stands
 // before nobody for long. Others would blame the leader for those who wait.
-// Faults: K08
+// Faults: F-K08
 #[test]
 fn a_stream_of_new_sessions_stands_before_nobody_for_long() {
     let tunables = Tunables { in_flight_max: 1, batch_count_max: 4, batch_growth: 1, ..Tunables::default() };
@@ -34,7 +34,7 @@ fn a_stream_of_new_sessions_stands_before_nobody_for_long() {
 // P2, V2: the leader has all requests of a session but the last one, and the others have that one
 // alone. It is ordered in its turn, behind those before it and among many sessions, and nobody is
 // blamed for what its client did.
-// Faults: K07
+// Faults: F-K07
 #[test]
 fn a_request_behind_earlier_ones_of_its_session_blames_nobody() {
     let tunables = Tunables { in_flight_max: 1, batch_count_max: 4, batch_growth: 1, ..Tunables::default() };
@@ -59,7 +59,7 @@ fn a_request_behind_earlier_ones_of_its_session_blames_nobody() {
 
 // V3: a leader whose commits take ever longer, each a little more than those before, is not waited
 // for ever longer.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn slots_that_take_ever_longer_are_not_waited_for_ever_longer() {
     let mut cluster = Cluster::started(4);
@@ -117,14 +117,14 @@ fn hide_behind(filler: &[Request]) {
 }
 
 // P10: a pipeline that is full of blocks with nothing in them excuses nobody.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn a_leader_that_hides_behind_empty_blocks_is_deposed() {
     hide_behind(&[]);
 }
 
 // P11, N17: neither do full blocks in which nothing is new. Repeats are legal, and no work.
-// Faults: L08, L16
+// Faults: F-L08, F-L16
 #[test]
 fn a_leader_that_hides_behind_old_requests_is_deposed() {
     hide_behind(&[request(99, 1, b"ordered long ago")]);
@@ -132,7 +132,7 @@ fn a_leader_that_hides_behind_old_requests_is_deposed() {
 
 // P11, V11: a quorum must suspect a leader. One that serves a single replica well, and makes all
 // others wait, is given up by that one too in the end, and not before.
-// Faults: L16
+// Faults: F-L16
 #[test]
 fn a_leader_that_others_suspect_without_end_is_given_up_by_the_one_it_serves() {
     let mut cluster = Cluster::started(4);
@@ -155,7 +155,7 @@ fn a_leader_that_others_suspect_without_end_is_given_up_by_the_one_it_serves() {
 
 // N9: the leader sends a block to one replica, and its bare header to the others. They ask the
 // leader last.
-// Faults: L09
+// Faults: F-L09
 #[test]
 fn batches_that_a_leader_keeps_back_are_asked_of_the_others() {
     let mut cluster = led_by_the_test(Tunables::default());
@@ -169,7 +169,7 @@ fn batches_that_a_leader_keeps_back_are_asked_of_the_others() {
 
 // C10, B3: while a batch is missing, whoever likes may send others, with thousands of good
 // signatures in each.
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn no_signature_is_checked_in_batches_that_nobody_named() {
     let mut cluster = Cluster::started(4);
@@ -189,7 +189,7 @@ fn no_signature_is_checked_in_batches_that_nobody_named() {
 
 // C5, C10: of two liars one drips single blocks after its turn, and the other one, whose turn it
 // is, sends nothing. They keep nobody behind.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_peer_that_drips_after_its_turn_keeps_no_silent_one_in_its_own() {
     let mut cluster = Cluster::started(7);
@@ -232,7 +232,7 @@ pub(crate) type Late = Rc<RefCell<Vec<(usize, Message)>>>;
 // N13: a liar shows its votes to nobody but a replica that gets each proposal last. That one has a
 // certificate before it could vote, and the two others lack its vote. They have it at once, and
 // wait for no timer.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn whoever_is_overtaken_by_a_certificate_votes_all_the_same() {
     let mut cluster = Cluster::started(4);

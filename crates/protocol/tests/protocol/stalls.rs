@@ -22,7 +22,7 @@ pub(crate) fn blocks_asked(cluster: &Cluster) -> usize {
 
 // C10: with "gone" for an old block a peer would end the state that it sends. A liar needs no more
 // for that than a certificate, be it for a block that was agreed on or for one that never was.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn old_blocks_are_not_asked_for_while_a_state_comes() {
     let mut cluster = fetching_a_state(0);
@@ -39,7 +39,7 @@ fn old_blocks_are_not_asked_for_while_a_state_comes() {
 
 // C5: a stretch of blocks without certificates of their own is longer than any answer, and a later
 // state cannot be had: those who took it have started anew since.
-// Faults: R02
+// Faults: F-R02
 #[test]
 fn a_laggard_crosses_a_long_stretch_without_certificates() {
     let mut cluster = Cluster::with(4, 64, Tunables::default());
@@ -137,7 +137,7 @@ fn whoever_sent_a_missing_block_is_asked_first_for_the_next_one() {
 // C11: two liars among seven, and a third replica that has truly given the blocks up, say "gone"
 // again and again. A state that could not be had is not fetched once more for that: the others have
 // the blocks.
-// Faults: S23
+// Faults: F-S23
 #[test]
 fn liars_beside_one_that_gave_up_its_blocks_keep_no_laggard_from_those_of_the_others() {
     let mut cluster = Cluster::with(7, 64, Tunables::default());
@@ -168,7 +168,7 @@ fn liars_beside_one_that_gave_up_its_blocks_keep_no_laggard_from_those_of_the_ot
 
 // C9, V20: liars have certificates of any number of blocks that were abandoned. The one that the
 // view begins on finds room all the same.
-// Faults: R26
+// Faults: F-R26
 #[test]
 fn the_block_that_a_view_begins_on_is_asked_for_however_many_others_are() {
     let mut cluster = alone();
@@ -202,7 +202,7 @@ fn a_block_that_does_not_come_is_asked_for_ever_more_rarely() {
 // C11, C5: the others had no state for a laggard when it asked, and have given up its blocks. A
 // liar sends these one by one, each just in time, and would keep it from the state that the others
 // have by now for as long as there are blocks.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_liar_that_drips_old_blocks_keeps_no_laggard_from_a_later_state() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());
@@ -280,7 +280,7 @@ fn ordered_beside_a_slow_executor(block_takes_ms: u64) -> u64 {
 }
 
 // E10, N7, V3: they wait for one block at a time, and not for half of what may wait there.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn a_slow_executor_whose_votes_are_needed_has_no_leader_deposed() {
     let blocks = ordered_beside_a_slow_executor(5);
@@ -288,7 +288,7 @@ fn a_slow_executor_whose_votes_are_needed_has_no_leader_deposed() {
 }
 
 // E10, V3: nor for as many as are in flight, which take longer here than a slot may be open.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn an_executor_that_is_very_slow_has_no_leader_deposed_either() {
     let blocks = ordered_beside_a_slow_executor(80);

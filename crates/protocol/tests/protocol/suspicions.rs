@@ -52,7 +52,7 @@ fn work_that_waits_while_f_plus_1_suspect_is_a_reason_after_half_a_window() {
 
 // V8: neither f suspicions nor an idle cluster is enough, and a leader never suspects itself for
 // this reason.
-// Faults: L20
+// Faults: F-L20
 #[test]
 fn f_suspicions_and_idleness_and_leading_are_each_no_reason_to_join() {
     let mut few = work_waits_at_one();
@@ -75,7 +75,7 @@ fn f_suspicions_and_idleness_and_leading_are_each_no_reason_to_join() {
 
 // V8, P2: a liar shows the next leader a request that nobody else has. That makes no idle cluster
 // busy.
-// Faults: L20
+// Faults: F-L20
 #[test]
 fn what_a_liar_relays_to_the_next_leader_is_no_reason_to_join() {
     let mut cluster = settled();
@@ -232,7 +232,7 @@ fn a_proof_against_a_leader_outlasts_a_doubt_that_was_there_before() {
 
 // V2, D8: the view goes on without whoever sits out, until its leader orders nothing more. Then a
 // quorum may need that replica, too.
-// Faults: L05
+// Faults: F-L05
 #[test]
 fn whoever_sits_out_suspects_a_leader_that_has_stopped_to_order_anything() {
     let mut cluster = settled();

@@ -19,7 +19,7 @@ fn promise_before(disk: &[Record], torn: Promise) -> Promise {
 
 // D13, D23: a torn last write that kept only its promise takes the lock back to the one before;
 // behind a whole one the lock stays as high as it was promised, and only its proof has to come.
-// Faults: S06
+// Faults: F-S06
 #[test]
 fn a_promise_whose_write_was_torn_revives_no_lock_and_loses_no_vote() {
     let mut cluster = Cluster::started(4);
@@ -53,7 +53,7 @@ fn a_promise_whose_write_was_torn_revives_no_lock_and_loses_no_vote() {
 
 // D13: of the last write one copy of the promise may be all that is left, so it is promised anew
 // before anything rests on it.
-// Faults: S06, S11
+// Faults: F-S06, F-S11
 #[test]
 fn what_the_disk_holds_is_promised_anew_before_anything_rests_on_it() {
     let mut cluster = Cluster::started(4);
@@ -80,7 +80,7 @@ fn what_the_disk_holds_is_promised_anew_before_anything_rests_on_it() {
 }
 
 // D2, D13: peers show it what it said in an earlier life, which is no leave to say it sooner.
-// Faults: S06
+// Faults: F-S06
 #[test]
 fn what_an_earlier_life_suspected_is_not_said_again_before_the_first_promise() {
     let mut cluster = Cluster::started(4);
@@ -98,7 +98,7 @@ fn what_an_earlier_life_suspected_is_not_said_again_before_the_first_promise() {
 
 // D13, E11: the same where the state is lost too, and the log begins above the block that execution
 // needs next: the lock is the one before, not none at all.
-// Faults: S06, S08
+// Faults: F-S06, F-S08
 #[test]
 fn a_torn_write_beside_a_lost_state_does_not_take_the_lock_back_to_nothing() {
     let mut cluster = three_blocks();
@@ -167,7 +167,7 @@ fn three_blocks() -> Cluster {
 }
 
 // D13, C2: the same where the lock's own block is dropped, since a stable checkpoint covers it.
-// Faults: S06, S08
+// Faults: F-S06, F-S08
 #[test]
 fn a_torn_write_beside_a_lost_state_keeps_a_lock_below_the_stable_checkpoint() {
     let mut cluster = three_blocks();
@@ -183,7 +183,7 @@ fn a_torn_write_beside_a_lost_state_keeps_a_lock_below_the_stable_checkpoint() {
 // D13, D18, D23: where its proof is lost as well, the lock stays, and its own COMMITs up to it are
 // no news. One above it was sent under the promise behind the gap: that write was finished, and
 // what it held is lost.
-// Faults: S06, S08, S14
+// Faults: F-S06, F-S08, F-S14
 #[test]
 fn own_commits_above_the_lock_that_was_taken_back_silence_a_replica() {
     let mut cluster = three_blocks();

@@ -9,7 +9,7 @@ use outvote_types::{
 };
 
 // V1, V9, V11, V18, V20: the next leader takes over quickly after a SIGKILL.
-// Faults: P01
+// Faults: F-P01
 #[test]
 fn the_next_leader_takes_over() {
     let mut cluster = Cluster::started(4);
@@ -43,7 +43,7 @@ fn a_restarted_leader_hands_over() {
 }
 
 // V7, D7: the whole cluster loses power: exactly one view change.
-// Faults: P02
+// Faults: F-P02
 #[test]
 fn a_power_loss_costs_one_view_change() {
     let mut cluster = Cluster::started(4);
@@ -183,7 +183,7 @@ fn no_opening_is_taken_after_a_fast_forward() {
 // Scenario 21. V17: only replica 3 saw the certificate, and what it covers does not reach the new
 // leader from anybody. The leader asks for it, goes on collecting others, and opens the view
 // without it.
-// Faults: R26
+// Faults: F-R26
 #[test]
 fn a_leader_goes_on_without_a_certified_block_that_nobody_supplies() {
     let is_data = |to: usize, message: &Message| to == 1 && matches!(message, Message::Data(_));
@@ -261,7 +261,7 @@ fn alone_in_view_2() -> Cluster {
 }
 
 // Scenario 35: what let the one into its view is lost with a torn write, or rots. D26, V12, T4
-// Faults: S06, S07
+// Faults: F-S06, F-S07
 #[test]
 fn a_view_whose_justification_is_lost_is_left_by_suspicion() {
     for is_torn in [false, true] {
@@ -323,7 +323,7 @@ fn a_suspicion_of_this_view_is_not_lost_behind_one_of_the_next() {
 
 // C7, D23, V17: the next leader's own lock names a block that its disk has lost. It opens nothing
 // on it before it is back.
-// Faults: S07
+// Faults: F-S07
 #[test]
 fn no_view_is_opened_on_a_block_that_its_leader_lost() {
     let mut cluster = Cluster::started(4);

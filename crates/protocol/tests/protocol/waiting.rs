@@ -6,7 +6,7 @@ use outvote_protocol::{Note, Output, Tunables};
 use outvote_types::{BoundedVec, Message};
 
 // P4: the client with the most under way can give up nothing of it, so the next one gives way.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn who_has_nothing_to_give_up_keeps_nobody_out() {
     let mut cluster = Cluster::with(4, 1024, Tunables { pool_requests_max: 10, ..Tunables::default() });
@@ -33,7 +33,7 @@ fn relays_for(message: &Message, client: u8) -> bool {
 // V2, P2: a censor shows the next leader its victim's request before the victim does, or an earlier
 // one that is long done. That replica sees to what its own client asks for all the same: without it
 // there is no quorum against the censor.
-// Faults: L05
+// Faults: F-L05
 #[test]
 fn a_censor_that_relays_its_victims_requests_silences_nobody() {
     for relayed in [2, 1] {
@@ -56,7 +56,7 @@ fn a_censor_that_relays_its_victims_requests_silences_nobody() {
 
 // P1, V2, N17: a replica that has started anew does not know what was ordered before. When its
 // client repeats some of it, the leader orders that once more, or it would be blamed for ever.
-// Faults: K04
+// Faults: F-K04
 #[test]
 fn a_request_that_a_restarted_replica_has_forgotten_blames_nobody() {
     let mut cluster = Cluster::with(4, 1024, Tunables { lease_slots: 4, ..Tunables::default() });
@@ -84,7 +84,7 @@ fn a_request_that_a_restarted_replica_has_forgotten_blames_nobody() {
 // P1: a long relay comes after the STATUS that says its request is committed. The next leader has
 // no use for it: only who leads can order anything again, so it would wait there until the view
 // ends.
-// Faults: N03
+// Faults: F-N03
 #[test]
 fn a_relay_that_comes_late_waits_with_nobody() {
     let mut cluster = Cluster::started(4);
@@ -121,7 +121,7 @@ fn what_a_liar_relays_to_the_next_leader_is_no_work_that_waits() {
 
 // P3, B1: a liar relays request after request to whoever leads next. It fills its own 64 places
 // there, and nobody else's.
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn who_relays_without_end_fills_its_own_places_alone() {
     let mut cluster = Cluster::started(4);

@@ -80,7 +80,7 @@ fn no_frame_is_lost_of_a_peer_that_is_heard_only_while_more_is_looked_at() {
     assert!(heard > 2, "several are checked side by side");
 }
 
-// Faults: R25
+// Faults: F-R25
 #[test]
 fn a_flood_of_jobs_fills_only_the_liars_own_bounded_place() {
     // B2: never more than its byte budget.

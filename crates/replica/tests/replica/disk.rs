@@ -36,7 +36,7 @@ fn is_commit(message: &Message) -> bool {
 }
 
 // D1: it is signed once, and leaves when it may.
-// Faults: P15
+// Faults: F-P15
 #[test]
 fn a_commit_may_be_signed_while_the_disk_writes() {
     let said = |signs_ahead: bool| {
@@ -56,7 +56,7 @@ fn a_commit_may_be_signed_while_the_disk_writes() {
 
 // D17, D18: votes that wait for the disk when their signer is shown that it is an old copy never
 // leave.
-// Faults: S14
+// Faults: F-S14
 #[test]
 fn votes_that_wait_for_the_disk_do_not_outlive_the_right_to_vote() {
     let family = Family::of(4);

@@ -5,7 +5,7 @@ use crate::intake::{frame, give, one};
 use outvote_replica::{Action, Event};
 use outvote_types::{BoundedVec, FromLedger, Message, Sequence, ToLedger};
 
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn state_that_nobody_asked_for_is_dropped() {
     // C10.
@@ -38,7 +38,7 @@ fn state_that_nobody_asked_for_is_dropped() {
 
 // C10: what a peer never answers takes no room from what the others are asked for, however long a
 // transfer goes on.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn a_silent_peer_does_not_keep_the_others_answers_out() {
     let family = Family::of(4);
@@ -66,7 +66,7 @@ fn a_silent_peer_does_not_keep_the_others_answers_out() {
 
 // C10, C6: "gone" ends what a peer was asked for the state, also where no block is wanted from
 // anybody; unasked it is nothing.
-// Faults: R17
+// Faults: F-R17
 #[test]
 fn gone_ends_what_was_asked_for_the_state() {
     let family = Family::of(4);

@@ -10,7 +10,7 @@ fn proposal(propose: Propose) -> Message {
 }
 
 // N8, V4: the batch is named by a header that the leader signed.
-// Faults: L08
+// Faults: F-L08
 #[test]
 fn a_bad_request_inside_a_proposal_is_the_leaders_fault() {
     let family = Family::of(4);
@@ -24,7 +24,7 @@ fn a_bad_request_inside_a_proposal_is_the_leaders_fault() {
 }
 
 // X1, X4, N4: two headers for one slot, seen by two replicas, meet in the echoes of their PREPAREs.
-// Faults: L01
+// Faults: F-L01
 #[test]
 fn an_equivocating_leader_is_caught_by_its_own_signatures() {
     let family = Family::of(4);
@@ -52,7 +52,7 @@ fn a_header_that_no_rule_allows_is_proof_by_itself() {
     assert!(!alone.accused.is_empty());
 }
 
-// Faults: R08
+// Faults: F-R08
 #[test]
 fn a_vote_in_the_name_of_another_moves_nothing() {
     let family = Family::of(4);

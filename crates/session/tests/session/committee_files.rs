@@ -48,7 +48,7 @@ fn a_changed_address_is_no_other_cluster() {
     assert_eq!(file.addresses[2], "replica-2.example.org:4100");
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn an_unknown_key_is_refused_with_a_suggestion() {
     let bad = text().replace("checkpoint_interval", "checkpoint_intervall");
@@ -64,7 +64,7 @@ fn an_unknown_key_is_refused_with_a_suggestion() {
     assert!(said.contains("known keys here are cluster"), "{said}");
 }
 
-// Faults: O03
+// Faults: F-O03
 #[test]
 fn too_few_members_are_refused_with_what_is_needed() {
     for n in 0..4 {
@@ -76,7 +76,7 @@ fn too_few_members_are_refused_with_what_is_needed() {
     assert!(refusal(&cut).contains("at least 4"));
 }
 
-// Faults: M09, M14, O03
+// Faults: F-M09, F-M14, F-O03
 #[test]
 fn duplicate_and_unusable_keys_are_refused_by_member() {
     let mut twice = entries(4);
@@ -95,7 +95,7 @@ fn duplicate_and_unusable_keys_are_refused_by_member() {
     assert!(said.starts_with("committee file, line 31: member 3 repeats a key"), "{said}");
 }
 
-// Faults: O01
+// Faults: F-O01
 #[test]
 fn any_change_of_what_the_cluster_covers_is_noticed() {
     for (from, to) in [
@@ -118,7 +118,7 @@ fn any_change_of_what_the_cluster_covers_is_noticed() {
     assert!(matches!(CommitteeFile::parse(&swapped), Err(CommitteeFileError::OtherCluster { .. })));
 }
 
-// Faults: M14, O16
+// Faults: F-M14, F-O16
 #[test]
 fn wrong_values_name_the_line_and_what_belongs_there() {
     for (from, to, says) in [
@@ -157,7 +157,7 @@ fn a_federated_file_reads_back_the_same_and_names_another_cluster() {
     assert_ne!(federated(4).unwrap().committee.cluster_id(), byzantine.committee.cluster_id());
 }
 
-// Faults: T07
+// Faults: F-T07
 #[test]
 fn an_edited_mode_is_named_with_what_it_was() {
     let says = |from: &str, to: &str, text: String| {
@@ -170,7 +170,7 @@ fn an_edited_mode_is_named_with_what_it_was() {
     says("federated", "byzantine", federated(3).unwrap().to_toml());
 }
 
-// Faults: M14
+// Faults: F-M14
 #[test]
 fn junk_never_panics() {
     let text = text();

@@ -18,7 +18,7 @@ fn invalid(ticket: Ticket) -> ToClient {
 
 // R3: replicas name a nonce, and may be late. A request that is executed would be called invalid,
 // and submitted anew.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn what_is_said_late_of_an_invalid_request_is_not_taken_for_a_word_on_the_next_one() {
     let mut cluster = Cluster::new(4);
@@ -163,7 +163,7 @@ fn only_of_what_a_quorum_was_asked_for_and_does_not_know_is_the_outcome_gone() {
 
 // E6: where others have taken all the room (E3), a leader that turns the order round would have
 // each request wait for its own clock.
-// Faults: K05
+// Faults: F-K05
 #[test]
 fn what_found_no_room_to_be_held_comes_right_behind_the_one_that_was_missing() {
     let mut cluster = Cluster::new(4);
@@ -188,7 +188,7 @@ fn what_found_no_room_to_be_held_comes_right_behind_the_one_that_was_missing() {
 }
 
 // R4: "busy" is believed of whoever says it.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_liar_that_is_busy_ever_anew_makes_nobody_elses_pauses_longer() {
     let cluster = Cluster::new(4);

@@ -9,7 +9,7 @@ use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ToClie
 use outvote_types::{Answer, Blob, BoundedVec, Nonce, ReplicaId, Reply, Request, ResultKind, Sequence, View};
 
 // R2, Q2: two different members, never one twice.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn two_equal_signed_results_commit_and_one_does_not() {
     let mut cluster = Cluster::new(4);
@@ -29,7 +29,7 @@ fn two_equal_signed_results_commit_and_one_does_not() {
     assert_eq!(session.seen(), block.header.sequence);
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_liar_cannot_make_a_false_commit_or_change_an_answer() {
     let mut cluster = Cluster::new(4);
@@ -54,7 +54,7 @@ fn a_liar_cannot_make_a_false_commit_or_change_an_answer() {
     assert_eq!(committed.answer(), Some(&answer("done")));
 }
 
-// Faults: R20, R08
+// Faults: F-R20, F-R08
 #[test]
 fn a_reply_in_the_name_of_another_or_with_a_bad_signature_is_distrusted() {
     let mut cluster = Cluster::new(4);
@@ -87,7 +87,7 @@ fn falsify(result: &mut ProvenResult, change: impl FnOnce(&mut OperationOutcome)
 }
 
 // R2: the path must lead to the root that was signed.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_result_that_the_signed_root_does_not_cover_is_distrusted() {
     let mut cluster = Cluster::new(4);
@@ -102,7 +102,7 @@ fn a_result_that_the_signed_root_does_not_cover_is_distrusted() {
 
 // R2: that one replica's proof was good says nothing of another's; and a result that is true proves
 // nothing beside one that is not.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn each_replicas_proof_is_checked_and_stands_for_all_results_that_come_with_it() {
     let mut cluster = Cluster::new(4);
@@ -141,7 +141,7 @@ fn two_in_flight(cluster: &Cluster) -> (Session, Request) {
 }
 
 // R2: also where the answer before it was the proven one.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn an_answer_that_does_not_match_its_digest_is_distrusted() {
     let mut cluster = Cluster::new(4);
@@ -155,7 +155,7 @@ fn an_answer_that_does_not_match_its_digest_is_distrusted() {
 }
 
 // R2: what came of a request is weighed as a whole.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_part_of_what_came_of_an_envelope_is_no_outcome() {
     let mut cluster = Cluster::new(4);
@@ -176,7 +176,7 @@ fn a_part_of_what_came_of_an_envelope_is_no_outcome() {
 }
 
 // R3: rejected only with a reason that `f + 1` replicas gave.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_refusal_of_one_is_nothing_and_of_two_is_a_rejection_with_the_reason() {
     // E2: also where the application's word is one that replicas have for bytes that are no
@@ -198,7 +198,7 @@ fn a_refusal_of_one_is_nothing_and_of_two_is_a_rejection_with_the_reason() {
 }
 
 // E5: whether replicas say so of the request itself, or name the one that was executed.
-// Faults: K03
+// Faults: F-K03
 #[test]
 fn a_reused_nonce_is_a_rejection_and_never_another_requests_answer() {
     let mut cluster = Cluster::new(4);
@@ -223,7 +223,7 @@ fn a_reused_nonce_is_a_rejection_and_never_another_requests_answer() {
 
 // E4, E5: of what was executed long ago replicas remember too little to call the nonce reused. It
 // would be pending for ever, and so would all that is submitted after it.
-// Faults: K03
+// Faults: F-K03
 #[test]
 fn a_program_that_another_one_left_far_behind_is_told_and_goes_on_where_the_session_stands() {
     let mut cluster = Cluster::new(4);
@@ -281,7 +281,7 @@ fn a_held_result_is_waited_out_and_a_duplicate_asks_for_the_original() {
 }
 
 // R2: sequence, block and result root agree, or the words do not add up.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn words_on_different_blocks_or_roots_do_not_add_up() {
     let mut cluster = Cluster::new(4);
@@ -349,7 +349,7 @@ fn another_clusters_replica_is_named() {
     assert_eq!(distrusted(&session.drain()), [2]);
 }
 
-// Faults: R07
+// Faults: F-R07
 #[test]
 fn a_reply_signed_for_another_cluster_is_worth_nothing() {
     let mut cluster = Cluster::new(4);

@@ -66,7 +66,7 @@ fn a_request_goes_to_all_when_half_the_patience_is_gone() {
 
 // R4: requests run in their order, so repeating the late ones helps nobody and keeps slow replicas
 // slow.
-// Faults: K11
+// Faults: F-K11
 #[test]
 fn of_many_requests_the_earliest_are_sent_again_and_the_others_as_these_end() {
     let mut cluster = Cluster::new(4);
@@ -279,7 +279,7 @@ fn a_replica_that_stays_busy_is_left_in_peace() {
     assert!((8..150).contains(&times), "asked {times} times");
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_liars_busy_delays_nothing_for_long() {
     let cluster = Cluster::new(4);

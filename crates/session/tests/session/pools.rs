@@ -152,7 +152,7 @@ pub(crate) fn answered(outputs: &[Output]) -> Vec<Option<Answered>> {
         .collect()
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_receipt_is_built_from_two_matching_parts_and_not_from_a_liars() {
     let mut cluster = Cluster::new(4);
@@ -189,7 +189,7 @@ fn a_receipt_is_built_from_two_matching_parts_and_not_from_a_liars() {
 }
 
 // B3: each time all parts that are here are judged, with dozens of signatures.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_replica_that_sends_parts_of_a_receipt_ever_anew_has_them_judged_once() {
     let mut cluster = Cluster::new(4);
@@ -211,7 +211,7 @@ fn a_replica_that_sends_parts_of_a_receipt_ever_anew_has_them_judged_once() {
     assert_eq!((0..9).map(|_| tell(3, "a lie")).max(), Some(judged));
 }
 
-// Faults: M01
+// Faults: F-M01
 #[test]
 fn junk_from_a_replica_changes_nothing() {
     let cluster = Cluster::new(4);
@@ -313,7 +313,7 @@ fn what_is_taken_up_again_reports_no_second_outcome() {
 
 // R2, R3: one may lie; where more contradict each other, nothing that is waited for brings an
 // outcome.
-// Faults: P08
+// Faults: F-P08
 #[test]
 fn replicas_that_contradict_each_other_more_than_liars_can_are_noticed() {
     let mut cluster = Cluster::new(4);

@@ -9,7 +9,7 @@ use outvote_types::{Nonce, ReplicaId, Sequence};
 use std::sync::Arc;
 
 // R7: each answer names its sequence, the reader demands a minimum, and `f + 1` must agree.
-// Faults: K16, L15
+// Faults: F-K16, F-L15
 #[test]
 fn two_equal_signed_answers_new_enough_settle_a_question() {
     let cluster = Cluster::new(4);
@@ -36,7 +36,7 @@ fn two_equal_signed_answers_new_enough_settle_a_question() {
     assert_eq!(settled.proof.len(), 2);
 }
 
-// Faults: K16
+// Faults: F-K16
 #[test]
 fn answers_to_another_question_settle_nothing() {
     let cluster = Cluster::new(4);
@@ -65,7 +65,7 @@ fn an_answer_in_anothers_name_does_not_count() {
 }
 
 // R7: a linearizable read is an ordered operation.
-// Faults: K16, L15
+// Faults: F-K16, F-L15
 #[test]
 fn a_question_without_agreement_is_ordered() {
     let mut cluster = Cluster::new(4);

@@ -104,7 +104,7 @@ fn a_held_operations_receipt_shows_the_block_that_released_it() {
 }
 
 // R5, R6: no digest, path or signature of a receipt is decoration.
-// Faults: M05
+// Faults: F-M05
 #[test]
 fn every_hexadecimal_digit_matters() {
     for (cluster, receipt) in [example(), released_example()] {
@@ -134,7 +134,7 @@ fn is_in_hexadecimal_run(text: &str, place: usize) -> bool {
     end - start >= 64
 }
 
-// Faults: M19
+// Faults: F-M19
 #[test]
 fn no_changed_character_gives_another_verdict() {
     let (cluster, receipt) = released_example();
@@ -162,7 +162,7 @@ fn no_changed_character_gives_another_verdict() {
     }
 }
 
-// Faults: M05, M06, M09
+// Faults: F-M05, F-M06, F-M09
 #[test]
 fn upper_case_unknown_missing_and_repeated_fields_are_refused() {
     let (cluster, receipt) = example();
@@ -179,7 +179,7 @@ fn upper_case_unknown_missing_and_repeated_fields_are_refused() {
     assert!(matches!(read(&newer, &cluster), Err(ReceiptError::OtherFormat(_))));
 }
 
-// Faults: R12
+// Faults: F-R12
 #[test]
 fn one_signature_more_or_less_is_refused() {
     let (cluster, receipt) = example();
@@ -206,7 +206,7 @@ fn one_signature_more_or_less_is_refused() {
     refused(&more);
 }
 
-// Faults: R07
+// Faults: F-R07
 #[test]
 fn another_committee_refuses_it() {
     let (cluster, receipt) = example();
@@ -228,7 +228,7 @@ fn a_refused_operation_has_a_receipt_that_says_so() {
     assert_eq!((verdict.kind, verdict.answer), (ResultKind::Refused, no));
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_liars_parts_are_passed_over() {
     let mut cluster = Cluster::new(4);
@@ -259,7 +259,7 @@ fn a_liars_parts_are_passed_over() {
 }
 
 // R6: a path may begin at another leaf than it says, if it says so of the number of leaves, too.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn no_single_replica_says_which_operation_of_a_block_it_is() {
     let mut cluster = Cluster::new(4);

@@ -20,7 +20,7 @@ fn verdict(case: &Case) -> Option<Verdict> {
 }
 
 // R5, R6
-// Faults: M05, M06, M12, R09, R12
+// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
 fn every_vector_has_its_verdict() {
     let all = cases::all();

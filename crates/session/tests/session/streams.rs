@@ -66,7 +66,7 @@ fn blocks_come_in_order_once_two_replicas_show_them_alike() {
     assert_eq!(follower.next(), Sequence(7));
 }
 
-// Faults: K12
+// Faults: F-K12
 #[test]
 fn a_follower_resumes_at_its_cursor() {
     let mut cluster = Cluster::new(4);
@@ -84,7 +84,7 @@ fn a_follower_resumes_at_its_cursor() {
     assert_eq!(blocks(follower.drain()).len(), 2, "earlier blocks are passed over");
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_changed_payload_is_noticed_and_outvoted() {
     let mut cluster = Cluster::new(4);
@@ -237,7 +237,7 @@ fn what_is_taken_is_acknowledged_to_those_who_send() {
     )));
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_slow_consumer_is_not_buried_by_a_replica_that_goes_ahead() {
     let mut cluster = Cluster::new(4);
@@ -258,7 +258,7 @@ fn a_slow_consumer_is_not_buried_by_a_replica_that_goes_ahead() {
     assert_eq!(followed(&follower.drain()), [2], "in the place of the one that is gone");
 }
 
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_block_that_never_becomes_whole_is_noticed() {
     let mut cluster = Cluster::new(4);
@@ -276,7 +276,7 @@ fn a_block_that_never_becomes_whole_is_noticed() {
 }
 
 // B1: what one replica may make a follower hold is bounded in bytes, too.
-// Faults: R20
+// Faults: F-R20
 #[test]
 fn a_block_without_end_is_cut_off() {
     let mut cluster = Cluster::new(4);

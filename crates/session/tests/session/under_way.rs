@@ -10,7 +10,7 @@ use outvote_types::{Nonce, ReplicaId, View};
 use std::sync::Arc;
 
 // P5: refused early, users slow down, and are as fast as before when there is room again.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn full_replicas_halve_what_a_session_has_under_way_and_a_single_liar_does_not() {
     let mut cluster = Cluster::new(4);
@@ -45,7 +45,7 @@ fn full_replicas_halve_what_a_session_has_under_way_and_a_single_liar_does_not()
 }
 
 // P5: told in time, users slow down before anything is refused.
-// Faults: X08, R20
+// Faults: F-X08, F-R20
 #[test]
 fn crowded_replicas_halve_what_a_session_has_under_way_and_a_single_liar_does_not() {
     let mut cluster = Cluster::new(4);
@@ -83,7 +83,7 @@ fn crowded_replicas_halve_what_a_session_has_under_way_and_a_single_liar_does_no
 
 // P5: a few keys that make much wait do not stop others who have little under way, and what was
 // said long ago counts no more.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn a_crowd_takes_no_session_below_what_it_began_with_and_is_forgotten() {
     let mut cluster = Cluster::new(4);
@@ -109,7 +109,7 @@ fn a_crowd_takes_no_session_below_what_it_began_with_and_is_forgotten() {
 
 // P5: whoever was refused something finds back to what everybody begins with, also while much
 // waits.
-// Faults: X08, K11
+// Faults: F-X08, F-K11
 #[test]
 fn a_session_that_was_refused_is_not_kept_below_new_ones_by_a_crowd() {
     let mut cluster = Cluster::new(4);
@@ -158,7 +158,7 @@ fn a_new_session_begins_with_four_requests_and_has_two_more_for_each_that_ends()
 
 // R4, P5: patience with replicas begins when they have a request. What waits for its turn is left
 // alone: of a crowd that asks for more than there is, tens of thousands wait so.
-// Faults: X08
+// Faults: F-X08
 #[test]
 fn what_waits_for_its_turn_wakes_nobody_and_has_all_its_patience_left() {
     let mut cluster = Cluster::new(4);

@@ -65,7 +65,7 @@ fn names(records: &[Record]) -> Vec<u16> {
     named(records).into_iter().map(|(id, _)| id).collect()
 }
 
-// Faults: R22
+// Faults: F-R22
 #[test]
 fn two_certificates_of_one_slot_name_who_signed_both() {
     let first = Record::Certificate(certificate(Phase::Commit, 0, 3, 1, &[0, 1, 2]));
@@ -78,7 +78,7 @@ fn two_certificates_of_one_slot_name_who_signed_both() {
     assert_eq!(names(&[first, same, phase, slot]), [] as [u16; 0]);
 }
 
-// Faults: R22
+// Faults: F-R22
 #[test]
 fn a_head_below_a_commit_of_an_earlier_view_names_its_signer() {
     let commit = Record::Certificate(certificate(Phase::Commit, 0, 3, 1, &[0, 1, 2]));
@@ -91,7 +91,7 @@ fn a_head_below_a_commit_of_an_earlier_view_names_its_signer() {
     assert_eq!(names(&[opened, later]), [] as [u16; 0]);
 }
 
-// Faults: R22
+// Faults: F-R22
 #[test]
 fn a_forged_signature_names_nobody() {
     let first = certificate(Phase::Commit, 0, 3, 1, &[0, 1, 2]);
@@ -103,7 +103,7 @@ fn a_forged_signature_names_nobody() {
     assert_eq!(names(&[Record::Certificate(first), Record::Certificate(second)]), [2]);
 }
 
-// Faults: R22
+// Faults: F-R22
 #[test]
 fn forks_name_their_makers_and_nobody_else() {
     let games =

@@ -60,7 +60,7 @@ fn under_a_refuser(is_deaf: bool) -> (World, u64) {
 
 /// A leader's vote for a checkpoint is one of four: without it the others have their quorum, and
 /// nothing waits. C1
-// Faults: L18
+// Faults: F-L18
 #[test]
 fn a_leader_that_signs_no_checkpoint_is_not_missed() {
     let (world, _) = under_a_refuser(false);
@@ -73,7 +73,7 @@ fn a_leader_that_signs_no_checkpoint_is_not_missed() {
 
 /// One that hears of none comes to the end of its own window, where it may propose no more. Whoever
 /// waits deposes it. C2, V6
-// Faults: L18
+// Faults: F-L18
 #[test]
 fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
     let (mut world, longest_us) = under_a_refuser(true);
@@ -88,7 +88,7 @@ fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
 /// While a correct replica is away, a liar votes for each block, and sends no COMMIT and no data.
 /// So each view leaves certified blocks that nobody agrees on, more than are fetched one by one as
 /// a rule, and the liar never says that it has no range of them either. N7, C9, D23
-// Faults: R31
+// Faults: F-R31
 #[test]
 fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
     let liars = vec![(id(3), Behaviour::Honest)];
@@ -136,7 +136,7 @@ fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
 /// The leader dies with a request that all others got at the same microsecond; their timers run
 /// alike, every message takes as long as any other, and so all of them suspect at once. V1, V6, V8,
 /// T4
-// Faults: C09
+// Faults: F-C09
 #[test]
 fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
     for n in [4, 7, 10] {
@@ -179,7 +179,7 @@ fn voters(world: &World, index: usize) -> BTreeSet<ReplicaId> {
 
 /// Whatever an observer says, it has no vote: no certificate names it, and where it would be needed
 /// there is none. Q1, Q4, D17
-// Faults: R28
+// Faults: F-R28
 #[test]
 fn an_observer_that_lies_is_part_of_no_quorum() {
     for behaviour in Behaviour::ALL {

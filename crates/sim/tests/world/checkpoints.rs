@@ -36,7 +36,7 @@ fn a_laggard_gives_up_a_transfer_that_nobody_can_finish_and_goes_on_by_blocks() 
 }
 
 /// C6: a process that finds half a state asks for the rest before it does anything else.
-// Faults: P13
+// Faults: F-P13
 #[test]
 fn a_transfer_that_a_crash_interrupted_goes_on_at_once() {
     let mut world = a_transfer_that_nobody_can_finish();
@@ -49,7 +49,7 @@ fn a_transfer_that_a_crash_interrupted_goes_on_at_once() {
 
 /// C6, D5: where blocks are given up, the last stable checkpoint outlives the processes that took
 /// it.
-// Faults: X05
+// Faults: F-X05
 #[test]
 fn a_laggard_fetches_the_state_from_replicas_that_have_all_restarted() {
     let mut world = all_who_have_the_state_restart();

@@ -45,7 +45,7 @@ fn all_vote(world: &mut World, whose_vote_counts: usize) {
     assert!((0..4).all(|index| !status(world, index).observer));
 }
 
-// Faults: S07
+// Faults: F-S07
 /// Scenario 51. D23, C9
 #[test]
 fn blocks_that_rot_in_the_middle_of_one_log_come_from_the_others() {
@@ -62,7 +62,7 @@ fn blocks_that_rot_in_the_middle_of_one_log_come_from_the_others() {
     }
 }
 
-// Faults: S07
+// Faults: F-S07
 /// Scenario 51: every single record of a log is lost in turn; the replica votes again each time.
 /// D23
 #[test]
@@ -92,7 +92,7 @@ fn whichever_record_rots_the_replica_comes_back_and_votes() {
     assert!(count > 20, "only {count} records");
 }
 
-// Faults: S07
+// Faults: F-S07
 /// Scenario 51: without the proof of its lock a replica stays out of the change of view, and with
 /// it it is back. D23, V14
 #[test]
@@ -124,7 +124,7 @@ fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
     all_vote(&mut world, 3);
 }
 
-// Faults: S24
+// Faults: F-S24
 /// Scenario 51: every log is damaged, each in other places, and each block and each proof is left
 /// in one of them. D23, C9
 #[test]
@@ -153,7 +153,7 @@ fn what_rotted_in_all_logs_and_is_left_in_one_each_is_brought_together() {
     }
 }
 
-// Faults: S25
+// Faults: F-S25
 /// Scenario 51: a block that no log has any more is named by all, and nobody goes on without it.
 /// D25
 #[test]
@@ -186,7 +186,7 @@ fn a_block_that_is_lost_everywhere_stops_all_and_is_named() {
     }
 }
 
-// Faults: S24
+// Faults: F-S24
 /// Scenario 51: the one log that still has an old block has holes above it, or on both sides. The
 /// block outlives the changes of view after the restart, and is handed on. D23, D25
 #[test]
@@ -228,7 +228,7 @@ fn the_last_copy_of_an_old_block_is_not_forgotten_below_a_hole() {
     }
 }
 
-// Faults: S25
+// Faults: F-S25
 /// Scenario 51: a lock whose proof nobody has is kept all the same; no view opens below it. D23,
 /// D21
 #[test]

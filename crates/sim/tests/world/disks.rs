@@ -12,7 +12,7 @@ use outvote_types::{
     Block, BoundedVec, Data, Digest, Epoch, Fetch, Header, Rank, Sequence, Signature, Signed, View, WallTime,
 };
 
-// Faults: S01
+// Faults: F-S01
 #[test]
 fn a_failed_flush_stops_the_replica_and_nothing_is_lost() {
     let mut world = cluster(4);
@@ -28,7 +28,7 @@ fn a_failed_flush_stops_the_replica_and_nothing_is_lost() {
     converges(&mut world);
 }
 
-// Faults: S02
+// Faults: F-S02
 #[test]
 fn a_full_disk_stops_its_replica_until_there_is_space() {
     let mut world = cluster(4);
@@ -44,7 +44,7 @@ fn a_full_disk_stops_its_replica_until_there_is_space() {
     converges(&mut world);
 }
 
-// Faults: S07
+// Faults: F-S07
 #[test]
 fn a_record_that_rots_in_the_middle_of_the_log_is_repaired_from_peers() {
     let mut repaired = 0;
@@ -68,7 +68,7 @@ fn a_record_that_rots_in_the_middle_of_the_log_is_repaired_from_peers() {
 
 /// D1: peers send the lock's block again, and COMMIT for it leaves only once it is on this disk
 /// again.
-// Faults: S07
+// Faults: F-S07
 #[test]
 fn a_block_that_rotted_is_durable_again_before_commit_rests_on_it() {
     let mut world = cluster(4);
@@ -111,7 +111,7 @@ fn a_block_that_only_the_log_has_is_found_for_peers() {
     assert!(matches!(machine.serve(&fetch), Some(Data::Gone { .. })), "the log has dropped it");
 }
 
-// Faults: S24
+// Faults: F-S24
 #[test]
 fn records_rot_on_all_disks_at_once_and_all_come_back() {
     for seed in 0..10 {
@@ -129,7 +129,7 @@ fn records_rot_on_all_disks_at_once_and_all_come_back() {
     }
 }
 
-// Faults: S06
+// Faults: F-S06
 #[test]
 fn any_part_of_a_write_may_have_arrived_when_power_fails() {
     for step in 0..40u64 {
@@ -165,7 +165,7 @@ fn a_commit_of_the_state_under_way_survives_every_other_power_failure() {
     assert_eq!(found, [1, 1, 2]);
 }
 
-// Faults: S15
+// Faults: F-S15
 #[test]
 fn a_slow_disk_does_not_slow_the_others() {
     let mut world = cluster(4);
@@ -174,7 +174,7 @@ fn a_slow_disk_does_not_slow_the_others() {
     assert_eq!(top_view(&world), 0);
 }
 
-// Faults: S17
+// Faults: F-S17
 #[test]
 fn a_peer_that_cannot_read_its_disk_is_not_waited_for() {
     let mut world = with(Plan::with_checkpoints(9, 4, 4));
@@ -187,7 +187,7 @@ fn a_peer_that_cannot_read_its_disk_is_not_waited_for() {
     converges(&mut world);
 }
 
-// Faults: S09, S10
+// Faults: F-S09, F-S10
 #[test]
 fn a_write_that_lands_nowhere_or_elsewhere_does_no_harm() {
     for step in 0..40u64 {
@@ -205,7 +205,7 @@ fn a_write_that_lands_nowhere_or_elsewhere_does_no_harm() {
     }
 }
 
-// Faults: S25
+// Faults: F-S25
 #[test]
 fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
     let mut plan = Plan::with_checkpoints(10, 4, 64);
@@ -241,7 +241,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
     is_sound(&world);
 }
 
-// Faults: S24, S25
+// Faults: F-S24, F-S25
 #[test]
 fn beyond_the_bound_all_is_repaired_or_named_and_nothing_diverges() {
     let options = Options { seeds: 60, mode: Mode::BeyondBound, replicas: Some(4), ..Options::default() };
@@ -267,7 +267,7 @@ fn promise(counter: u64, sequence: u64) -> Record {
 // D13, D23: old damage does not bind a replica to a lock that nobody ever acted upon: what was
 // promised before the torn write is known. Where two logs of four had any, and the power failed,
 // nothing was agreed on ever after (seed 1712430).
-// Faults: S06, S07
+// Faults: F-S06, F-S07
 #[test]
 fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
     let torn = |rots: u64| {

@@ -9,7 +9,7 @@ fn trusting(replicas: usize) -> World {
     with(Plan { trust: Trust::Federated, ..Plan::quiet(1, replicas) })
 }
 
-// Faults: T08
+// Faults: F-T08
 #[test]
 fn a_majority_is_enough_and_less_is_not() {
     for replicas in 1..=7 {
@@ -32,7 +32,7 @@ fn a_majority_is_enough_and_less_is_not() {
 }
 
 /// A follower needs nothing but its disk to vote again where it was.
-// Faults: T01
+// Faults: F-T01
 #[test]
 fn a_replica_that_comes_back_changes_no_leader() {
     for replicas in [2, 3, 5] {
@@ -59,7 +59,7 @@ fn nobody_prepares_but_the_leader() {
 }
 
 /// A replica that was away while others forgot what it lacks takes a state, and goes on from there.
-// Faults: T09
+// Faults: F-T09
 #[test]
 fn a_laggard_takes_a_state_and_has_no_hole() {
     let mut plan = Plan::with_checkpoints(11, 3, 8);
@@ -76,7 +76,7 @@ fn a_laggard_takes_a_state_and_has_no_hole() {
     commits(&mut world, 5);
 }
 
-// Faults: T10
+// Faults: F-T10
 #[test]
 fn a_short_campaign_of_one_to_seven_finds_nothing() {
     for seed in 0..84 {

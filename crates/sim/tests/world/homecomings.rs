@@ -11,7 +11,7 @@ const MISSED: u64 = 110;
 /// the state consists of, sends no part of it, and says of the blocks that they are gone. A
 /// transfer comes to nothing, and then the blocks bring the laggard back, without which nothing is
 /// agreed on. C11
-// Faults: R32, R17
+// Faults: F-R32, F-R17
 #[test]
 fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
     let mut plan = Plan::with_checkpoints(33, 4, 4);
@@ -41,7 +41,7 @@ fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
 /// the blocks that only the liar has certificates of, and these are all that the absent one is
 /// shown at first: as many as it can look for at a time. It finds the block that the view begins on
 /// all the same. Then that liar leads, and orders nothing more. C9, V20, V2
-// Faults: R32, R26
+// Faults: F-R32, F-R26
 #[test]
 fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     let mut plan = Plan::quiet(34, 4);
@@ -76,7 +76,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
 }
 
 /// What seeds draw of this kind.
-// Faults: R31, R32
+// Faults: F-R31, F-R32
 #[test]
 fn seeds_in_which_somebody_is_away_for_long_are_survived() {
     for behaviour in [Behaviour::Hoard, Behaviour::Omit] {

@@ -69,7 +69,7 @@ fn says(checkers: &mut Checkers, by: usize, message: &Message) {
 }
 
 /// B2: a leader of another view, or one that equivocates, has nobody write what it likes.
-// Faults: R25, L01
+// Faults: F-R25, F-L01
 #[test]
 fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
     let written = |block: &Block| vec![Record::Block(Arc::new(block.clone()))];
@@ -194,7 +194,7 @@ fn a_vote_that_was_counted_and_never_cast_is_seen() {
 }
 
 /// W1
-// Faults: C02
+// Faults: F-C02
 #[test]
 fn a_block_that_is_no_later_than_its_parent_is_seen() {
     for (time, expected) in [(8, 0), (7, 1), (6, 1)] {
@@ -212,7 +212,7 @@ fn a_block_that_is_no_later_than_its_parent_is_seen() {
 }
 
 /// B3: a node would not hear it any more.
-// Faults: R08
+// Faults: F-R08
 #[test]
 fn bad_signatures_of_somebody_correct_are_seen() {
     let mut world = cluster(4);
@@ -250,7 +250,7 @@ fn a_state_that_differs_between_two_checkpoints_is_seen() {
 }
 
 /// A cluster that has done all that it was asked for has to show that it can do more.
-// Faults: N18
+// Faults: F-N18
 #[test]
 fn a_cluster_that_cannot_go_on_is_seen_though_all_work_is_done() {
     let mut world = cluster(4);

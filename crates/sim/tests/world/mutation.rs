@@ -7,7 +7,7 @@ use outvote_sim::campaign::cores;
 use outvote_sim::mutation::{Game, Options, campaign, kit, play};
 use std::collections::BTreeSet;
 
-// Faults: R03, R05, R06, R12, R13, R26, L01, L02, L07, L11
+// Faults: F-R03, F-R05, F-R06, F-R12, F-R13, F-R26, F-L01, F-L02, F-L07, F-L11
 #[test]
 fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
     let options = Options { replicas: None, first_seed: 0, count: Some(2_500), time: None, jobs: cores() };
@@ -26,7 +26,7 @@ fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
     assert!(unknown.is_empty(), "{unknown:?}");
 }
 
-// Faults: R05
+// Faults: F-R05
 #[test]
 fn a_seed_plays_the_same_game_again() {
     for seed in 0..20 {

@@ -8,7 +8,7 @@ use outvote_sim::{Fault, Kind, Plan, Verdict, World};
 use outvote_types::View;
 
 /// Scenario 23. D3, D7
-// Faults: R24, S06
+// Faults: F-R24, F-S06
 #[test]
 fn a_crash_at_any_moment_leads_to_no_second_vote() {
     for step in 0..60u64 {
@@ -22,7 +22,7 @@ fn a_crash_at_any_moment_leads_to_no_second_vote() {
 
 /// Scenario 23: the power fails after each single record of the log, with more that was signed or
 /// written and not flushed. D3, D7
-// Faults: R24
+// Faults: F-R24
 #[test]
 fn a_crash_after_any_record_of_the_log_leads_to_no_second_vote() {
     for (victim, torn_writes) in [(0, false), (0, true), (1, false), (1, true)] {
@@ -46,7 +46,7 @@ fn a_crash_after_any_record_of_the_log_leads_to_no_second_vote() {
 }
 
 /// Scenario 24. D7, D9, V7
-// Faults: P02, P06
+// Faults: F-P02, F-P06
 #[test]
 fn half_of_the_cluster_all_of_it_and_one_after_the_other_restart() {
     let mut world = cluster(4);
@@ -61,7 +61,7 @@ fn half_of_the_cluster_all_of_it_and_one_after_the_other_restart() {
 }
 
 /// Scenario 35. D2, T4
-// Faults: P13
+// Faults: F-P13
 #[test]
 fn a_suspicion_certificate_outlives_the_power() {
     let mut world = cluster(4);
@@ -96,7 +96,7 @@ fn a_suspicion_certificate_outlives_the_power() {
 }
 
 /// Scenario 36. D7, D9
-// Faults: R24
+// Faults: F-R24
 #[test]
 fn stopping_starting_and_killing_leads_to_no_second_prepare() {
     for step in 0..20u64 {
@@ -127,7 +127,7 @@ fn a_leader_that_restarts_hands_over_at_once() {
 }
 
 /// D10: the others do not even have to miss it.
-// Faults: P10
+// Faults: F-P10
 #[test]
 fn a_leader_that_stops_in_order_hands_over_before_it_is_gone() {
     let mut world = cluster(4);
@@ -146,7 +146,7 @@ fn a_leader_that_stops_in_order_hands_over_before_it_is_gone() {
 
 /// D28: a leader whose disk hangs hands over, and is a replica like any other once its disk has
 /// finished.
-// Faults: S16
+// Faults: F-S16
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
     let mut world = cluster(4);
@@ -176,7 +176,7 @@ fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
 
 /// D28: nobody else misses anything when a leader's disk hangs in the middle of its lease, so it
 /// has to find out by itself.
-// Faults: S16
+// Faults: F-S16
 #[test]
 fn a_leader_whose_flush_never_returns_finds_out_and_hands_over() {
     let mut world = cluster(4);
@@ -195,7 +195,7 @@ fn a_leader_whose_flush_never_returns_finds_out_and_hands_over() {
 
 /// D10, V18: a farewell at any moment, of a leader that is just opening its view, too, is no second
 /// word of it.
-// Faults: P10, P13
+// Faults: F-P10, F-P13
 #[test]
 fn a_leader_that_stops_at_any_moment_of_a_change_of_view_opens_it_once_at_most() {
     for step in 0..60u64 {
@@ -216,7 +216,7 @@ fn a_leader_that_stops_at_any_moment_of_a_change_of_view_opens_it_once_at_most()
 }
 
 /// Scenario 46. X2, X3
-// Faults: P13
+// Faults: F-P13
 #[test]
 fn a_leader_that_crashes_between_opening_and_flush_is_not_accused() {
     for step in 0..25u64 {
@@ -289,7 +289,7 @@ fn a_status_and_a_reply_that_outran_the_disk_silence_nobody() {
 }
 
 /// Scenario 48. V7, D7, T1
-// Faults: P02
+// Faults: F-P02
 #[test]
 fn a_power_loss_of_the_whole_cluster_costs_one_change_of_the_view() {
     let mut world = cluster(4);
@@ -306,7 +306,7 @@ fn a_power_loss_of_the_whole_cluster_costs_one_change_of_the_view() {
 
 /// Scenario 49, with the tests of that name in the storage crate (the pair of promises in one
 /// write) and in ring 1 (epochs). D13, D15
-// Faults: S06
+// Faults: F-S06
 #[test]
 fn torn_groups_at_power_loss_leave_no_lock_without_its_block() {
     for step in 0..30u64 {

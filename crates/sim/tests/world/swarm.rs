@@ -13,7 +13,7 @@ fn struck(seed: u64, faults: Vec<(u64, Fault)>) -> Plan {
     plan
 }
 
-// Faults: P03
+// Faults: F-P03
 #[test]
 fn a_leader_may_die_at_every_step_of_the_protocol() {
     let mut deaths = 0;
@@ -31,7 +31,7 @@ fn a_leader_may_die_at_every_step_of_the_protocol() {
     assert!(deaths >= 20, "only {deaths} deaths: the steps are not taken");
 }
 
-// Faults: P13, S22, S23
+// Faults: F-P13, F-S22, F-S23
 #[test]
 fn anybody_may_die_while_a_view_changes_or_a_state_is_fetched() {
     let kinds = [Kind::Suspect, Kind::Timeout, Kind::ViewChange, Kind::NewView, Kind::Fetch, Kind::Data];
@@ -57,7 +57,7 @@ fn anybody_may_die_while_a_view_changes_or_a_state_is_fetched() {
     assert!(deaths >= 12, "only {deaths} deaths: the steps are not taken");
 }
 
-// Faults: P14
+// Faults: F-P14
 #[test]
 fn power_fails_again_and_again_during_recovery() {
     for seed in 0..4 {
@@ -71,7 +71,7 @@ fn power_fails_again_and_again_during_recovery() {
     }
 }
 
-// Faults: P05
+// Faults: F-P05
 #[test]
 fn a_leader_that_was_stopped_is_replaced_and_its_old_words_do_no_harm() {
     let mut world = cluster(4);
@@ -89,7 +89,7 @@ fn a_leader_that_was_stopped_is_replaced_and_its_old_words_do_no_harm() {
     assert!(top_view(&world) <= views + 1, "{:?}", crate::stage::views(&world));
 }
 
-// Faults: P06, C04
+// Faults: F-P06, F-C04
 #[test]
 fn processes_that_are_all_stopped_go_on_where_they_were() {
     for stopped in [2, 4] {
@@ -111,7 +111,7 @@ fn processes_that_are_all_stopped_go_on_where_they_were() {
     }
 }
 
-// Faults: N06
+// Faults: F-N06
 #[test]
 fn a_ring_and_a_bridge_are_survived() {
     for shape in [Fault::Ring, Fault::Bridge(id(1))] {
@@ -131,7 +131,7 @@ fn a_ring_and_a_bridge_are_survived() {
     }
 }
 
-// Faults: N07
+// Faults: F-N07
 #[test]
 fn requests_reach_a_leader_that_no_client_reaches() {
     let mut world = cluster(4);
@@ -142,7 +142,7 @@ fn requests_reach_a_leader_that_no_client_reaches() {
     assert_eq!(top_view(&world), view, "others relay what it cannot hear");
 }
 
-// Faults: N08, N09
+// Faults: F-N08, F-N09
 #[test]
 fn clogged_links_keep_few_messages_and_come_back_in_any_order() {
     let mut world = cluster(4);
@@ -168,7 +168,7 @@ fn clogged_links_keep_few_messages_and_come_back_in_any_order() {
 
 /// A node's links keep what is said to a member that is away, so the next process may hear it
 /// before anything else.
-// Faults: P01
+// Faults: F-P01
 #[test]
 fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
     for waits_for_absent in [false, true] {
@@ -190,7 +190,7 @@ fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
     }
 }
 
-// Faults: N19
+// Faults: F-N19
 #[test]
 fn a_blip_of_everything_is_over_when_it_is_over() {
     let mut world = cluster(4);
@@ -204,7 +204,7 @@ fn a_blip_of_everything_is_over_when_it_is_over() {
     converges(&mut world);
 }
 
-// Faults: N20
+// Faults: F-N20
 #[test]
 fn zones_of_the_world_cause_no_change_of_view() {
     let mut plan = Plan::quiet(5, 4);
@@ -216,7 +216,7 @@ fn zones_of_the_world_cause_no_change_of_view() {
     assert_eq!(top_view(&world), 0, "{:?}", views(&world));
 }
 
-// Faults: N18
+// Faults: F-N18
 #[test]
 fn commits_follow_soon_after_a_time_without_any_order() {
     let mut plan = Plan::quiet(6, 4);
@@ -245,7 +245,7 @@ fn in_a_part_of_the_seeds_work_lasts_as_long_as_the_faults() {
     assert!(count > 85, "{count} of 400");
 }
 
-// Faults: R21
+// Faults: F-R21
 #[test]
 fn larger_clusters_live_through_their_seeds() {
     for (seed, replicas) in [(21, 10), (85, 13)] {

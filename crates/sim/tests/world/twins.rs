@@ -41,7 +41,7 @@ fn the_list_is_one_of_each_class(alphabet: Alphabet, rounds: u32) -> u64 {
     count
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn the_reduction_loses_no_class_of_scenarios() {
     // By hand: one round of four with one twin in at most two sets. The renamings are the 6 orders
@@ -57,7 +57,7 @@ fn the_reduction_loses_no_class_of_scenarios() {
     the_list_is_one_of_each_class(alphabet, 1);
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn the_complete_lists_have_the_sizes_that_the_document_names() {
     let count = |alphabet, rounds| Orbits::new(alphabet).count(rounds);
@@ -75,7 +75,7 @@ fn outcome(scenario: &Scenario) -> (bool, bool) {
     (verdict.committed > 0, verdict.end.failure.is_none())
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn scenarios_of_one_class_come_to_the_same() {
     let orbits = Orbits::new(FOUR);
@@ -86,7 +86,7 @@ fn scenarios_of_one_class_come_to_the_same() {
     }
 }
 
-// Faults: R03, R04, L01, L02
+// Faults: F-R03, F-R04, F-L01, F-L02
 #[test]
 fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
     let report = run(What::Complete { alphabet: FOUR, rounds: 2 }, 0, None);
@@ -94,7 +94,7 @@ fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
     assert!(report.with_commits > 0 && report.with_accusations > 0, "{report:?}");
 }
 
-// Faults: R03, R04, R26, L01, L11
+// Faults: F-R03, F-R04, F-R26, F-L01, F-L11
 #[test]
 fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
     let what = What::Complete { alphabet: Alphabet { losses: true, ..FOUR }, rounds: 4 };
@@ -103,7 +103,7 @@ fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
     }
 }
 
-// Faults: R03, R04, R24, L01, L02, L11, O02
+// Faults: F-R03, F-R04, F-R24, F-L01, F-L02, F-L11, F-O02
 #[test]
 fn twins_never_fork_four_or_seven_replicas_in_drawn_games() {
     let report = run(What::Sampled { replicas: None, rounds: None }, 0, Some(400));
@@ -113,7 +113,7 @@ fn twins_never_fork_four_or_seven_replicas_in_drawn_games() {
     assert!(drawn.iter().any(|scenario| scenario.replicas == 7 && scenario.twins.len() == 2));
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn a_scenario_reads_back_from_its_text_and_plays_the_same() {
     let mut orbits = Orbits::new(Alphabet { losses: true, sets_max: 3, ..FOUR });
@@ -176,7 +176,7 @@ fn what_differs_only_in_the_name_of_an_instance_is_played_once() {
     assert_eq!(whole::splits(4, twin, 5).len(), 15 + 5 + 16);
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn twins_never_fork_the_whole_world_in_two_rounds_of_two_sets() {
     let all = whole::scenarios(4, 2, 2);
@@ -184,7 +184,7 @@ fn twins_never_fork_the_whole_world_in_two_rounds_of_two_sets() {
     all_are_sound(&all);
 }
 
-// Faults: R04
+// Faults: F-R04
 #[test]
 fn twins_never_fork_the_whole_world_in_sampled_longer_games() {
     let all = whole::scenarios(4, 3, 3);

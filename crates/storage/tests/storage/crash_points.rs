@@ -33,7 +33,7 @@ fn fail_all<S: Subject>(steps: usize, every: usize) -> Count {
     count
 }
 
-// Faults: S04, S05, S06, S19, S22, S28
+// Faults: F-S04, F-S05, F-S06, F-S19, F-S22, F-S28
 #[test]
 fn every_crash_point_of_every_workload_of_the_log_is_legal() {
     let count = crash::<LogSubject>(&LOG);
@@ -41,7 +41,7 @@ fn every_crash_point_of_every_workload_of_the_log_is_legal() {
     assert!(count.workloads == 400 && count.points > 40_000, "{count:?}");
 }
 
-// Faults: S05, S06, S19
+// Faults: F-S05, F-S06, F-S19
 #[test]
 fn crash_points_of_workloads_of_the_state_are_legal() {
     for (count, points) in
@@ -69,7 +69,7 @@ fn what_two_workloads_have_in_common_is_judged_once_and_counts_for_both() {
     assert_eq!((again.disks, again.points), (0, first.points));
 }
 
-// Faults: S01, S02
+// Faults: F-S01, F-S02
 #[test]
 fn the_log_tries_nothing_again_whichever_operation_fails() {
     let count = fail_all::<LogSubject>(3, 1);
@@ -77,7 +77,7 @@ fn the_log_tries_nothing_again_whichever_operation_fails() {
     assert!(count.points > 5_000, "{count:?}");
 }
 
-// Faults: S01, S02
+// Faults: F-S01, F-S02
 #[test]
 fn the_state_tries_nothing_again_whichever_operation_fails() {
     let count = fail_all::<StateSubject<false>>(2, 5);

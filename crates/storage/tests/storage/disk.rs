@@ -44,21 +44,21 @@ fn a_failed_write_ends_the_log() {
     fails_for_good(0, Fault::Device, "cannot write", "check the disk");
 }
 
-// Faults: S01
+// Faults: F-S01
 // D20
-// Faults: S01
+// Faults: F-S01
 #[test]
 fn a_failed_sync_is_never_tried_again() {
     fails_for_good(1, Fault::Device, "cannot sync", "check the disk");
 }
 
-// Faults: S02
+// Faults: F-S02
 #[test]
 fn a_full_disk_ends_the_log_and_says_so() {
     fails_for_good(0, Fault::Full, "cannot write", "free some space");
 }
 
-// Faults: S02
+// Faults: F-S02
 #[test]
 fn a_log_whose_disk_was_full_goes_on_once_there_is_room() {
     let mut log = started();
@@ -75,7 +75,7 @@ fn a_log_whose_disk_was_full_goes_on_once_there_is_room() {
     assert_eq!(log.records().count(), 2);
 }
 
-// Faults: S01
+// Faults: F-S01
 #[test]
 fn what_a_failed_sync_left_in_the_cache_is_durable_before_it_is_believed() {
     let mut log = started();
@@ -179,7 +179,7 @@ fn a_real_folder_holds_a_log() {
     assert!(log.disk().free_bytes().unwrap() > 0);
 }
 
-// Faults: S04, S05
+// Faults: F-S04, F-S05
 #[test]
 fn small_writes_find_room_in_a_real_file_and_leave_no_torn_tail() {
     let folder = tempfile::tempdir().unwrap();
@@ -217,7 +217,7 @@ fn told(disk: impl Disk) -> (Recovery, String, usize) {
 }
 
 // D13: room behind a torn write is nothing that came after it.
-// Faults: S04, S06
+// Faults: F-S04, F-S06
 #[test]
 fn a_torn_write_tells_the_same_with_room_behind_it_as_at_the_end_of_a_file() {
     let folder = tempfile::tempdir().unwrap();
@@ -256,7 +256,7 @@ fn a_torn_write_tells_the_same_with_room_behind_it_as_at_the_end_of_a_file() {
     }
 }
 
-// Faults: S01
+// Faults: F-S01
 #[test]
 fn a_real_disk_that_failed_gives_the_same_error_for_ever() {
     let folder = tempfile::tempdir().unwrap();
@@ -274,7 +274,7 @@ fn a_real_disk_that_failed_gives_the_same_error_for_ever() {
     assert_eq!(other.list(), Err(error));
 }
 
-// Faults: S02
+// Faults: F-S02
 #[test]
 fn a_real_disk_that_is_full_says_so() {
     // A device that is always full stands in for a full disk.
@@ -298,7 +298,7 @@ fn a_folder_in_the_place_of_a_file_is_refused_by_name() {
     assert!(error.to_string().contains("taken"), "{error}");
 }
 
-// Faults: S18
+// Faults: F-S18
 #[test]
 fn a_read_only_file_system_is_refused_at_the_start() {
     // The kernel's own view of devices and processes takes no new files, whoever asks.
@@ -306,7 +306,7 @@ fn a_read_only_file_system_is_refused_at_the_start() {
     assert!(error.to_string().contains("/proc/sys"), "{error}");
 }
 
-// Faults: S28
+// Faults: F-S28
 #[test]
 fn an_unsynced_name_can_be_lost_and_a_synced_one_cannot() {
     let mut disk = SimDisk::new();

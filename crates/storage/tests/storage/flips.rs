@@ -15,7 +15,7 @@ fn right(done: Result<Flips, Failure>) -> Flips {
     done.unwrap_or_else(|failure| panic!("{}", failure.0))
 }
 
-// Faults: S07, S11, S20
+// Faults: F-S07, F-S11, F-S20
 #[test]
 fn no_flipped_byte_of_any_segment_is_believed_or_passed_over() {
     let sample = log_sample();
@@ -30,7 +30,7 @@ fn no_flipped_byte_of_any_segment_is_believed_or_passed_over() {
     }
 }
 
-// Faults: S08, S11, S20
+// Faults: F-S08, F-S11, F-S20
 #[test]
 fn no_flipped_byte_of_a_database_gives_what_was_never_there() {
     quieten_the_database();
@@ -42,7 +42,7 @@ fn no_flipped_byte_of_a_database_gives_what_was_never_there() {
 }
 
 /// A large database is not read as a whole when it is opened.
-// Faults: S08, S11, S20
+// Faults: F-S08, F-S11, F-S20
 #[test]
 fn no_flipped_byte_of_a_large_database_gives_what_was_never_there() {
     quieten_the_database();
@@ -53,7 +53,7 @@ fn no_flipped_byte_of_a_large_database_gives_what_was_never_there() {
     assert!(flips.tried > 30_000 && flips.refused > 100 && flips.named > 100, "{flips:?}");
 }
 
-// Faults: S11, S13, S20
+// Faults: F-S11, F-S13, F-S20
 #[test]
 fn no_flipped_byte_lets_a_folder_pass_for_another_one() {
     let mut disk = SimDisk::new();

@@ -16,7 +16,7 @@ fn crashed(disk: &SharedDisk, left: Left) -> SharedDisk {
     SharedDisk::of(copy)
 }
 
-// Faults: S19
+// Faults: F-S19
 #[test]
 fn every_crash_of_the_first_promise_leaves_it_whole_or_lost() {
     for stop_after in 0..5 {
@@ -42,7 +42,7 @@ fn every_crash_of_the_first_promise_leaves_it_whole_or_lost() {
 }
 
 /// The next process would give that name again.
-// Faults: S10, S28
+// Faults: F-S10, F-S28
 #[test]
 fn a_segment_whose_name_can_go_with_the_power_holds_nothing() {
     const FILE: &str = "log-00000000000000000001.segment";
@@ -80,7 +80,7 @@ fn any_crash() -> impl Strategy<Value = Crash> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 1500, failure_persistence: None, ..ProptestConfig::default() })]
 
-    // Faults: P14, S05, S06
+    // Faults: F-P14, F-S05, F-S06
     #[test]
     fn a_log_survives_crash_after_crash(
         lives in prop::collection::vec((prop::collection::vec(any_step(), 0..12), 0..14_u64, any_crash()), 1..7)

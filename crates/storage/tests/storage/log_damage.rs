@@ -86,7 +86,7 @@ fn a_log_is_found_as_it_was_left() {
     assert!(matches!(log.promises(), Promises::Held(held) if held.payload == b"second" && held.counter == 2));
 }
 
-// Faults: S07, S20, M10
+// Faults: F-S07, F-S20, F-M10
 #[test]
 fn no_flipped_byte_of_a_sealed_log_is_missed_or_believed() {
     let (disk, payloads) = sample();
@@ -117,7 +117,7 @@ fn no_flipped_byte_of_a_sealed_log_is_missed_or_believed() {
     }
 }
 
-// Faults: S07
+// Faults: F-S07
 #[test]
 fn damage_in_the_middle_is_named_and_the_rest_stays_readable() {
     let (disk, payloads) = sample();
@@ -145,7 +145,7 @@ fn damage_in_the_middle_is_named_and_the_rest_stays_readable() {
     assert!(replay(&log).payloads.len() >= payloads.len() - 4);
 }
 
-// Faults: S04
+// Faults: F-S04
 #[test]
 fn a_torn_tail_is_dropped_at_every_cut_point() {
     let (mut log, _) = open(SimDisk::new());
@@ -192,7 +192,7 @@ fn a_torn_tail_is_dropped_at_every_cut_point() {
     assert!(lengths.is_sorted() && lengths.first() < lengths.last());
 }
 
-// Faults: S09, S10
+// Faults: F-S09, F-S10
 #[test]
 fn a_lost_or_misdirected_write_is_found() {
     for fault in
@@ -220,7 +220,7 @@ fn a_lost_or_misdirected_write_is_found() {
     }
 }
 
-// Faults: S10
+// Faults: F-S10
 #[test]
 fn a_missing_segment_is_damage_and_not_a_shorter_log() {
     let (disk, payloads) = sample();
@@ -235,7 +235,7 @@ fn a_missing_segment_is_damage_and_not_a_shorter_log() {
     }
 }
 
-// Faults: S10
+// Faults: F-S10
 #[test]
 fn an_old_copy_of_one_segment_is_damage() {
     let (disk, _) = sample();
@@ -248,7 +248,7 @@ fn an_old_copy_of_one_segment_is_damage() {
     assert!(replay(&log).holes > 0);
 }
 
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn a_segment_in_the_place_of_another_is_not_believed() {
     let (disk, payloads) = sample();
@@ -260,7 +260,7 @@ fn a_segment_in_the_place_of_another_is_not_believed() {
     assert!(recovery.torn_tail.is_none());
 }
 
-// Faults: S13
+// Faults: F-S13
 #[test]
 fn a_log_of_another_identity_is_refused() {
     let (disk, _) = sample();
@@ -269,7 +269,7 @@ fn a_log_of_another_identity_is_refused() {
     assert!(error.to_string().contains("swapped"), "{error}");
 }
 
-// Faults: M16, O08
+// Faults: F-M16, F-O08
 #[test]
 fn a_log_of_a_later_format_is_refused() {
     let (mut disk, _) = sample();
@@ -282,7 +282,7 @@ fn a_log_of_a_later_format_is_refused() {
     assert!(error.to_string().contains("newer program"));
 }
 
-// Faults: S11
+// Faults: F-S11
 #[test]
 fn a_log_with_both_copies_of_a_header_gone_keeps_its_records() {
     let (disk, payloads) = sample();
@@ -296,7 +296,7 @@ fn a_log_with_both_copies_of_a_header_gone_keeps_its_records() {
     }
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_log_that_is_not_ours_costs_no_memory_and_no_panic() {
     let mut state = 1_u64;
@@ -319,7 +319,7 @@ fn a_log_that_is_not_ours_costs_no_memory_and_no_panic() {
     }
 }
 
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn a_sector_in_the_place_of_another_is_never_believed() {
     let (disk, payloads) = sample();
@@ -351,7 +351,7 @@ fn a_sector_in_the_place_of_another_is_never_believed() {
     }
 }
 
-// Faults: S07, S20
+// Faults: F-S07, F-S20
 #[test]
 fn a_sector_that_cannot_be_read_is_damage_and_at_the_end_an_error() {
     let (disk, payloads) = sample();
@@ -384,7 +384,7 @@ fn a_sector_that_cannot_be_read_is_damage_and_at_the_end_an_error() {
     assert!(opened > 20 && refused > 0, "{opened} opened, {refused} refused");
 }
 
-// Faults: S18
+// Faults: F-S18
 #[test]
 fn a_disk_that_reads_nothing_is_an_error_and_no_empty_log() {
     let (disk, _) = sample();

@@ -43,7 +43,7 @@ fn overwritten(disk: &SimDisk, file: &str, offset: usize, bytes: &[u8]) -> SimDi
 }
 
 /// Found by the place that the checksum covers.
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn a_sector_in_a_wrong_place_says_no_more_than_a_rotten_one() {
     let disk = sample();
@@ -71,7 +71,7 @@ fn a_sector_in_a_wrong_place_says_no_more_than_a_rotten_one() {
 }
 
 /// A segment's header says which one it is.
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn a_segment_under_the_name_of_another_says_no_more_than_a_rotten_one() {
     let disk = sample();
@@ -107,7 +107,7 @@ fn second_life(byte: u8, groups: &[&[usize]]) -> (Log<SimDisk>, Position) {
 
 /// The end of a long record was never written, and what a lost segment had there is the middle of
 /// another one.
-// Faults: S10
+// Faults: F-S10
 #[test]
 fn what_comes_back_in_its_old_place_completes_no_record() {
     let lost = second_life(1, &[&[10], &[8_000]]).0.into_disk();
@@ -120,7 +120,7 @@ fn what_comes_back_in_its_old_place_completes_no_record() {
 }
 
 /// The process that wrote a record knows its place, and reads it there for others.
-// Faults: S10
+// Faults: F-S10
 #[test]
 fn what_comes_back_in_its_old_place_is_not_read_for_another_record() {
     let lost = second_life(1, &[&[10, 10], &[10]]).0.into_disk();

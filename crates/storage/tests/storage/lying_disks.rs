@@ -55,7 +55,7 @@ fn faults() -> Vec<Fault> {
     faults
 }
 
-// Faults: S09, S10
+// Faults: F-S09, F-S10
 #[test]
 fn no_lost_or_misdirected_write_of_a_log_is_believed_or_passed_over() {
     let mut lies = 0;
@@ -72,7 +72,7 @@ fn no_lost_or_misdirected_write_of_a_log_is_believed_or_passed_over() {
     assert!(lies > 800, "only {lies} lies");
 }
 
-// Faults: S09, S10
+// Faults: F-S09, F-S10
 #[test]
 fn no_lost_or_misdirected_write_of_a_state_gives_a_wrong_answer() {
     quieten_the_database();
@@ -86,7 +86,7 @@ fn no_lost_or_misdirected_write_of_a_state_gives_a_wrong_answer() {
 /// A write that went elsewhere leaves two blocks behind that are not what was written there. One
 /// that was lost leaves a whole one, and where the file is not checked as a whole that can pass for
 /// what is there now; ADR 0029 says so.
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn no_misdirected_write_of_a_large_state_gives_a_wrong_answer() {
     quieten_the_database();

@@ -57,7 +57,7 @@ fn a_promise_lies_in_two_sectors_of_one_write() {
 }
 
 // D12: why it is written twice. Scenario 49.
-// Faults: S11
+// Faults: F-S11
 #[test]
 fn one_rotten_copy_is_no_loss() {
     let mut log = started();
@@ -73,7 +73,7 @@ fn one_rotten_copy_is_no_loss() {
 }
 
 // D13. Scenario 49.
-// Faults: S04
+// Faults: F-S04
 #[test]
 fn a_torn_pair_at_the_tail_was_never_made() {
     let mut log = started();
@@ -110,7 +110,7 @@ fn one_good_copy_in_a_torn_tail_counts_and_stays() {
 
 // D13, D14: what was promised before the gap is known by what finished writes show, whatever damage
 // lies before it.
-// Faults: S06, S07
+// Faults: F-S06, F-S07
 #[test]
 fn a_gap_tells_what_was_promised_before_it_or_that_it_is_lost() {
     let mut log = with_promise_two();
@@ -174,7 +174,7 @@ fn torn(mut log: Log<SimDisk>, promise: &[u8]) -> SimDisk {
 
 // D13, D14: groups are numbered, so a write of which nothing is left is missed where a later one
 // was begun.
-// Faults: S04, S05
+// Faults: F-S04, F-S05
 #[test]
 fn a_write_that_left_nothing_may_have_held_the_last_promise() {
     let log = with_promise_two();
@@ -194,7 +194,7 @@ fn a_write_that_left_nothing_may_have_held_the_last_promise() {
 }
 
 // D14: a write that was finished behind it shows what was promised in a hole.
-// Faults: S05, S06
+// Faults: F-S05, F-S06
 #[test]
 fn a_hole_in_which_nothing_was_promised_costs_no_vote() {
     let log = with_promise_two();
@@ -209,7 +209,7 @@ fn a_hole_in_which_nothing_was_promised_costs_no_vote() {
 }
 
 // D13: what a first torn write left behind the gap is as little promised after a second one.
-// Faults: S04, S06
+// Faults: F-S04, F-S06
 #[test]
 fn a_second_torn_write_leaves_what_was_promised_before_the_first() {
     let disk = torn(with_promise_two(), b"promise three");
@@ -254,7 +254,7 @@ fn a_promise_whose_records_are_whole_says_so() {
 }
 
 // D14
-// Faults: S11
+// Faults: F-S11
 #[test]
 fn a_bad_pair_before_the_tail_is_a_lost_disk() {
     let mut log = started();
@@ -299,9 +299,9 @@ fn a_sealed_pair_is_not_the_tail() {
     assert!(matches!(open(disk).promises(), Promises::Lost(LostDisk::Damaged { shown: 2, held: 1 })));
 }
 
-// Faults: S12
+// Faults: F-S12
 // D16
-// Faults: S12
+// Faults: F-S12
 #[test]
 fn a_key_without_a_promise_is_a_lost_disk() {
     let mut log = open(SimDisk::new());
@@ -343,7 +343,7 @@ fn a_counter_never_goes_back_or_is_given_twice() {
     assert_eq!(held(&open(log.into_disk())).counter, 3);
 }
 
-// Faults: S22
+// Faults: F-S22
 #[test]
 fn a_promise_survives_every_truncation() {
     let mut log = started();

@@ -93,7 +93,7 @@ fn a_snapshot_stands_still_while_writes_go_on() {
     assert_eq!(seen.join().unwrap(), (Some(b"before".to_vec()), 1, Some(b"after".to_vec())));
 }
 
-// Faults: S05, S06, S19
+// Faults: F-S05, F-S06, F-S19
 #[test]
 fn every_crash_of_a_commit_leaves_all_of_it_or_none() {
     let disk = shared(SimDisk::new());
@@ -157,7 +157,7 @@ fn at_crash_is_stopped(disk: &SimDisk) -> bool {
     disk.length("state").is_err()
 }
 
-// Faults: S02, S01
+// Faults: F-S02, F-S01
 #[test]
 fn a_failed_commit_is_never_tried_again() {
     let disk = shared(SimDisk::new());
@@ -173,7 +173,7 @@ fn a_failed_commit_is_never_tried_again() {
     assert_eq!(on(&disk).unwrap().get("table", b"a").unwrap(), Some(b"1".to_vec()));
 }
 
-// Faults: S08, S20
+// Faults: F-S08, F-S20
 #[test]
 fn no_flipped_byte_of_a_state_file_gives_a_wrong_answer() {
     let disk = shared(SimDisk::new());
@@ -205,7 +205,7 @@ fn no_flipped_byte_of_a_state_file_gives_a_wrong_answer() {
     assert!(refused > 100, "only {refused} files were refused");
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_file_that_is_no_database_is_refused_with_the_cure() {
     let folder = tempfile::tempdir().unwrap();
@@ -274,7 +274,7 @@ fn what_stood_at_the_mark_comes_back_whole_also_after_a_restart() {
     assert_eq!(store.get("rooms", b"a").unwrap(), Some(b"4".to_vec()));
 }
 
-// Faults: S05, S06, S23
+// Faults: F-S05, F-S06, F-S23
 /// Power that goes at any write of a way back leaves what was there before it or after it.
 #[test]
 fn every_crash_of_a_way_back_leaves_one_of_the_two() {
@@ -299,7 +299,7 @@ fn every_crash_of_a_way_back_leaves_one_of_the_two() {
 }
 
 /// Power that goes while the very first file is begun leaves one that can be begun again.
-// Faults: S05
+// Faults: F-S05
 #[test]
 fn every_crash_of_a_beginning_can_be_begun_again() {
     for stop_after in 0.. {

@@ -70,7 +70,7 @@ fn suspect(path: &Path) -> PathBuf {
     path.with_extension("redb.suspect")
 }
 
-// Faults: S08
+// Faults: F-S08
 #[test]
 fn a_rotten_block_is_found_when_it_is_read() {
     let folder = tempfile::tempdir().unwrap();
@@ -94,7 +94,7 @@ fn a_rotten_block_is_found_when_it_is_read() {
     assert!(found > 10, "only {found} were found; the others held nothing that counts");
 }
 
-// Faults: S09
+// Faults: F-S09
 #[test]
 fn a_block_in_anothers_place_is_not_read() {
     let folder = tempfile::tempdir().unwrap();
@@ -120,7 +120,7 @@ fn a_block_in_anothers_place_is_not_read() {
     assert!(found > 10, "only {found} were found; the others held nothing that counts");
 }
 
-// Faults: S08
+// Faults: F-S08
 #[test]
 fn damage_that_was_seen_once_has_all_of_the_file_checked_at_the_next_opening() {
     let folder = tempfile::tempdir().unwrap();
@@ -151,7 +151,7 @@ fn damage_that_was_seen_once_has_all_of_the_file_checked_at_the_next_opening() {
 
 /// Every block is what was written: the whole is found in order, and the value would be read for
 /// ever.
-// Faults: S08
+// Faults: F-S08
 #[test]
 fn a_value_that_was_written_wrong_is_damage_at_the_next_opening_too() {
     let folder = tempfile::tempdir().unwrap();
@@ -174,7 +174,7 @@ fn a_value_that_was_written_wrong_is_damage_at_the_next_opening_too() {
     assert!(StateStore::open(&path, large()).is_ok());
 }
 
-// Faults: S20
+// Faults: F-S20
 #[test]
 fn a_file_that_is_cut_short_is_damaged_wherever_it_ends() {
     let folder = tempfile::tempdir().unwrap();
@@ -187,7 +187,7 @@ fn a_file_that_is_cut_short_is_damaged_wherever_it_ends() {
     }
 }
 
-// Faults: M10
+// Faults: F-M10
 #[test]
 fn a_file_of_an_earlier_program_is_left_as_it_is_and_named() {
     let folder = tempfile::tempdir().unwrap();

@@ -10,20 +10,20 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: C01
+    // Faults: F-C01
     Nemesis {
         name: "clock-of-follower",
-        rows: &["C01"],
+        rows: &["F-C01"],
         about: "the wall clock of a replica that does not lead is an hour, then a year off",
         needs: &[Need::Clock],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: clock_of_follower,
     },
-    // Faults: C01
+    // Faults: F-C01
     Nemesis {
         name: "clock-of-leader",
-        rows: &["C01"],
+        rows: &["F-C01"],
         about: "leaders take turns, and the wall clock of one of them is an hour off",
         needs: &[Need::Clock],
         setting: Setting { more: &["--tenure-ms", "1500"], ..Setting::DIRECT },

@@ -8,30 +8,30 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: P05, T04
+    // Faults: F-P05, F-T04
     Nemesis {
         name: "freeze-leader",
-        rows: &["P05", "T04"],
+        rows: &["F-P05", "F-T04"],
         about: "SIGSTOP of the leader, and SIGCONT 10 s later",
         needs: &[],
         setting: Setting::DIRECT,
         gap_most: Some(Duration::from_secs(6)),
         play: freeze_leader,
     },
-    // Faults: P06
+    // Faults: F-P06
     Nemesis {
         name: "freeze-too-many",
-        rows: &["P06"],
+        rows: &["F-P06"],
         about: "SIGSTOP of one more than may be away: nothing can be agreed until they go on",
         needs: &[],
         setting: Setting::ANY_SIZE,
         gap_most: None,
         play: freeze_too_many,
     },
-    // Faults: C04
+    // Faults: F-C04
     Nemesis {
         name: "freeze-all",
-        rows: &["C04"],
+        rows: &["F-C04"],
         about: "SIGSTOP of all replicas, as when a laptop is closed",
         needs: &[],
         setting: Setting::ANY_SIZE,

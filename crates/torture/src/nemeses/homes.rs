@@ -10,29 +10,29 @@ use std::time::{Duration, Instant};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
-/// How soon the copy of a running replica has ended at most (O02).
+/// How soon the copy of a running replica has ended at most (F-O02).
 const TWIN_ENDS_MOST: Duration = Duration::from_secs(5);
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: S12
-    nemesis("wiped", &["S12"], "one replica's data is gone, its keys are not", &[], SOME_VIEWS, wiped),
-    // Faults: S13
-    nemesis("swapped", &["S13"], "two replicas have each other's data", &[], None, swapped),
-    // Faults: S14, O06
+    // Faults: F-S12
+    nemesis("wiped", &["F-S12"], "one replica's data is gone, its keys are not", &[], SOME_VIEWS, wiped),
+    // Faults: F-S13
+    nemesis("swapped", &["F-S13"], "two replicas have each other's data", &[], None, swapped),
+    // Faults: F-S14, F-O06
     nemesis(
         "rolled-back",
-        &["S14", "O06"],
+        &["F-S14", "F-O06"],
         "an old copy of one replica's data is put back",
         &[],
         SOME_VIEWS,
         rolled_back,
     ),
-    // Faults: O02
-    nemesis("twin", &["O02"], "a copy of one replica runs with the same keys", &[], SOME_VIEWS, twin),
-    // Faults: O13
+    // Faults: F-O02
+    nemesis("twin", &["F-O02"], "a copy of one replica runs with the same keys", &[], SOME_VIEWS, twin),
+    // Faults: F-O13
     nemesis(
         "second-process",
-        &["O13"],
+        &["F-O13"],
         "a second process is started on a home in use",
         &[],
         SOME_VIEWS,

@@ -13,70 +13,70 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: N12
+    // Faults: F-N12
     Nemesis {
         name: "reset-storm",
-        rows: &["N12"],
+        rows: &["F-N12"],
         about: "every connection of one replica is reset after 10 ms",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: reset_storm,
     },
-    // Faults: N13
+    // Faults: F-N13
     Nemesis {
         name: "trickle",
-        rows: &["N13"],
+        rows: &["F-N13"],
         about: "one replica reads a byte a second",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: trickle,
     },
-    // Faults: N14
+    // Faults: F-N14
     Nemesis {
         name: "slices",
-        rows: &["N14"],
+        rows: &["F-N14"],
         about: "all links carry single bytes, then lumps",
         needs: &[],
         setting: Setting { rate: 40.0, ..Setting::MESHED },
         gap_most: SOME_VIEWS,
         play: slices,
     },
-    // Faults: N15
+    // Faults: F-N15
     Nemesis {
         name: "bit-flips",
-        rows: &["N15"],
+        rows: &["F-N15"],
         about: "a bit is flipped every 20,000 bytes of one replica's links",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: bit_flips,
     },
-    // Faults: N11
+    // Faults: F-N11
     Nemesis {
         name: "hole",
-        rows: &["N11"],
+        rows: &["F-N11"],
         about: "the leader's links swallow everything and stay open",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: hole,
     },
-    // Faults: N17
+    // Faults: F-N17
     Nemesis {
         name: "wrong-key",
-        rows: &["N17"],
+        rows: &["F-N17"],
         about: "a replica comes back with a link key that nobody knows",
         needs: &[],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: wrong_key,
     },
-    // Faults: N21
+    // Faults: F-N21
     Nemesis {
         name: "moved",
-        rows: &["N21"],
+        rows: &["F-N21"],
         about: "a replica comes back at another address",
         needs: &[],
         setting: Setting::DIRECT,

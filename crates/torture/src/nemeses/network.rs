@@ -20,100 +20,100 @@ const CUT: Conditions = Conditions {
 };
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: N03
+    // Faults: F-N03
     Nemesis {
         name: "heavy-tail",
-        rows: &["N03"],
+        rows: &["F-N03"],
         about: "each link late by 1 to 100 ms, with a heavy tail",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: heavy_tail,
     },
-    // Faults: N04
+    // Faults: F-N04
     Nemesis {
         name: "flapping-partition",
-        rows: &["N04"],
+        rows: &["F-N04"],
         about: "f replicas are cut off and joined again every 0.1 to 3 s",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: flapping_partition,
     },
-    // Faults: N05
+    // Faults: F-N05
     Nemesis {
         name: "leader-not-heard",
-        rows: &["N05"],
+        rows: &["F-N05"],
         about: "the leader hears the others and is not heard",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: leader_not_heard,
     },
-    // Faults: N05
+    // Faults: F-N05
     Nemesis {
         name: "leader-deaf",
-        rows: &["N05"],
+        rows: &["F-N05"],
         about: "the leader is heard and hears nobody",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: leader_deaf,
     },
-    // Faults: N06
+    // Faults: F-N06
     Nemesis {
         name: "ring",
-        rows: &["N06"],
+        rows: &["F-N06"],
         about: "each replica hears its two neighbours alone: no quorum hears each other",
         needs: &[],
         setting: Setting { replicas_least: 4, ..Setting::MESHED },
         gap_most: None,
         play: ring,
     },
-    // Faults: N06
+    // Faults: F-N06
     Nemesis {
         name: "clique",
-        rows: &["N06"],
+        rows: &["F-N06"],
         about: "links missing at random, but a quorum hears each other",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: Some(Duration::from_secs(12)),
         play: clique,
     },
-    // Faults: N07
+    // Faults: F-N07
     Nemesis {
         name: "clients-cut-from-leader",
-        rows: &["N07"],
+        rows: &["F-N07"],
         about: "clients reach everybody but the leader",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: clients_cut_from_leader,
     },
-    // Faults: N10
+    // Faults: F-N10
     Nemesis {
         name: "narrow-leader",
-        rows: &["N10"],
+        rows: &["F-N10"],
         about: "the leader's links carry 8 Mbit a second",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: SOME_VIEWS,
         play: narrow_leader,
     },
-    // Faults: N19
+    // Faults: F-N19
     Nemesis {
         name: "blip",
-        rows: &["N19"],
+        rows: &["F-N19"],
         about: "every link stalls for a second",
         needs: &[],
         setting: Setting::MESHED,
         gap_most: None,
         play: blip,
     },
-    // Faults: N20
+    // Faults: F-N20
     Nemesis {
         name: "five-zones",
-        rows: &["N20"],
+        rows: &["F-N20"],
         about: "replicas as far from each other as five zones of the world",
         needs: &[],
         setting: Setting::MESHED,

@@ -8,30 +8,30 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: N01
+    // Faults: F-N01
     Nemesis {
         name: "loss",
-        rows: &["N01"],
+        rows: &["F-N01"],
         about: "5 % of all packets are lost, then 30 %",
         needs: &[Need::PacketFilter],
         setting: Setting::ANY_SIZE,
         gap_most: None,
         play: loss,
     },
-    // Faults: N11
+    // Faults: F-N11
     Nemesis {
         name: "dropped-packets",
-        rows: &["N11"],
+        rows: &["F-N11"],
         about: "every packet to and from one replica is lost, without a word",
         needs: &[Need::PacketFilter],
         setting: Setting::DIRECT,
         gap_most: Some(Duration::from_secs(8)),
         play: dropped_packets,
     },
-    // Faults: N05
+    // Faults: F-N05
     Nemesis {
         name: "one-way-packets",
-        rows: &["N05"],
+        rows: &["F-N05"],
         about: "packets to one replica are lost, those from it are not",
         needs: &[Need::PacketFilter],
         setting: Setting::DIRECT,

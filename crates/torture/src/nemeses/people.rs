@@ -9,20 +9,20 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const CHAT: Setting = Setting { app: "chat", rate: 60.0, ..Setting::MESHED };
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: P01, N04, K14
+    // Faults: F-P01, F-N04, F-K14
     Nemesis {
         name: "chat-through-kills-and-cuts",
-        rows: &["P01", "N04", "K14"],
+        rows: &["F-P01", "F-N04", "F-K14"],
         about: "people chat and one is removed while the leader is killed and others are cut off",
         needs: &[],
         setting: CHAT,
         gap_most: None,
         play: kills_and_cuts,
     },
-    // Faults: P02, K14
+    // Faults: F-P02, F-K14
     Nemesis {
         name: "chat-through-a-power-cut",
-        rows: &["P02", "K14"],
+        rows: &["F-P02", "F-K14"],
         about: "people chat, and every replica is killed at once",
         needs: &[],
         setting: Setting { replicas_least: 1, ..CHAT },

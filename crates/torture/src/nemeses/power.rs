@@ -10,30 +10,30 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: P09
+    // Faults: F-P09
     Nemesis {
         name: "out-of-memory",
-        rows: &["P09"],
+        rows: &["F-P09"],
         about: "the kernel kills a replica that has used up its memory",
         needs: &[Need::MemoryGroup],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: out_of_memory,
     },
-    // Faults: P11
+    // Faults: F-P11
     Nemesis {
         name: "little-processor",
-        rows: &["P11"],
+        rows: &["F-P11"],
         about: "one replica that does not lead gets a tenth of a core",
         needs: &[Need::ProcessorGroup],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: little_processor,
     },
-    // Faults: P18, X07
+    // Faults: F-P18, F-X07
     Nemesis {
         name: "few-files",
-        rows: &["P18", "X07"],
+        rows: &["F-P18", "F-X07"],
         about: "one replica may open 40 files, and clients want more",
         needs: &[Need::Limits],
         setting: Setting::DIRECT,

@@ -14,70 +14,70 @@ const GROWTH_MORE_MIB: f64 = 24.0;
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: P01
+    // Faults: F-P01
     Nemesis {
         name: "kill-some",
-        rows: &["P01"],
+        rows: &["F-P01"],
         about: "SIGKILL of as many replicas as may be away, again and again",
         needs: &[],
         setting: Setting::ANY_SIZE,
         gap_most: SOME_VIEWS,
         play: kill_some,
     },
-    // Faults: P02
+    // Faults: F-P02
     Nemesis {
         name: "kill-all",
-        rows: &["P02"],
+        rows: &["F-P02"],
         about: "SIGKILL of all replicas at once, and a start of all",
         needs: &[],
         setting: Setting::ANY_SIZE,
         gap_most: None,
         play: kill_all,
     },
-    // Faults: P06
+    // Faults: F-P06
     Nemesis {
         name: "kill-too-many",
-        rows: &["P06"],
+        rows: &["F-P06"],
         about: "SIGKILL of one more than may be away: nothing can be agreed until they are back",
         needs: &[],
         setting: Setting::ANY_SIZE,
         gap_most: None,
         play: kill_too_many,
     },
-    // Faults: P01, T01
+    // Faults: F-P01, F-T01
     Nemesis {
         name: "kill-leader",
-        rows: &["P01", "T01"],
+        rows: &["F-P01", "F-T01"],
         about: "SIGKILL of whoever leads, again and again",
         needs: &[],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: kill_leader,
     },
-    // Faults: P04
+    // Faults: F-P04
     Nemesis {
         name: "crash-loop",
-        rows: &["P04"],
+        rows: &["F-P04"],
         about: "one replica is killed every two seconds",
         needs: &[],
         setting: Setting::DIRECT,
         gap_most: SOME_VIEWS,
         play: crash_loop,
     },
-    // Faults: P10
+    // Faults: F-P10
     Nemesis {
         name: "terminate",
-        rows: &["P10"],
+        rows: &["F-P10"],
         about: "SIGTERM at any moment, checkpoints included",
         needs: &[],
         setting: Setting { more: &["--checkpoint-interval", "16"], ..Setting::ANY_SIZE },
         gap_most: SOME_VIEWS,
         play: terminate,
     },
-    // Faults: P16
+    // Faults: F-P16
     Nemesis {
         name: "rolling-restart",
-        rows: &["P16"],
+        rows: &["F-P16"],
         about: "every replica is stopped and started in turn",
         needs: &[],
         setting: Setting::ANY_SIZE,

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
-/// How soon a hanging disk is said at most (S16).
+/// How soon a hanging disk is said at most (F-S16).
 const SAYS_SO_MOST: Duration = Duration::from_secs(10);
 const FLUSHES: &str = "fsync,fdatasync";
 
@@ -27,51 +27,58 @@ pub(super) const fn nemesis(
 }
 
 pub(super) const ALL: &[Nemesis] = &[
-    // Faults: S01
+    // Faults: F-S01
     nemesis(
         "failing-flush",
-        &["S01"],
+        &["F-S01"],
         "a flush of one replica fails",
         &[Need::Trace],
         SOME_VIEWS,
         failing_flush,
     ),
-    // Faults: S02
-    nemesis("full-disk", &["S02"], "the disk of one replica is full", &[Need::Mounts], SOME_VIEWS, full_disk),
-    // Faults: S26
+    // Faults: F-S02
+    nemesis(
+        "full-disk",
+        &["F-S02"],
+        "the disk of one replica is full",
+        &[Need::Mounts],
+        SOME_VIEWS,
+        full_disk,
+    ),
+    // Faults: F-S26
     Nemesis {
         setting: Setting::ANY_SIZE,
         ..nemesis(
             "full-disks",
-            &["S26"],
+            &["F-S26"],
             "the disks of all replicas are full",
             &[Need::Mounts],
             None,
             full_disks,
         )
     },
-    // Faults: S03
+    // Faults: F-S03
     nemesis(
         "interrupted",
-        &["S03"],
+        &["F-S03"],
         "calls of one replica are interrupted",
         &[Need::Trace],
         SOME_VIEWS,
         interrupted,
     ),
-    // Faults: S15
+    // Faults: F-S15
     nemesis(
         "slow-disk",
-        &["S15"],
+        &["F-S15"],
         "f replicas flush for 200 ms and more",
         &[Need::Trace],
         SOME_VIEWS,
         slow_disk,
     ),
-    // Faults: S16
+    // Faults: F-S16
     nemesis(
         "stuck-disk",
-        &["S16"],
+        &["F-S16"],
         "flushes of the leader do not come to their end",
         &[Need::Trace],
         Some(Duration::from_secs(12)),

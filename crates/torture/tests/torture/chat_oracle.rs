@@ -41,7 +41,7 @@ fn a_persons_messages_keep_their_order() {
     names(&wrong_in("lobby", &said, &[shown(&["0-2", "0-1"])], None), "before what the same person");
 }
 
-// Faults: K14
+// Faults: F-K14
 #[test]
 fn whoever_was_removed_is_heard_no_more() {
     let said = [posted(3, 1, Heard::Stands(0)), posted(3, 5, Heard::Nothing)];

@@ -19,21 +19,21 @@ fn outcome(name: &'static str, rows: &'static [&'static str], verdict: Verdict) 
 fn a_row_fails_with_any_of_its_rounds_and_passes_with_one_that_does() {
     let rows = rows_of(
         &[
-            outcome("one", &["P01", "N04"], Verdict::Passed),
-            outcome("two", &["P01"], Verdict::Failed(vec!["lost".into()])),
-            outcome("three", &["P01"], Verdict::Passed),
-            outcome("four", &["N04"], Verdict::Skipped("host has no wings".into())),
-            outcome("five", &["S01"], Verdict::Skipped("host has no wings".into())),
+            outcome("one", &["F-P01", "F-N04"], Verdict::Passed),
+            outcome("two", &["F-P01"], Verdict::Failed(vec!["lost".into()])),
+            outcome("three", &["F-P01"], Verdict::Passed),
+            outcome("four", &["F-N04"], Verdict::Skipped("host has no wings".into())),
+            outcome("five", &["F-S01"], Verdict::Skipped("host has no wings".into())),
         ],
         "2026-01-02",
         "abc",
     );
-    assert_eq!(rows["P01"]["result"], "failed");
-    assert_eq!(rows["P01"]["test"], "torture one, torture two, torture three");
-    assert!(rows["P01"]["detail"].as_str().is_some_and(|detail| detail.contains("lost")));
-    assert_eq!(rows["N04"]["result"], "passed");
-    assert_eq!(rows["S01"]["result"], "skipped");
-    assert_eq!(rows["S01"]["date"], "2026-01-02");
+    assert_eq!(rows["F-P01"]["result"], "failed");
+    assert_eq!(rows["F-P01"]["test"], "torture one, torture two, torture three");
+    assert!(rows["F-P01"]["detail"].as_str().is_some_and(|detail| detail.contains("lost")));
+    assert_eq!(rows["F-N04"]["result"], "passed");
+    assert_eq!(rows["F-S01"]["result"], "skipped");
+    assert_eq!(rows["F-S01"]["date"], "2026-01-02");
 }
 
 #[test]
@@ -43,11 +43,11 @@ fn a_run_of_one_nemesis_leaves_what_is_known_of_the_others() {
     let played = |outcomes: &[Outcome], date: &str| {
         write_results(&path, outcomes, date, "abc", "again").unwrap();
         let whole: Value = serde_json::from_str(&std::fs::read_to_string(&path).unwrap()).unwrap();
-        let row = &whole["rows"]["P01"];
+        let row = &whole["rows"]["F-P01"];
         [&row["result"], &row["date"]].map(|word| word.as_str().unwrap().to_owned())
     };
-    let fails = outcome("kill-leader", &["P01"], Verdict::Failed(vec!["lost".into()]));
-    let passes = |name| outcome(name, &["P01"], Verdict::Passed);
+    let fails = outcome("kill-leader", &["F-P01"], Verdict::Failed(vec!["lost".into()]));
+    let passes = |name| outcome(name, &["F-P01"], Verdict::Passed);
     assert_eq!(played(&[passes("kill-some"), fails], "2026-01-02"), ["failed", "2026-01-02"]);
     assert_eq!(played(&[passes("kill-some")], "2026-01-03"), ["failed", "2026-01-02"]);
     let among_friends = Outcome { mode: Mode::Federated, ..passes("kill-leader") };

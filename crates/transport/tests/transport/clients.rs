@@ -39,7 +39,7 @@ async fn what_a_client_says_right_behind_its_handshake_is_no_part_of_it() {
     assert_eq!(served.unwrap().reader.next().await.unwrap().as_ref(), Some(&frame));
 }
 
-// Faults: N17
+// Faults: F-N17
 #[tokio::test]
 async fn a_client_refuses_a_member_with_another_key() {
     let (mut member, address) = alone(limits());
@@ -85,7 +85,7 @@ async fn until_closed(address: &str, bytes: &[u8]) -> Duration {
     started.elapsed()
 }
 
-// Faults: M11
+// Faults: F-M11
 #[tokio::test]
 async fn plaintext_junk_and_endless_greetings_are_closed_at_once() {
     let patient = Limits { handshake_timeout: Duration::from_secs(60), ..limits() };
@@ -102,7 +102,7 @@ async fn plaintext_junk_and_endless_greetings_are_closed_at_once() {
     assert_eq!(member.sender.refusals().0, 3);
 }
 
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn whoever_says_nothing_is_closed_at_the_handshake_deadline() {
     let hasty = Limits { handshake_timeout: Duration::from_millis(150), ..limits() };
@@ -115,7 +115,7 @@ async fn whoever_says_nothing_is_closed_at_the_handshake_deadline() {
 }
 
 // B3: a byte now and then is no better than none.
-// Faults: K10, M11
+// Faults: F-K10, F-M11
 #[tokio::test]
 async fn whoever_sends_a_byte_at_a_time_is_closed_at_the_handshake_deadline() {
     let hasty = Limits { handshake_timeout: Duration::from_millis(400), ..limits() };
@@ -161,7 +161,7 @@ async fn crowd(member: &Member, address: &str, refused: u64) -> Vec<TcpStream> {
 }
 
 // B3: members have places of their own.
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn a_crowd_of_silent_strangers_keeps_no_member_out() {
     let few = Limits { handshakes_max: 100, handshake_timeout: Duration::from_secs(60), ..limits() };
@@ -185,7 +185,7 @@ async fn a_crowd_of_silent_strangers_keeps_no_member_out() {
 }
 
 // B3: nor can a member keep another one out, if they have an address each.
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn a_crowd_from_one_members_address_keeps_no_other_member_out() {
     // None for strangers, or whoever finds no place of its own would have one of those.
@@ -204,7 +204,7 @@ async fn a_crowd_from_one_members_address_keeps_no_other_member_out() {
 }
 
 // B3: behind a router a member dials from elsewhere than where it listens.
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn a_member_that_was_met_has_places_where_it_came_from() {
     // So few for strangers that the crowd takes all of them.
@@ -226,7 +226,7 @@ async fn a_member_that_was_met_has_places_where_it_came_from() {
 }
 
 // B3: a member may flood, too.
-// Faults: X02
+// Faults: F-X02
 #[tokio::test]
 async fn a_members_address_has_a_rate_of_its_own() {
     let slow =
@@ -255,7 +255,7 @@ async fn a_members_address_has_a_rate_of_its_own() {
     }
 }
 
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn silent_strangers_use_up_their_own_places_only() {
     let few = Limits {
@@ -274,7 +274,7 @@ async fn silent_strangers_use_up_their_own_places_only() {
     drop(silent);
 }
 
-// Faults: X01
+// Faults: F-X01
 #[tokio::test]
 async fn clients_have_a_bound_in_total_and_for_each_address() {
     for few in [Limits { clients_max: 2, ..limits() }, Limits { clients_per_ip_max: 2, ..limits() }] {
@@ -304,7 +304,7 @@ async fn begun(address: &str) -> TlsStream<TcpStream> {
 }
 
 // B1: as many as may connect could leave 8 MiB each unfinished, for ever.
-// Faults: K10
+// Faults: F-K10
 #[tokio::test]
 async fn who_does_not_finish_a_frame_gives_way_when_too_much_is_unfinished() {
     // Where the machine stands still for as long as a frame may take, the second one has been at it

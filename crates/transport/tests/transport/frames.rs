@@ -17,7 +17,7 @@ async fn stream_of(frames: &[Vec<u8>]) -> Vec<u8> {
     bytes
 }
 
-// Faults: N14
+// Faults: F-N14
 #[tokio::test]
 async fn frames_survive_every_cut() {
     let frames: Vec<Vec<u8>> =
@@ -37,7 +37,7 @@ async fn frames_survive_every_cut() {
 
 // Most of a long frame is read to where it stays: nothing of it may be lost there, nor of what
 // comes before and after.
-// Faults: N14, M04
+// Faults: F-N14, F-M04
 #[tokio::test]
 async fn long_frames_come_whole_and_alone_however_they_are_read() {
     let sizes = [7usize, 16_383, 16_384, 0, 70_000, 300_000, 1, 200_000];
@@ -106,7 +106,7 @@ async fn the_length_of_a_long_frame_travels_with_its_beginning() {
 
 // C10: behind a slow link a long frame takes long. It would break off each time that it is sent,
 // and never come.
-// Faults: N13
+// Faults: F-N13
 #[tokio::test]
 async fn a_long_frame_may_take_its_time_as_long_as_it_moves() {
     const PIECES: usize = 12;
@@ -126,7 +126,7 @@ async fn a_long_frame_may_take_its_time_as_long_as_it_moves() {
     assert_eq!(writing.await.unwrap().unwrap_err().kind(), std::io::ErrorKind::TimedOut);
 }
 
-// Faults: M02
+// Faults: F-M02
 #[tokio::test]
 async fn a_length_above_the_bound_is_refused_before_its_bytes_come() {
     let mut buffer = FrameBuffer::new(1000);
@@ -138,7 +138,7 @@ async fn a_length_above_the_bound_is_refused_before_its_bytes_come() {
     assert!(matches!(error, TransportError::FrameTooLong { limit: 1000, .. }));
 }
 
-// Faults: M04
+// Faults: F-M04
 #[tokio::test]
 async fn a_stream_that_ends_inside_a_frame_is_broken_and_between_frames_is_done() {
     let bytes = stream_of(&[vec![1; 10], vec![2; 10]]).await;
@@ -150,7 +150,7 @@ async fn a_stream_that_ends_inside_a_frame_is_broken_and_between_frames_is_done(
     }
 }
 
-// Faults: N09
+// Faults: F-N09
 #[tokio::test]
 async fn an_outbox_drops_its_oldest_frames_and_never_outgrows_its_bound() {
     let outbox = Outbox::new(10_000, 1_000);

@@ -87,7 +87,7 @@ async fn urgent_frames_pass_a_full_bulk_queue() {
     loop {
         a.sender.send(ReplicaId(1), false, chunk.clone());
         let state = &a.sender.states()[1];
-        assert!(state.queued_bytes <= tight.bulk_queue_max, "N13: bounded at the sender");
+        assert!(state.queued_bytes <= tight.bulk_queue_max, "F-N13: bounded at the sender");
         if state.dropped_frames > 10 {
             break;
         }
@@ -112,7 +112,7 @@ async fn urgent_frames_pass_a_full_bulk_queue() {
 }
 
 // B1: a frame of no bytes is 4 on the wire, and more than that where it waits.
-// Faults: X03
+// Faults: F-X03
 #[tokio::test]
 async fn empty_frames_take_room_at_the_receiver() {
     const COUNT: usize = 200_000;
@@ -135,7 +135,7 @@ async fn empty_frames_take_room_at_the_receiver() {
     }
 }
 
-// Faults: N13
+// Faults: F-N13
 #[tokio::test]
 async fn a_peer_that_does_not_read_is_dropped_after_the_stall_timeout() {
     let tight = Limits { unread_max: 1, stall_timeout: Duration::from_millis(200), ..limits() };
@@ -149,7 +149,7 @@ async fn a_peer_that_does_not_read_is_dropped_after_the_stall_timeout() {
     drop(b);
 }
 
-// Faults: O01, O11
+// Faults: F-O01, F-O11
 #[tokio::test]
 async fn a_member_of_another_cluster_is_turned_away_and_both_say_in_what_they_differ() {
     for parts in [&["genesis_salt"][..], &["mode"], &["demo", "checkpoint_interval"], &["member"], &[]] {
@@ -180,7 +180,7 @@ async fn a_member_of_another_cluster_is_turned_away_and_both_say_in_what_they_di
     }
 }
 
-// Faults: N17
+// Faults: F-N17
 #[tokio::test]
 async fn a_strangers_key_is_refused_and_named() {
     let ((one, at_one), (two, at_two)) = (loopback(), loopback());
@@ -198,7 +198,7 @@ async fn a_strangers_key_is_refused_and_named() {
     assert!(b.events.try_recv().is_err(), "not a byte of it reaches the consumer");
 }
 
-// Faults: N17
+// Faults: F-N17
 #[tokio::test]
 async fn a_wrong_server_key_is_refused_and_both_keys_are_named() {
     let ((one, at_one), (two, at_two)) = (loopback(), loopback());
@@ -213,7 +213,7 @@ async fn a_wrong_server_key_is_refused_and_both_keys_are_named() {
     assert!(error.contains(&public(8).to_hex()) && error.contains(&public(2).to_hex()), "{error}");
 }
 
-// Faults: M02
+// Faults: F-M02
 #[tokio::test]
 async fn a_frame_above_its_class_ends_the_connection_and_not_the_node() {
     let small = Limits { urgent_frame_max: 1000, ..limits() };
@@ -261,7 +261,7 @@ async fn slicer(listener: TcpListener, to: String, flip_after: Option<usize>) {
     }
 }
 
-// Faults: N14, N15
+// Faults: F-N14, F-N15
 #[tokio::test]
 async fn slices_of_one_byte_and_flipped_bits_do_no_lasting_harm() {
     for flip_after in [None, Some(100), Some(4000)] {
@@ -287,7 +287,7 @@ async fn slices_of_one_byte_and_flipped_bits_do_no_lasting_harm() {
 }
 
 // Whoever knocks as another process each time has its links dropped and made anew.
-// Faults: N12
+// Faults: F-N12
 #[tokio::test]
 async fn a_storm_of_knocks_is_not_answered_with_one() {
     let pause = Duration::from_millis(200);
@@ -311,7 +311,7 @@ async fn a_storm_of_knocks_is_not_answered_with_one() {
     assert!(dials <= dials_max, "{dials} times");
 }
 
-// Faults: O09
+// Faults: F-O09
 #[tokio::test]
 async fn a_port_in_use_is_named() {
     let (_listener, address) = loopback();

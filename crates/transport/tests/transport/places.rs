@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use tokio::sync::oneshot::error::TryRecvError;
 
 // B3: names are looked up while members dial already.
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn a_member_that_was_met_before_its_name_was_looked_up_keeps_its_places_there() {
     let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
@@ -23,7 +23,7 @@ fn a_member_that_was_met_before_its_name_was_looked_up_keeps_its_places_there() 
 }
 
 // B1: a liar has one address, and takes none from whoever is behind the same router.
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn members_behind_one_router_have_places_there_for_as_long_as_one_of_them_is() {
     let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
@@ -38,7 +38,7 @@ fn members_behind_one_router_have_places_there_for_as_long_as_one_of_them_is() {
 }
 
 // B1
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn whoever_is_idle_where_most_come_from_gives_way_to_others_until_these_have_as_many() {
     let admission = Admission::new(&Limits { clients_max: 5, ..limits() });
@@ -62,7 +62,7 @@ fn whoever_is_idle_where_most_come_from_gives_way_to_others_until_these_have_as_
 
 // B1: whoever says something now and then is never idle, and one address could have all places for
 // as long as it liked.
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn a_crowd_gives_way_to_others_however_much_it_says() {
     let admission = Admission::new(&Limits { clients_max: 100, ..limits() });
@@ -76,7 +76,7 @@ fn a_crowd_gives_way_to_others_however_much_it_says() {
 
 // B1: to begin a handshake costs nothing. A hundred a second that said no more kept all clients out
 // that were not there yet.
-// Faults: X01
+// Faults: F-X01
 #[test]
 fn one_address_leaves_places_for_handshakes_to_others() {
     let admission = Admission::new(&Limits { handshakes_max: 100, ..limits() });
@@ -93,7 +93,7 @@ fn one_address_leaves_places_for_handshakes_to_others() {
 }
 
 // B1, B3: nor do handshakes that are over at once use up all that there may be in a second.
-// Faults: X02
+// Faults: F-X02
 #[test]
 fn one_address_leaves_a_part_of_each_second_to_others() {
     let admission = Admission::new(&Limits { handshakes_per_second_max: 100, ..limits() });

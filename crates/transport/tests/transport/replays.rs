@@ -79,7 +79,7 @@ async fn play_back(member: &Member, recorded: &Recorded, at: &str) {
     }
 }
 
-// Faults: N16
+// Faults: F-N16
 #[tokio::test]
 async fn a_members_recorded_connections_are_refused_when_they_are_played_back() {
     let ((one, at_one), (two, at_two)) = (loopback(), loopback());
@@ -104,7 +104,7 @@ async fn a_members_recorded_connections_are_refused_when_they_are_played_back() 
     task.abort();
 }
 
-// Faults: N16
+// Faults: F-N16
 #[tokio::test]
 async fn a_clients_recorded_connection_is_refused_when_it_is_played_back() {
     let (mut member, address) = alone(limits());
@@ -119,7 +119,7 @@ async fn a_clients_recorded_connection_is_refused_when_it_is_played_back() {
 }
 
 /// Early data can be replayed; it needs a ticket of an earlier session, and none is ever given.
-// Faults: N16
+// Faults: F-N16
 #[tokio::test]
 async fn whoever_asks_for_tickets_and_early_data_gets_neither() {
     let (mut member, address) = alone(limits());
@@ -163,7 +163,7 @@ fn shortest(provider: &mut CryptoProvider) {
 /// others. TLS owes each hello its answer: to one as members and clients of ours send it that is as
 /// long as the hello, to the shortest one possible not twice as long, and to anything else next to
 /// nothing.
-// Faults: X09
+// Faults: F-X09
 #[tokio::test]
 async fn a_stranger_gets_about_as_much_as_it_sent_and_never_twice_that() {
     let (_member, address) = alone(limits());

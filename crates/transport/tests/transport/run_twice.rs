@@ -46,7 +46,7 @@ async fn talk_once_up(a: &mut Member, b: &mut Member) {
     talk(a, b).await;
 }
 
-// Faults: O02
+// Faults: F-O02
 #[tokio::test]
 async fn a_copy_of_the_member_that_dials_is_told_to_end_and_the_original_keeps_its_links() {
     let (mut a, mut b, members) = pair(limits()).await;
@@ -58,7 +58,7 @@ async fn a_copy_of_the_member_that_dials_is_told_to_end_and_the_original_keeps_i
     talk_once_up(&mut a, &mut b).await;
 }
 
-// Faults: O02
+// Faults: F-O02
 #[tokio::test]
 async fn a_copy_of_a_member_that_nobody_dials_knocks_and_is_told_to_end() {
     let (mut a, mut b, members) = pair(limits()).await;
@@ -71,7 +71,7 @@ async fn a_copy_of_a_member_that_nobody_dials_knocks_and_is_told_to_end() {
     talk_once_up(&mut a, &mut b).await;
 }
 
-// Faults: O02
+// Faults: F-O02
 #[tokio::test]
 async fn a_process_that_is_started_again_while_a_copy_lives_is_the_younger_one() {
     let (mut a, b, members) = pair(limits()).await;
@@ -148,7 +148,7 @@ impl End {
 
 const FINE: Standing = Standing::Fine { is_new: true, has_proven: false, younger_met: None };
 
-// Faults: O02
+// Faults: F-O02
 #[tokio::test]
 async fn the_elder_proves_that_it_lives_and_the_younger_one_is_shown_it() {
     let (peer, elder, younger) = (End::new(1, 1), End::new(2, 10), End::new(2, 20));
@@ -182,7 +182,7 @@ async fn a_clock_that_was_set_back_before_a_restart_makes_no_duplicate() {
     }
 }
 
-// Faults: O02
+// Faults: F-O02
 #[tokio::test]
 async fn nobody_but_the_holder_of_the_key_can_make_a_process_end() {
     let (elder, younger, cluster) = (instance(10), instance(20), cluster().cluster);

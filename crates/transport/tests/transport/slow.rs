@@ -31,7 +31,7 @@ async fn say_both_ways(member: &mut Member, address: &str, limits: &Limits) -> R
 
 // Behind a slow link a long request or answer would break off each time that it is sent, and never
 // come.
-// Faults: N13
+// Faults: F-N13
 #[tokio::test]
 async fn what_is_long_may_take_its_time_either_way_as_long_as_it_moves() {
     let limits = Limits { stall_timeout: Duration::from_secs(1), ..limits() };
@@ -46,7 +46,7 @@ async fn what_is_long_may_take_its_time_either_way_as_long_as_it_moves() {
 }
 
 // To TCP somebody who does not read is as good as dead.
-// Faults: N13
+// Faults: F-N13
 #[tokio::test]
 async fn a_client_may_pause_for_longer_than_a_dead_line_is_waited_for() {
     let limits = Limits { user_timeout: Duration::from_millis(300), ..limits() };
@@ -66,7 +66,7 @@ async fn a_client_may_pause_for_longer_than_a_dead_line_is_waited_for() {
 
 // B1: whoever takes a long answer slowly is not idle, and gives way only where too much is on its
 // way.
-// Faults: K12, X01
+// Faults: F-K12, F-X01
 #[tokio::test]
 async fn a_client_uses_its_place_for_as_long_as_it_is_told_something() {
     let hasty = Limits { stall_timeout: Duration::from_millis(10), ..limits() };

@@ -73,12 +73,12 @@ bugs! {
     // What members have a replica do: `crates/node`.
     LongJobsUndivided: "B3", "A frame with thousands of signatures is judged in one go, and all others wait";
     // What threads wait for each other with: `crates/node` and `crates/transport`.
-    EndHeardByOne: "row P12", "The end is told to one of the threads that wait for it";
-    WokenTooEarly: "row P12", "A thread is woken for a job before the job is there";
-    WokenForGood: "row P12", "A thread that is woken and finds the job gone takes that for the end";
-    CommitNotAwaited: "row P12", "Whoever lets the database go does not wait for the commit under way";
-    PausedUnseen: "row P12", "A stream pauses although its queue was emptied before anybody could see that";
-    MarkClearedEarly: "row P12", "A stream's mark is gone before its queue is short enough";
-    WakeNotPassedOn: "row P12", "Whoever takes a part of the frames wakes nobody for the rest";
-    FrameAnnouncedEarly: "row P12", "A frame is announced before it is there";
+    EndHeardByOne: "row F-P12", "The end is told to one of the threads that wait for it";
+    WokenTooEarly: "row F-P12", "A thread is woken for a job before the job is there";
+    WokenForGood: "row F-P12", "A thread that is woken and finds the job gone takes that for the end";
+    CommitNotAwaited: "row F-P12", "Whoever lets the database go does not wait for the commit under way";
+    PausedUnseen: "row F-P12", "A stream pauses although its queue was emptied before anybody could see that";
+    MarkClearedEarly: "row F-P12", "A stream's mark is gone before its queue is short enough";
+    WakeNotPassedOn: "row F-P12", "Whoever takes a part of the frames wakes nobody for the rest";
+    FrameAnnouncedEarly: "row F-P12", "A frame is announced before it is there";
 }

@@ -12,7 +12,7 @@ use outvote_types::{
 use std::fmt::Debug;
 
 // M1, B1
-// Faults: M02
+// Faults: F-M02
 #[test]
 fn a_lying_length_is_refused_before_anything_is_allocated() {
     let mut bytes = u32::MAX.to_le_bytes().to_vec();
@@ -21,7 +21,7 @@ fn a_lying_length_is_refused_before_anything_is_allocated() {
     assert!(decode::<BoundedVec<u64, 16>>(&bytes).is_err());
 }
 
-// Faults: M02
+// Faults: F-M02
 #[test]
 fn a_blob_at_its_bound_decodes_and_one_byte_more_does_not() {
     let at = encode(&vec![7u8; 9000]);
@@ -30,7 +30,7 @@ fn a_blob_at_its_bound_decodes_and_one_byte_more_does_not() {
 }
 
 // M1
-// Faults: M04, M05
+// Faults: F-M04, F-M05
 #[test]
 fn trailing_and_missing_bytes_are_errors() {
     let mut bytes = encode(&Digest::of(b"x"));
@@ -87,7 +87,7 @@ fn assert_one_encoding<T: BorshSerialize + BorshDeserialize + Debug + PartialEq>
 }
 
 // M1, B4: at the gateway's decoder.
-// Faults: M04, M05, M06, M19
+// Faults: F-M04, F-M05, F-M06, F-M19
 #[test]
 fn what_a_client_says_has_one_encoding_and_no_part_of_it_is_a_message() {
     assert_one_encoding(&every_word_of_a_client());
@@ -207,7 +207,7 @@ fn every_word_of_a_replica() -> Vec<ToClient> {
 }
 
 // M1, B4: at the client's decoder, where a lying replica chooses the bytes.
-// Faults: M04, M05, M06, M19
+// Faults: F-M04, F-M05, F-M06, F-M19
 #[test]
 fn what_a_replica_says_has_one_encoding_and_no_part_of_it_is_a_message() {
     assert_one_encoding(&every_word_of_a_replica());

@@ -43,7 +43,7 @@ fn the_sizes_are_these() {
 }
 
 /// Q4 holds for every certificate, not for those of votes alone.
-// Faults: R10
+// Faults: F-R10
 #[test]
 fn every_certificate_takes_a_quorum_of_different_members_in_order() {
     let sound: [&[u16]; 2] = [&[0, 1, 2], &[0, 1, 2, 3]];

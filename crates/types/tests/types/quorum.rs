@@ -37,7 +37,7 @@ fn a_majority_decides_where_nobody_lies() {
 
 /// Q3: a committee that cannot outvote a liar is refused, and the error names the mode that serves
 /// it.
-// Faults: O03
+// Faults: F-O03
 #[test]
 fn fewer_than_four_are_refused_and_told_which_mode_serves_them() {
     for n in 0..4 {
@@ -52,7 +52,7 @@ fn fewer_than_four_are_refused_and_told_which_mode_serves_them() {
 }
 
 /// Each mode says what it survives, and the federated one promises nothing about liars.
-// Faults: T06, T08
+// Faults: F-T06, F-T08
 #[test]
 fn what_a_cluster_survives_is_said_by_its_mode() {
     let said = |mode, n| Quorum::of(mode, n).unwrap().to_string();

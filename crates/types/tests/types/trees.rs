@@ -43,7 +43,7 @@ fn a_tree_that_grows_leaf_by_leaf_has_the_root_over_all_of_them() {
 }
 
 // M11
-// Faults: M19
+// Faults: F-M19
 #[test]
 fn every_merkle_path_leads_to_the_root_and_to_no_other() {
     for count in 1..40u32 {
@@ -89,7 +89,7 @@ fn assert_proven_together(tree: &Tree, leaves: &[Digest], positions: &[usize]) {
 }
 
 // R1, R2
-// Faults: M19
+// Faults: F-M19
 #[test]
 fn leaves_are_proven_together_as_each_is_by_itself() {
     for count in 1..=10usize {
@@ -131,7 +131,7 @@ fn answered(requests: &[&[&str]]) -> (Vec<ProvenResult>, Tree) {
 }
 
 // R1, R2, E7
-// Faults: M18, M19
+// Faults: F-M18, F-M19
 #[test]
 fn what_came_of_requests_leads_to_the_root_over_a_leaf_for_each_operation() {
     let (mut results, tree) = answered(&[&["a", "a", "b", "a"], &["a"], &["c", "c"]]);
@@ -164,7 +164,7 @@ fn a_bundle_of_more_operations_than_replicas_send_proves_nothing() {
 }
 
 // R2: a lying replica chooses all of it.
-// Faults: M18, M19
+// Faults: F-M18, F-M19
 #[test]
 fn a_proof_of_several_leaves_has_one_shape() {
     let (leaves, positions) = (leaves(21), [2, 3, 7, 20]);

@@ -102,7 +102,7 @@ fn questions_in_the_order_read_no_more_than_with_programs_of_before() {
     assert_eq!(answers.results.iter().take_while(|result| is_done(result)).count(), expected);
 }
 
-// Faults: W10
+// Faults: F-W10
 #[test]
 fn what_comes_too_early_or_twice_is_kept_from_strangers_like_the_rest() {
     let mut replica = Replica::new();
@@ -131,7 +131,7 @@ fn what_comes_too_early_or_twice_is_kept_from_strangers_like_the_rest() {
 
 /// Clients have a question ordered where replicas answer it differently. Whoever saw a signed one
 /// could ask it again, and would read the room.
-// Faults: W10
+// Faults: F-W10
 #[test]
 fn signed_questions_in_the_order_are_kept_from_strangers() {
     let mut replica = Replica::new();

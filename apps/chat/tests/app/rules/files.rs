@@ -64,7 +64,7 @@ fn a_file_is_there_once_all_of_its_pieces_are() {
     assert_eq!(refused(read(&town, &ben, "attic", &ada, file)), "no-such-file");
 }
 
-// Faults: K06, K17
+// Faults: F-K06, F-K17
 #[test]
 fn nobody_stores_more_in_a_day_than_a_day_has() {
     let mut town = Town::new();

@@ -36,7 +36,7 @@ fn town() -> Town {
     town
 }
 
-// Faults: W10, W12, K14
+// Faults: F-W10, F-W12, F-K14
 #[test]
 fn whoever_names_a_members_key_and_cannot_sign_with_it_reads_nothing() {
     let mut town = town();
@@ -66,7 +66,7 @@ fn whoever_names_a_members_key_and_cannot_sign_with_it_reads_nothing() {
     }
 }
 
-// Faults: K15
+// Faults: F-K15
 #[test]
 fn a_signature_serves_one_question_of_one_person_in_one_cluster() {
     let town = town();

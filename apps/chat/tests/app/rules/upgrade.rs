@@ -119,7 +119,7 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 128, failure_persistence: None, ..ProptestConfig::default() })]
 
-    // Faults: P17, M16
+    // Faults: F-P17, F-M16
     #[test]
     fn until_the_switch_old_and_new_programs_do_the_same(
         operations in prop::collection::vec((1..5u8, operation()), 1..60),

@@ -22,7 +22,7 @@ fn question(path: &str, host: &str) -> String {
     format!("GET {path} HTTP/1.1\r\nHost: {host}\r\n{upgrade}\r\n")
 }
 
-// Faults: X13
+// Faults: F-X13
 pub(super) async fn http_flood(targets: &Arc<Targets>) {
     crowd(targets, ASKERS, |targets, number| async move {
         let Some(address) = targets.pages.get(targets.target(number)).copied() else { return };

@@ -12,7 +12,7 @@ impl Drop for Burning {
     }
 }
 
-// Faults: X11
+// Faults: F-X11
 pub(super) async fn burn() {
     let burning = Burning(Arc::new(AtomicBool::new(true)));
     for _ in 0..std::thread::available_parallelism().map_or(1, std::num::NonZero::get) {

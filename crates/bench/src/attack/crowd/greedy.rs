@@ -26,7 +26,7 @@ async fn next_number(reader: &mut FrameReader) -> Option<u64> {
     }
 }
 
-// Faults: K17
+// Faults: F-K17
 pub(super) async fn greedy_user(targets: &Arc<Targets>) {
     let Some(key) = key() else { return };
     let question: Arc<[u8]> = encode(&ToReplica::Session(key.public_key())).into();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// Users that do not read.
 const DEAF: usize = 250;
 
-// Faults: K12
+// Faults: F-K12
 pub(super) async fn deaf(targets: &Arc<Targets>) {
     let follow: Arc<[u8]> = encode(&ToReplica::Follow { from: Sequence(1) }).into();
     // Says that it took what it never read, so that more is sent.

@@ -17,7 +17,7 @@ const TWO_FACED_PAUSE_MS: u64 = 1000;
 const AVOIDERS: usize = 100;
 const AVOIDERS_PAUSE_MS: u64 = 500;
 
-// Faults: K01
+// Faults: F-K01
 pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
     let Some(key) = key() else { return };
     let good = request(targets, &key, 1, 0);
@@ -63,12 +63,12 @@ async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: b
     }
 }
 
-// Faults: K02
+// Faults: F-K02
 pub(super) async fn half_valid(targets: &Arc<Targets>) {
     crowd(targets, TWO_FACED, |targets, number| two_faced(targets, number, false)).await;
 }
 
-// Faults: K03
+// Faults: F-K03
 pub(super) async fn two_stories(targets: &Arc<Targets>) {
     crowd(targets, TWO_FACED, |targets, number| two_faced(targets, number, true)).await;
 }
@@ -83,7 +83,7 @@ async fn leader(targets: &Targets) -> Option<ReplicaId> {
     }
 }
 
-// Faults: K07
+// Faults: F-K07
 pub(super) async fn backups_only(targets: &Arc<Targets>) {
     let leader = leader(targets).await.map_or(0, |leader| usize::from(leader.0));
     crowd(targets, AVOIDERS, |targets, number| async move {

@@ -22,7 +22,7 @@ fn raise_open_files() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 
-// Faults: X01
+// Faults: F-X01
 pub(super) async fn idle(targets: &Arc<Targets>) {
     raise_open_files();
     crowd(targets, IDLE, |targets, number| async move {
@@ -40,7 +40,7 @@ pub(super) async fn idle(targets: &Arc<Targets>) {
     .await;
 }
 
-// Faults: K10
+// Faults: F-K10
 pub(super) async fn slow_loris(targets: &Arc<Targets>) {
     raise_open_files();
     crowd(targets, LORIS, |targets, number| async move {
@@ -61,7 +61,7 @@ pub(super) async fn slow_loris(targets: &Arc<Targets>) {
     .await;
 }
 
-// Faults: X02
+// Faults: F-X02
 pub(super) async fn handshakes(targets: &Arc<Targets>) {
     crowd(targets, GREETERS, |targets, number| async move {
         for round in 0.. {

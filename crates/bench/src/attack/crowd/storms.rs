@@ -27,13 +27,13 @@ async fn repeat(targets: Arc<Targets>, number: usize, replicas: Vec<usize>) {
     }
 }
 
-// Faults: K04
+// Faults: F-K04
 pub(super) async fn old_requests(targets: &Arc<Targets>) {
     let n = targets.n();
     crowd(targets, REPEATERS, |targets, number| repeat(targets, number, (0..n).collect())).await;
 }
 
-// Faults: K11
+// Faults: F-K11
 pub(super) async fn retry_storm(targets: &Arc<Targets>) {
     let n = targets.n();
     // Two replicas each, so that all of them find a place.

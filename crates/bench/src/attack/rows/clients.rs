@@ -7,7 +7,7 @@ const CLIENTS: Goal = Goal { view_changes: Some(0), ..Goal::keep(0.98) };
 
 /// The rows of the catalogue's section on clients.
 pub(super) const ROWS: &[Row] = &[
-    // Faults: K01
+    // Faults: F-K01
     Row {
         ids: &["K01"],
         name: "bad-signatures",
@@ -17,7 +17,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a bad signature ends its connection, which keeps its place for 2 s; a connection has so many checks a second (P8, P9)",
         is_long: false,
     },
-    // Faults: K02
+    // Faults: F-K02
     Row {
         ids: &["K02"],
         name: "half-valid",
@@ -27,7 +27,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a signature is part of the request: what is valid for one replica is valid for all (M6, N8)",
         is_long: false,
     },
-    // Faults: K03
+    // Faults: F-K03
     Row {
         ids: &["K03"],
         name: "two-stories",
@@ -37,7 +37,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "one of the two is ordered and the other is never executed; no leader is blamed (E5)",
         is_long: false,
     },
-    // Faults: K04
+    // Faults: F-K04
     Row {
         ids: &["K04"],
         name: "old-requests",
@@ -47,7 +47,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a number is executed once; known signatures cost nothing, and looking up gives way to all else (E4, P8, P9)",
         is_long: false,
     },
-    // Faults: K07
+    // Faults: F-K07
     Row {
         ids: &["K07"],
         name: "backups-only",
@@ -57,7 +57,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "the others relay them and start to count only then (P1, V2)",
         is_long: false,
     },
-    // Faults: K10
+    // Faults: F-K10
     Row {
         ids: &["K10"],
         name: "slow-loris",
@@ -67,7 +67,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "five seconds for a handshake, 512 strangers in it at once, places of their own for members (B1)",
         is_long: false,
     },
-    // Faults: K11
+    // Faults: F-K11
     Row {
         ids: &["K11"],
         name: "retry-storm",
@@ -78,7 +78,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a connection repeats as much as it brought that was new, and beyond it stands in one line with all others (P9)",
         is_long: true,
     },
-    // Faults: K12
+    // Faults: F-K12
     Row {
         ids: &["K12"],
         name: "deaf",
@@ -88,7 +88,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "what waits for one connection is bounded; whoever does not read is dropped (B1, B3)",
         is_long: false,
     },
-    // Faults: K17
+    // Faults: F-K17
     Row {
         ids: &["K17"],
         name: "greedy-user",

@@ -8,7 +8,7 @@ const SLOW: Goal = Goal { steady: Some(0.95), ..Goal::keep(0.90) };
 
 /// The rows of the catalogue's section on leaders.
 pub(super) const ROWS: &[Row] = &[
-    // Faults: L01
+    // Faults: F-L01
     Row {
         ids: &["L01"],
         name: "equivocate",
@@ -18,7 +18,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "every vote carries the leader's header, so the two meet and prove the lie; the leader is replaced (N4, V4)",
         is_long: true,
     },
-    // Faults: L03
+    // Faults: F-L03
     Row {
         ids: &["L03"],
         name: "slow",
@@ -28,7 +28,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a leader must propose as fast as its peers vote, or it is replaced (P10, P11)",
         is_long: true,
     },
-    // Faults: L04
+    // Faults: F-L04
     Row {
         ids: &["L04"],
         name: "slow-1ms",
@@ -38,7 +38,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "the same; a millisecond lies within what any leader may take (P10)",
         is_long: true,
     },
-    // Faults: L04
+    // Faults: F-L04
     Row {
         ids: &["L04"],
         name: "slow-10ms",
@@ -48,7 +48,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a leader must propose as fast as its peers vote, or it is replaced (P10, P11)",
         is_long: true,
     },
-    // Faults: L04
+    // Faults: F-L04
     Row {
         ids: &["L04"],
         name: "slow-100ms",
@@ -58,7 +58,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a leader must propose as fast as its peers vote, or it is replaced (P10, P11)",
         is_long: true,
     },
-    // Faults: L05
+    // Faults: F-L05
     Row {
         ids: &["L05"],
         name: "censor",
@@ -68,7 +68,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a request that reached other replicas and is passed over makes them suspect the leader (R4, V2)",
         is_long: true,
     },
-    // Faults: L09
+    // Faults: F-L09
     Row {
         ids: &["L09"],
         name: "half-batch",
@@ -78,7 +78,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "nobody votes for what it does not hold; what is missing is fetched from others (N9)",
         is_long: true,
     },
-    // Faults: L12
+    // Faults: F-L12
     Row {
         ids: &["L12"],
         name: "mute-leader",
@@ -88,7 +88,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a leader must be heard from within the window, or it is replaced (V1)",
         is_long: true,
     },
-    // Faults: L16
+    // Faults: F-L16
     Row {
         ids: &["L16"],
         name: "smart",
@@ -98,7 +98,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "patience with the requests that wait is counted apart from the number of late rounds (V2, P10)",
         is_long: true,
     },
-    // Faults: L17
+    // Faults: F-L17
     Row {
         ids: &["L17"],
         name: "tiny-batches",
@@ -108,7 +108,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a block that is not full counts only if it holds some of the work that was relayed to the leader (P10)",
         is_long: true,
     },
-    // Faults: L21
+    // Faults: F-L21
     Row {
         ids: &["L21"],
         name: "storm",

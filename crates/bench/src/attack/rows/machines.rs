@@ -4,7 +4,7 @@ use super::{Attacker, Goal, Measure, Row};
 
 /// The rows of the catalogue's section on resources.
 pub(super) const ROWS: &[Row] = &[
-    // Faults: X01
+    // Faults: F-X01
     Row {
         ids: &["X01"],
         name: "idle-sockets",
@@ -14,7 +14,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "five seconds for a greeting, 512 of them at once, members first (B1)",
         is_long: false,
     },
-    // Faults: X02
+    // Faults: F-X02
     Row {
         ids: &["X02"],
         name: "handshakes",
@@ -24,7 +24,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "500 greetings of strangers a second, on the network's own threads (B3)",
         is_long: false,
     },
-    // Faults: X08
+    // Faults: F-X08
     Row {
         ids: &["X08", "K11"],
         name: "overload",
@@ -34,7 +34,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "what does not fit is refused with a time to try again, before it costs anything (P5)",
         is_long: false,
     },
-    // Faults: X11
+    // Faults: F-X11
     Row {
         ids: &["X11"],
         name: "busy-cores",
@@ -44,7 +44,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "patience grows with what is measured, so a slow machine is no liar (V3, P11)",
         is_long: false,
     },
-    // Faults: R30
+    // Faults: F-R30
     Row {
         ids: &["R30"],
         name: "neighbours",
@@ -54,7 +54,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "shares keep them apart: what is theirs is theirs, and the rest is enough",
         is_long: false,
     },
-    // Faults: X20
+    // Faults: F-X20
     Row {
         ids: &["X20"],
         name: "cold-storm",
@@ -65,7 +65,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "nobody repeats without bound, and answers that are looked up give way; so it comes back without help (P8, P9, R4)",
         is_long: false,
     },
-    // Faults: X13
+    // Faults: F-X13
     Row {
         ids: &["X13"],
         name: "http-flood",

@@ -95,14 +95,25 @@ pub fn all() -> Vec<Row> {
     [replicas::ROWS, leaders::ROWS, clients::ROWS, machines::ROWS].concat()
 }
 
+/// What the fault book puts before a row's number. JSON has the numbers without it.
+const FAULT_PREFIX: &str = "F-";
+
+/// These rows as the fault book writes them: `F-X08 F-K11`.
+#[must_use]
+pub fn fault_numbers(ids: &[&str]) -> String {
+    ids.iter().map(|id| format!("{FAULT_PREFIX}{id}")).collect::<Vec<_>>().join(" ")
+}
+
 /// Those of these names or rows of the catalogue; the first that is none is the error.
 ///
 /// # Errors
 /// The name that is none.
 pub fn chosen(names: &[String]) -> Result<Vec<Row>, String> {
     let all = all();
-    let is_named =
-        |row: &Row, name: &str| row.name == name || row.ids.iter().any(|id| id.eq_ignore_ascii_case(name));
+    let is_named = |row: &Row, name: &str| {
+        let number = name.to_ascii_uppercase();
+        row.name == name || row.ids.contains(&number.trim_start_matches(FAULT_PREFIX))
+    };
     if let Some(name) = names.iter().find(|name| !all.iter().any(|row| is_named(row, name))) {
         return Err(name.clone());
     }

@@ -4,7 +4,7 @@ use super::{Attacker, Goal, Row};
 
 /// The rows of the catalogue's section on replicas.
 pub(super) const ROWS: &[Row] = &[
-    // Faults: R01
+    // Faults: F-R01
     Row {
         ids: &["R01"],
         name: "mute",
@@ -14,7 +14,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a quorum suffices: nobody waits for the last f (Q1)",
         is_long: false,
     },
-    // Faults: R03
+    // Faults: F-R03
     Row {
         ids: &["R03"],
         name: "double-votes",
@@ -24,7 +24,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "two quorums share an honest replica; the two signatures together are proof of the lie (N4, X1)",
         is_long: false,
     },
-    // Faults: R07
+    // Faults: F-R07
     Row {
         ids: &["R07"],
         name: "replay",
@@ -34,7 +34,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a vote counts once for its place; what is known or old is dropped before its signature is looked at (N16, B2)",
         is_long: false,
     },
-    // Faults: R08
+    // Faults: F-R08
     Row {
         ids: &["R08"],
         name: "forge",
@@ -44,7 +44,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "no message counts before its signature holds under the key of whoever it names (M4, M8)",
         is_long: false,
     },
-    // Faults: R14
+    // Faults: F-R14
     Row {
         ids: &["R14"],
         name: "jump",
@@ -54,7 +54,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a view is entered with the signatures of a quorum alone; one place for each sender (V12, B2)",
         is_long: false,
     },
-    // Faults: R18
+    // Faults: F-R18
     Row {
         ids: &["R18"],
         name: "ask-for-state",
@@ -64,7 +64,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "each peer has so many answers a second and no more; bulk never delays votes (C10, B3)",
         is_long: false,
     },
-    // Faults: R19
+    // Faults: F-R19
     Row {
         ids: &["R19"],
         name: "late-votes",
@@ -74,7 +74,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "the votes that come first decide (Q1, N16)",
         is_long: false,
     },
-    // Faults: R20
+    // Faults: F-R20
     Row {
         ids: &["R20"],
         name: "corrupt-answers",
@@ -84,7 +84,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a user believes what f + 1 replicas say alike; peers check data against signed digests (R2, C10)",
         is_long: false,
     },
-    // Faults: R25
+    // Faults: F-R25
     Row {
         ids: &["R25"],
         name: "flood",
@@ -94,7 +94,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "what waits for a peer is bounded by its own quota; old votes are dropped unread (B2, B3)",
         is_long: false,
     },
-    // Faults: R31
+    // Faults: F-R31
     Row {
         ids: &["R31"],
         name: "omit",
@@ -104,7 +104,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "a quorum suffices, and what one member does not send is asked of the next (Q1, C10, D23)",
         is_long: false,
     },
-    // Faults: R32
+    // Faults: F-R32
     Row {
         ids: &["R32"],
         name: "hoard",

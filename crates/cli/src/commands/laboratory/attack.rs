@@ -20,7 +20,7 @@ use std::time::Duration;
 /// real processes.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote attack --list\n\
-    \x20        outvote attack --quick --only mute,flood,L03\n\
+    \x20        outvote attack --quick --only mute,flood,F-L03\n\
     \x20        outvote attack --write docs --record target/nightly/attack.json   (the whole table and its page)")]
 pub(crate) struct Attack {
     /// Names the attacks, what they do and what must be kept; measures nothing.
@@ -152,7 +152,7 @@ fn listed(row: &rows::Row) -> Value {
 fn in_words(plan: &Plan) -> String {
     let line = |row: &rows::Row| {
         let goal = format!("{:.0} %", row.goal.kept * 100.0);
-        format!("{:<8} {:<16} {goal:>5}  {}", row.ids.join(" "), row.name, row.does)
+        format!("{:<12} {:<16} {goal:>5}  {}", rows::fault_numbers(row.ids), row.name, row.does)
     };
     let head = "row      attack            kept  what the attackers do".to_string();
     std::iter::once(head).chain(plan.rows.iter().map(line)).collect::<Vec<_>>().join("\n")

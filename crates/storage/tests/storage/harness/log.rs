@@ -42,7 +42,7 @@ pub struct Model {
     truncated: usize,
     truncating: usize,
     /// The lowest index that the next record may get: indexes of acknowledged records never come
-    /// again (S22).
+    /// again (F-S22).
     next_index: u64,
     serial: u64,
 }

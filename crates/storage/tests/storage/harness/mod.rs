@@ -102,7 +102,7 @@ pub fn workloads<S: Subject>(steps: usize) -> Vec<Vec<S::Step>> {
 pub enum Left {
     /// One of the disk's own choices.
     Choice(Crash),
-    /// All contents and lengths, but no name: the folder was never synced (S28).
+    /// All contents and lengths, but no name: the folder was never synced (F-S28).
     ContentsOnly,
     /// All names, but no content: files are there and empty.
     NamesOnly,

@@ -1,4 +1,4 @@
-//! Who may do what where; decided by the order alone (K14).
+//! Who may do what where; decided by the order alone (F-K14).
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::{ADA, BOB, EVE, Town, index, refused};
@@ -34,7 +34,7 @@ fn an_invite_only_room_is_for_its_members() {
     assert_eq!(town.members("attic", Some(BOB)).unwrap(), ["ada", "bob"]);
 }
 
-// Faults: K14
+// Faults: F-K14
 #[test]
 fn a_removed_member_posts_and_reads_no_more() {
     let mut town = Town::new();
@@ -47,7 +47,7 @@ fn a_removed_member_posts_and_reads_no_more() {
     assert_eq!(town.history("attic", Some(ADA)).unwrap().len(), 1);
 }
 
-// Faults: K14
+// Faults: F-K14
 #[test]
 fn the_order_decides_between_a_post_and_a_removal() {
     let mut earlier = Town::new();
@@ -62,7 +62,7 @@ fn the_order_decides_between_a_post_and_a_removal() {
     assert_eq!(later.history("attic", Some(ADA)).unwrap(), []);
 }
 
-// Faults: W10, K14
+// Faults: F-W10, F-K14
 #[test]
 fn invite_only_history_is_shown_to_members_alone() {
     let mut town = Town::new();
@@ -78,7 +78,7 @@ fn invite_only_history_is_shown_to_members_alone() {
     assert_eq!(town.history("lobby", None).unwrap(), []);
 }
 
-// Faults: W10
+// Faults: F-W10
 #[test]
 fn invite_only_rooms_are_listed_for_their_members() {
     let mut town = Town::new();
@@ -143,7 +143,7 @@ fn a_room_that_is_not_there_is_named() {
     assert!(message.starts_with("there is no room \"nowhere\": create it first"), "{message}");
 }
 
-// Faults: W12
+// Faults: F-W12
 #[test]
 fn no_room_runs_into_another_ones_keys() {
     let mut town = Town::new();
