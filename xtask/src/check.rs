@@ -6,7 +6,6 @@ use crate::faults::{Shown, print_faults};
 use crate::fuzz;
 use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
-use crate::mutants::mutants;
 use crate::nightly;
 use crate::peers::peers;
 use crate::results::Results;
@@ -31,16 +30,15 @@ cargo xtask torture            real processes under every fault that this host c
 cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/performance.md:
                                [--ladder | --all | --only SYSTEM,...] [--rounds N] [--seconds S] [--warm-up S] [--quick]
                                [--output text|json]
-cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back; real
-                               processes, and up to 100 members in the simulator, into docs/performance.md:
+cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back;
+                               real processes, into docs/performance.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
 cargo xtask faults             each fault of tests/faults.md: which tests play it, and what came of them
 cargo xtask faults --open      those that have no test yet, or not for all of it
 cargo xtask faults --settle    empties the state of rows that are open and have a test by now
 cargo xtask faults --row F-N01 one of them, with what is expected
 cargo xtask schedules          the orders in which threads may take turns: [--count N] [--seed S] [--only TEST]
-cargo xtask fuzz               every target under a fuzzer: [--executions N | --minutes M] [--only TARGET]
-cargo xtask mutants            whether a test notices when the code that judges is changed: [--only TEXT]";
+cargo xtask fuzz               every target under a fuzzer: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
 #[must_use]
@@ -63,7 +61,6 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["faults", "--row", number] => faults(&Tree::own(), &Shown::Row(with_prefix(number))),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
-        ["mutants", arguments @ ..] => mutants(&Tree::own(), arguments),
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),
         other => match nightly::ALL.iter().find(|command| other.first() == Some(&command.name)) {
             Some(command) => nightly::run(&Tree::own(), command, &other[1..]),

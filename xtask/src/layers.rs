@@ -36,7 +36,6 @@ const CHAOS: &str = "outvote-chaos";
 const TORTURE: &str = "outvote-torture";
 const PEERS: &str = "outvote-peers";
 const SCHEDULES: &str = "outvote-schedules";
-const MUTANTS: &str = "outvote-mutants";
 
 /// The direction of every arrow.
 pub(crate) const TABLE: &[Row] = &[
@@ -130,8 +129,6 @@ pub(crate) const TABLE: &[Row] = &[
     // Its tests take in sources of the node and the transport by their paths; what it names itself
     // is only what decides who runs.
     Row { name: SCHEDULES, may_name: &[], may_use: Some(&["shuttle", "tokio"]), must_not_reach: &[] },
-    // It reads and changes sources of ours, and knows none of them.
-    Row { name: MUTANTS, may_name: &[], may_use: None, must_not_reach: &["tokio"] },
     // Its replicas are processes as those that are measured, and it sees what any client sees.
     Row {
         name: TORTURE,

@@ -18,7 +18,6 @@ mod growth;
 mod layers;
 mod libtest;
 mod metadata;
-mod mutants;
 mod nightly;
 mod peers;
 mod process;
