@@ -69,12 +69,19 @@ impl World {
     /// A cluster as the plan wants it, started.
     #[must_use]
     pub fn new(plan: Plan) -> Self {
+        Self::prepared(plan, |_| ())
+    }
+
+    /// The same; `prepare` changes each machine before it starts.
+    #[must_use]
+    pub fn prepared(plan: Plan, prepare: impl FnMut(&mut Machine)) -> Self {
         let (committee, quorum) = committee_of(&plan);
         let liars = plan.liars.iter().map(|(liar, _)| *liar).collect();
         let memo = HashMemo::shared();
-        let machines: Vec<Machine> =
+        let mut machines: Vec<Machine> =
             quorum.members().filter_map(|id| Machine::new(&plan, &committee, id, &memo)).collect();
         assert_eq!(machines.len(), plan.replicas, "each replica has a machine");
+        machines.iter_mut().for_each(prepare);
         let mut world = Self {
             checkers: Checkers::new(plan.trust, plan.replicas, committee.genesis_id(), liars, &plan.tunables),
             links: Links::new(plan.network, plan.zones.clone(), plan.clog_max),
@@ -101,40 +108,45 @@ impl World {
             quorum,
             plan,
         };
-        for _ in 0..world.plan.clients {
-            let requests = world.plan.requests_per_client;
-            world.add_client(requests);
+        world.begin();
+        world
+    }
+
+    /// Clients come, faults are scheduled, and all replicas start.
+    fn begin(&mut self) {
+        for _ in 0..self.plan.clients {
+            let requests = self.plan.requests_per_client;
+            self.add_client(requests);
         }
-        for _ in 0..world.plan.sessions {
-            let added = world.add_session(world.plan.requests_per_client);
+        for _ in 0..self.plan.sessions {
+            let added = self.add_session(self.plan.requests_per_client);
             assert!(added.is_some(), "each session has a pool");
         }
-        for (at, fault) in world.plan.faults.clone() {
-            world.schedule(at, Happening::Fault(Box::new(fault)));
+        for (at, fault) in self.plan.faults.clone() {
+            self.schedule(at, Happening::Fault(Box::new(fault)));
         }
         // Whoever lies from the start is a fault like one that begins later; nothing of it is in
         // the trace.
-        for (_, behaviour) in &world.plan.liars {
-            *world.faults.entry(lie(*behaviour)).or_default() += 1;
-            world.coverage.begin(lie(*behaviour));
+        for (_, behaviour) in &self.plan.liars {
+            *self.faults.entry(lie(*behaviour)).or_default() += 1;
+            self.coverage.begin(lie(*behaviour));
         }
-        world.coverage.mood(&world.plan.network);
+        self.coverage.mood(&self.plan.network);
         let lasting = [
-            ("zones", !world.plan.zones.is_empty()),
-            ("timers_drift", !world.plan.timer_rates.is_empty()),
-            ("scattered_writes", world.plan.scattered_writes),
-            ("gives_up_blocks", world.plan.gives_up_blocks),
-            ("real_signatures", world.plan.real_signatures),
+            ("zones", !self.plan.zones.is_empty()),
+            ("timers_drift", !self.plan.timer_rates.is_empty()),
+            ("scattered_writes", self.plan.scattered_writes),
+            ("gives_up_blocks", self.plan.gives_up_blocks),
+            ("real_signatures", self.plan.real_signatures),
         ];
         for (word, _) in lasting.into_iter().filter(|(_, is_on)| *is_on) {
-            world.coverage.begin(word);
-            *world.faults.entry(word).or_default() += 1;
+            self.coverage.begin(word);
+            *self.faults.entry(word).or_default() += 1;
         }
-        for id in quorum.members() {
-            world.start(id);
+        for id in self.quorum.members() {
+            self.start(id);
         }
-        world.connect_all();
-        world
+        self.connect_all();
     }
 
     /// Adds a client that wants to submit so many requests.

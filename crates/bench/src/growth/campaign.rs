@@ -30,8 +30,7 @@ impl Field<'_> {
 }
 
 /// Measures the series of the plan on real processes of this program, each on clusters that `fresh`
-/// makes; `simulate` measures what is simulated. Each is kept in `folder`; the answer is all of
-/// them.
+/// makes. Each is kept in `folder`; the answer is all of them.
 ///
 /// # Errors
 /// When something cannot be kept. What this machine cannot do is named in the record.
@@ -39,18 +38,16 @@ pub fn run<'a>(
     plan: &'a Plan,
     program: &'a Path,
     fresh: Fresh<'a>,
-    simulate: &'a mut dyn FnMut() -> Measured,
     folder: &'a Path,
     progress: Progress<'a>,
 ) -> Measuring<'a, Records> {
-    Box::pin(measure(plan, program, fresh, simulate, folder, progress))
+    Box::pin(measure(plan, program, fresh, folder, progress))
 }
 
 async fn measure(
     plan: &Plan,
     program: &Path,
     fresh: Fresh<'_>,
-    simulate: &mut dyn FnMut() -> Measured,
     folder: &Path,
     progress: Progress<'_>,
 ) -> Result<Records, BenchError> {
@@ -59,7 +56,6 @@ async fn measure(
     for series in &plan.series {
         progress(&format!("{}:", series.name()));
         let (rows, skipped) = match series {
-            Growth::Simulated => simulate(),
             Growth::History => history::run(&mut field).await,
             Growth::CatchUp => catch_up::run(&mut field).await,
             other => loads::run(&mut field, *other).await,

@@ -86,7 +86,7 @@ fn points(field: &Field<'_>, series: Growth) -> Vec<Point> {
             let clients = |value| options(field, (value, 1));
             field.plan.clients().into_iter().map(|value| point(value, clients(value))).collect()
         }
-        Growth::Simulated | Growth::History | Growth::CatchUp => Vec::new(),
+        Growth::History | Growth::CatchUp => Vec::new(),
     }
 }
 

@@ -1,11 +1,10 @@
 //! How it grows: with members, payload, batch, clients and history, and how a replica that lost all
-//! catches up; on real processes, and with up to a hundred members as the simulator reckons it.
+//! catches up, on real processes.
 //!
 //! Reading order: `plan` is what was asked; `record` is what is kept of each series, as JSON, so
 //! that one can be measured anew without the others; `loads` are the series that load a fresh
 //! cluster for each point; `history` and `catch_up` are the long ones; `campaign` runs them in
-//! turn; `page` is the section of the document, with its `tables` and `plots`. What is simulated
-//! is measured by programs that have the simulator, and only written down here.
+//! turn; `page` is the section of the document, with its `tables` and `plots`.
 
 mod plan;
 mod record;
@@ -23,6 +22,4 @@ mod tables;
 pub use campaign::{Measured, run};
 pub use page::{BEGIN, END, section, write};
 pub use plan::{Growth, Plan};
-pub use record::{
-    CatchUpRow, HistoryRow, HistorySample, LoadRow, Record, Records, Rows, SimulatedRow, Skipped,
-};
+pub use record::{CatchUpRow, HistoryRow, HistorySample, LoadRow, Record, Records, Rows, Skipped};

@@ -3,7 +3,7 @@
 
 use super::plan::Growth;
 use super::plots::{Axis, Curve, curves};
-use super::record::{HistoryRow, LoadRow, Record, Records, Rows, SimulatedRow};
+use super::record::{HistoryRow, LoadRow, Record, Records, Rows};
 use super::tables;
 use crate::document::{cell, grouped, replaced, wrapped};
 use crate::error::BenchError;
@@ -15,22 +15,9 @@ pub const BEGIN: &str = "<!-- growth: what stands from here is written by `cargo
 /// After it.
 pub const END: &str = "<!-- growth: end -->";
 
-const SIMULATED: &str = "\
-Replicas as shipped exchange real messages. How long a machine works for each, and how long a frame
-is on its way, is reckoned: four cores a replica, prices measured on this host
-(`crates/sim/src/growth/prices.rs`), a sync of one millisecond. *Near* is 0.25 ms one way and ten
-gigabits a second. *Five regions* are Washington, Frankfurt, Sao Paulo, Tokyo and Sydney, 91 to 328
-ms there and back and one gigabit a second. Nothing fails, and the figures are the same everywhere.
-Execution is one thread, so 28,500 operations a second at most. A leader sends each operation to all
-others: one gigabit a second is enough for 5,000 a second to 63 of them, and 2,900 to 99.
-
-What a block of one operation costs on machines that take no time; in brackets by the formula.
-";
-
 /// What stands above a series.
 const fn title(series: Growth) -> &'static str {
     match series {
-        Growth::Simulated => "Up to a hundred members, simulated",
         Growth::Members => "With members",
         Growth::Payload => "With the payload",
         Growth::Batch => "With the batch",
@@ -131,12 +118,6 @@ fn history(row: &HistoryRow) -> String {
 fn part(series: Growth, record: &Record) -> String {
     let title = title(series);
     let body = match &record.rows {
-        Rows::Simulated(rows) => format!(
-            "{SIMULATED}\n{}\nNear each other:\n\n{}\nIn five regions:\n\n{}",
-            tables::costs(rows),
-            tables::simulated(rows, "near"),
-            tables::simulated(rows, "regions")
-        ),
         Rows::Loads(rows) => paragraph(remark(series)) + &tables::loads(varied(series).0, rows),
         Rows::History(rows) => rows.iter().map(history).collect(),
         Rows::CatchUp(rows) => {
@@ -176,42 +157,6 @@ fn curve<T>(name: &str, rows: &[T], place: impl Fn(&T) -> Option<(f64, f64)>) ->
     Curve { name: name.to_owned(), places: rows.iter().filter_map(place).collect() }
 }
 
-fn simulated_drawings(rows: &[SimulatedRow]) -> Vec<Drawing> {
-    let members = Axis { name: "members", is_logarithmic: true };
-    let of = |network: &'static str, is_alone: bool, pick: fn(&SimulatedRow) -> f64| {
-        move |row: &SimulatedRow| {
-            let fits = row.network == network && (row.clients == 1) == is_alone;
-            fits.then(|| (row.replicas as f64, pick(row)))
-        }
-    };
-    let throughput = [
-        curve("near", rows, of("near", false, |row| row.ops_per_s)),
-        curve("five regions", rows, of("regions", false, |row| row.ops_per_s)),
-    ];
-    let latency = [
-        curve("near", rows, of("near", true, |row| row.answer_p50_ms)),
-        curve("five regions", rows, of("regions", true, |row| row.answer_p50_ms)),
-    ];
-    let draw = |file: &str, title: &str, y: &'static str, drawn: &[Curve]| {
-        let y = Axis { name: y, is_logarithmic: true };
-        (file.to_owned(), title.to_owned(), curves(title, members, y, drawn))
-    };
-    vec![
-        draw(
-            "growth-simulated-throughput",
-            "Simulated, 4,096 clients: operations a second",
-            "operations a second",
-            &throughput,
-        ),
-        draw(
-            "growth-simulated-latency",
-            "Simulated, one client: from the request to the answer, p50",
-            "milliseconds",
-            &latency,
-        ),
-    ]
-}
-
 fn load_drawings(series: Growth, rows: &[LoadRow]) -> Vec<Drawing> {
     let (title, (_, x)) = (title(series), varied(series));
     // Logarithms know no zero: a value of no bytes stands at the smallest operation, the growing
@@ -241,7 +186,6 @@ fn load_drawings(series: Growth, rows: &[LoadRow]) -> Vec<Drawing> {
 
 fn drawings(series: Growth, record: &Record) -> Vec<Drawing> {
     match &record.rows {
-        Rows::Simulated(rows) => simulated_drawings(rows),
         Rows::Loads(rows) if !rows.is_empty() => load_drawings(series, rows),
         Rows::History(rows) => rows.iter().map(history_drawing).collect(),
         Rows::CatchUp(rows) => rows.iter().map(catch_up_drawing).collect(),

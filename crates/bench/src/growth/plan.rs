@@ -5,8 +5,6 @@ use std::time::Duration;
 /// The series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Growth {
-    /// Up to a hundred members, in the simulator.
-    Simulated,
     /// Members, as processes.
     Members,
     /// Bytes of an operation.
@@ -23,21 +21,13 @@ pub enum Growth {
 
 impl Growth {
     /// All of them, in the order of the page.
-    pub const ALL: [Self; 7] = [
-        Self::Simulated,
-        Self::Members,
-        Self::Payload,
-        Self::Batch,
-        Self::Clients,
-        Self::History,
-        Self::CatchUp,
-    ];
+    pub const ALL: [Self; 6] =
+        [Self::Members, Self::Payload, Self::Batch, Self::Clients, Self::History, Self::CatchUp];
 
     /// What `--only` calls it, and its file.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Simulated => "simulated",
             Self::Members => "members",
             Self::Payload => "payload",
             Self::Batch => "batch",
@@ -116,12 +106,6 @@ impl Plan {
     #[must_use]
     pub fn members(&self) -> Vec<usize> {
         self.chosen([4, 7, 10, 16, 31], [4, 7, 16, 31])
-    }
-
-    /// Members of simulated clusters.
-    #[must_use]
-    pub fn simulated(&self) -> Vec<usize> {
-        self.chosen([4, 7, 10, 16, 31, 64, 100], [4, 7, 16, 31])
     }
 
     /// Bytes of an operation's value.

@@ -9,59 +9,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// One simulated cluster.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct SimulatedRow {
-    /// Replicas.
-    pub replicas: usize,
-    /// How many of them decide.
-    pub quorum: usize,
-    /// `weightless`, `near` or `regions`.
-    pub network: String,
-    /// Clients, with one request under way each.
-    pub clients: usize,
-    /// Blocks that were counted.
-    pub blocks: u64,
-    /// The simulated time that they took.
-    pub seconds: f64,
-    /// Operations that their clients saw answered, a second.
-    pub ops_per_s: f64,
-    /// From the proposal to the commit, the middle one of all replicas and blocks.
-    pub commit_ms: f64,
-    /// From the request to enough answers, the middle one.
-    pub answer_p50_ms: f64,
-    /// The same of the slowest hundredth.
-    pub answer_p99_ms: f64,
-    /// From the proposal to the commit in message delays, where all are alike.
-    pub commit_hops: Option<f64>,
-    /// From the request to enough answers in message delays.
-    pub answer_hops: Option<f64>,
-    /// Operations in a block.
-    pub operations_per_block: f64,
-    /// PROPOSE, PREPARE and COMMIT for a block, each copy, and by the formula.
-    pub messages: (f64, u64),
-    /// Other messages for a block.
-    pub other_messages: f64,
-    /// Bytes between replicas for a block.
-    pub bytes: f64,
-    /// Signatures that replicas made for a block, and by the formula.
-    pub made: (f64, u64),
-    /// Signatures of replicas that were checked for a block, and by the formula.
-    pub checked: (f64, u64),
-    /// Signatures of clients that a replica checked for an operation.
-    pub client_checks_per_operation: f64,
-    /// Processor microseconds of one replica for an operation.
-    pub cpu_us_per_operation: f64,
-    /// The leader's processor in use, of all its cores and of its own thread's.
-    pub leader_busy: (f64, f64),
-    /// Leaders replaced.
-    pub view_changes: u64,
-    /// How often a replica suspected a leader, by the reason.
-    pub suspicions: Vec<(String, u64)>,
-    /// Requests that found a replica busy.
-    pub refused: u64,
-}
-
 /// One load on a fresh cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LoadRow {
@@ -202,8 +149,6 @@ pub struct Skipped {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Rows {
-    /// Simulated clusters.
-    Simulated(Vec<SimulatedRow>),
     /// Loads.
     Loads(Vec<LoadRow>),
     /// A history.
@@ -223,7 +168,7 @@ pub struct Record {
     pub host: String,
     /// Whether it was a short run.
     pub quick: bool,
-    /// How long each point was measured, seconds; of simulated ones each row says so itself.
+    /// How long each point was measured, seconds.
     pub seconds: f64,
     /// What came of it.
     pub rows: Rows,

@@ -1,65 +1,11 @@
 //! One table for each series, in the words of people.
 
-use super::record::{CatchUpRow, HistoryRow, HistorySample, LoadRow, SimulatedRow};
+use super::record::{CatchUpRow, HistoryRow, HistorySample, LoadRow};
 use crate::document::{grouped, milliseconds, table};
 
 /// A number with one decimal where it is small.
 fn short(value: f64) -> String {
     if value < 100.0 { format!("{value:.1}") } else { grouped(value) }
-}
-
-/// What a block costs, beside the formula: of single operations on machines that cost nothing.
-pub(super) fn costs(rows: &[SimulatedRow]) -> String {
-    let head = [
-        "n",
-        "quorum",
-        "delays to commit / to the client",
-        "messages a block (2n(n-1))",
-        "checks a block (n(2(q-1)+1))",
-        "signatures made a block (3n+1)",
-        "KiB a block of one",
-    ];
-    let both = |(found, formula): (f64, u64)| format!("{} ({})", short(found), grouped(formula as f64));
-    let delays = |delays: Option<f64>| delays.map_or_else(|| "-".to_owned(), |delays| format!("{delays:.2}"));
-    let cells = |row: &SimulatedRow| {
-        vec![
-            row.replicas.to_string(),
-            row.quorum.to_string(),
-            format!("{} / {}", delays(row.commit_hops), delays(row.answer_hops)),
-            both(row.messages),
-            both(row.checked),
-            both(row.made),
-            short(row.bytes / 1024.0),
-        ]
-    };
-    table(&head, rows.iter().filter(|row| row.network == "weightless").map(cells))
-}
-
-/// Throughput and latency of simulated clusters on one network.
-pub(super) fn simulated(rows: &[SimulatedRow], network: &str) -> String {
-    let head = [
-        "n",
-        "one client: p50",
-        "4,096 clients: operations a second",
-        "p50 / p99",
-        "bytes an operation",
-        "leaders replaced",
-    ];
-    let of = |is_alone: bool| {
-        rows.iter().filter(move |row| row.network == network && (row.clients == 1) == is_alone)
-    };
-    let cells = |row: &SimulatedRow| {
-        let alone = of(true).find(|other| other.replicas == row.replicas);
-        vec![
-            row.replicas.to_string(),
-            alone.map_or_else(|| "-".to_owned(), |row| milliseconds(row.answer_p50_ms)),
-            grouped(row.ops_per_s),
-            format!("{} / {}", milliseconds(row.answer_p50_ms), milliseconds(row.answer_p99_ms)),
-            short(row.bytes / row.operations_per_block.max(f64::MIN_POSITIVE)),
-            row.view_changes.to_string(),
-        ]
-    };
-    table(&head, of(false).map(cells))
 }
 
 /// A series of loads; `point` says what it varies. The command of its last point stands below.

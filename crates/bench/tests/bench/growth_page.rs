@@ -2,8 +2,8 @@
 
 use outvote_bench::document::{grouped, replaced, wrapped};
 use outvote_bench::growth::{
-    BEGIN, CatchUpRow, END, Growth, HistoryRow, HistorySample, LoadRow, Plan, Record, Records, Rows,
-    SimulatedRow, Skipped, section, write,
+    BEGIN, CatchUpRow, END, Growth, HistoryRow, HistorySample, LoadRow, Plan, Record, Records, Rows, Skipped,
+    section, write,
 };
 use std::path::Path;
 
@@ -12,36 +12,8 @@ fn load(point: usize) -> LoadRow {
     LoadRow { point, n: point, ops_per_s: 4_321.0, p50_ms: 7.5, p99_ms: 80.0, command, ..LoadRow::default() }
 }
 
-fn simulated(replicas: usize, network: &str, clients: usize) -> SimulatedRow {
-    let n = replicas as u64;
-    SimulatedRow {
-        replicas,
-        network: network.to_owned(),
-        clients,
-        operations_per_block: if clients == 1 { 1.0 } else { 500.0 },
-        messages: (2.0 * (n * (n - 1)) as f64, 2 * n * (n - 1)),
-        commit_hops: Some(3.0),
-        answer_hops: Some(5.0),
-        ops_per_s: 9_876.0,
-        ..SimulatedRow::default()
-    }
-}
-
 fn rows(series: Growth) -> (Rows, Vec<Skipped>) {
     match series {
-        Growth::Simulated => {
-            let rows = [4, 100].into_iter().flat_map(|n| {
-                let of = |network, clients| simulated(n, network, clients);
-                [
-                    of("weightless", 1),
-                    of("near", 1),
-                    of("near", 4_096),
-                    of("regions", 1),
-                    of("regions", 4_096),
-                ]
-            });
-            (Rows::Simulated(rows.collect()), Vec::new())
-        }
         Growth::History => {
             let sample = |operations| HistorySample {
                 operations,
@@ -82,9 +54,7 @@ fn each_series_has_its_table_its_command_and_what_could_not_be_measured() {
     for series in Growth::ALL {
         assert!(text.contains(&format!("`cargo xtask bench growth --only {}`", series.name())), "{text}");
     }
-    for words in
-        ["19,800 (19,800)", "3.00 / 5.00", "`outvote bench --replicas 31`", "| 12.5 |", "1.25 s after"]
-    {
+    for words in ["`outvote bench --replicas 31`", "| 12.5 |", "1.25 s after"] {
         assert!(text.contains(words), "{words}: {text}");
     }
     assert!(text.contains("- `64`: no port \\| is free"), "{text}");
@@ -117,7 +87,7 @@ fn the_section_goes_between_its_markers_with_its_drawings_beside_it() {
         .lines()
         .filter_map(|line| line.strip_prefix("![")?.split_once("](")?.1.strip_suffix(')'))
         .collect();
-    assert_eq!(drawings.len(), 12, "{drawings:?}");
+    assert_eq!(drawings.len(), 10, "{drawings:?}");
     for drawing in drawings {
         let svg = std::fs::read_to_string(docs.path().join(drawing)).unwrap();
         assert!(

@@ -10,25 +10,20 @@ use crate::stopping::unless_stopped;
 use clap::Args;
 use outvote_bench::BenchError;
 use outvote_bench::cluster::ClusterFiles;
-use outvote_bench::growth::{self, Growth, Measured, Plan, Record, Rows, SimulatedRow, Skipped};
-use outvote_sim::growth::{Distance, Figures, Hardware, Scenario};
+use outvote_bench::growth::{self, Growth, Plan, Record};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Between any two who are near each other, microseconds.
-const NEAR: Distance = Distance::Even { one_way_us: 250 };
-/// Between any two where only the messages' way counts.
-const WEIGHTLESS: Distance = Distance::Even { one_way_us: 1_000 };
-/// What a machine sends at most across regions, megabits a second.
-const EGRESS_OF_REGIONS: u64 = 1_000;
+/// A series of earlier versions. Scripts that name it go on with the others.
+const DROPPED_SERIES: &str = "simulated";
 
 /// Measures how a cluster grows: members, payload, batch, clients, history, a replica that comes
-/// back; real processes, and up to a hundred members in the simulator.
+/// back.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote growth --quick --only simulated,members\n\
+#[command(after_help = "Example: outvote growth --quick --only members,payload\n\
     \x20        outvote growth --only history --operations 10000000 --write docs")]
 pub(crate) struct GrowthCommand {
-    /// Only these series: simulated, members, payload, batch, clients, history, catch-up.
+    /// Only these series: members, payload, batch, clients, history, catch-up.
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
     /// Fewer and shorter points: rough figures in some minutes.
@@ -77,8 +72,7 @@ impl GrowthCommand {
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let runtime = wide_runtime()?;
-        let mut simulate = || simulated(&plan);
-        let series = growth::run(&plan, &program, &mut fresh, &mut simulate, &self.record, &note);
+        let series = growth::run(&plan, &program, &mut fresh, &self.record, &note);
         let measured = runtime.block_on(unless_stopped(series))?;
         if let Some(docs) = &self.write {
             growth::write(&Record::all(&self.record)?, docs)?;
@@ -93,10 +87,16 @@ impl GrowthCommand {
                 Failure::usage(format!("there is no series `{name}`: there are {}", known.join(", ")))
             })
         };
-        let only = self.only.iter().map(named).collect::<Result<Vec<_>, _>>()?;
+        let (dropped, only): (Vec<_>, Vec<_>) = self.only.iter().partition(|name| *name == DROPPED_SERIES);
+        let only = only.into_iter().map(named).collect::<Result<Vec<_>, _>>()?;
+        if !dropped.is_empty() {
+            note(
+                "The series `simulated` is skipped: it was a forecast. `--only members` measures real clusters.",
+            );
+        }
         let plan = if self.quick { Plan::quick() } else { Plan::full() };
         Ok(Plan {
-            series: if only.is_empty() { plan.series } else { only },
+            series: if self.only.is_empty() { plan.series } else { only },
             measured: self.seconds.map_or(plan.measured, Duration::from_secs),
             operations: self.operations.unwrap_or(plan.operations),
             missed: self.missed.map_or(plan.missed, Duration::from_secs),
@@ -124,73 +124,5 @@ impl GrowthCommand {
             }
         }
         words
-    }
-}
-
-/// All simulated clusters: what a block costs, and on each network one client and 4,096.
-fn simulated(plan: &Plan) -> Measured {
-    let near = Hardware::default();
-    let far = Hardware { egress_mbit_per_s: EGRESS_OF_REGIONS, ..near };
-    let (mut rows, mut skipped) = (Vec::new(), Vec::new());
-    for replicas in plan.simulated() {
-        let scenarios = [
-            ("weightless", Scenario::alone(replicas, WEIGHTLESS, Hardware::WEIGHTLESS)),
-            ("near", Scenario::alone(replicas, NEAR, near)),
-            ("near", Scenario::crowded(replicas, NEAR, near)),
-            ("regions", Scenario::alone(replicas, Distance::Regions, far)),
-            ("regions", Scenario::crowded(replicas, Distance::Regions, far)),
-        ];
-        for (network, scenario) in scenarios {
-            match outvote_sim::growth::run(&scenario) {
-                Ok(figures) => {
-                    let (ops_per_s, answer_ms) = (figures.ops_per_s, figures.answer_p50_ms);
-                    note(&format!(
-                        "simulated {replicas} {network}, {} clients: {ops_per_s:.0} ops/s, p50 {answer_ms:.2} ms{}",
-                        scenario.clients,
-                        suspicions(&figures)
-                    ));
-                    rows.push(row(network, &scenario, &figures));
-                }
-                Err(error) => skipped
-                    .push(Skipped { point: format!("{replicas} {network}"), reason: error.to_string() }),
-            }
-        }
-    }
-    (Rows::Simulated(rows), skipped)
-}
-
-/// Which leaders were suspected, and why: none should be where nothing fails.
-fn suspicions(figures: &Figures) -> String {
-    let each = figures.suspicions.iter().map(|(reason, count)| format!(", {count} times {reason}"));
-    each.collect()
-}
-
-fn row(network: &str, scenario: &Scenario, figures: &Figures) -> SimulatedRow {
-    let (found, formula) = (figures.per_block, figures.formula);
-    SimulatedRow {
-        replicas: figures.replicas,
-        quorum: figures.quorum,
-        network: network.to_owned(),
-        clients: scenario.clients,
-        blocks: figures.blocks,
-        seconds: figures.seconds,
-        ops_per_s: figures.ops_per_s,
-        commit_ms: figures.commit_ms,
-        answer_p50_ms: figures.answer_p50_ms,
-        answer_p99_ms: figures.answer_p99_ms,
-        commit_hops: figures.commit_hops,
-        answer_hops: figures.answer_hops,
-        operations_per_block: found.operations,
-        messages: (found.messages, formula.messages),
-        other_messages: found.other_messages,
-        bytes: found.bytes,
-        made: (found.made, formula.made),
-        checked: (found.checked, formula.checked),
-        client_checks_per_operation: figures.client_checks_per_operation,
-        cpu_us_per_operation: figures.cpu_us_per_operation,
-        leader_busy: figures.leader_busy,
-        view_changes: figures.view_changes,
-        suspicions: figures.suspicions.iter().map(|(why, count)| (why.to_string(), *count)).collect(),
-        refused: figures.refused,
     }
 }
