@@ -1,11 +1,12 @@
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
+import { precompress } from './precompress.ts';
 
 // The built page lies inside the crate that embeds it. Nothing may be inlined: the page's content
 // security policy allows scripts and styles from its own origin alone.
 export default defineConfig({
   base: './',
-  plugins: [svelte()],
+  plugins: [svelte(), precompress()],
   build: {
     outDir: '../apps/chat/dist',
     emptyOutDir: true,

@@ -242,7 +242,9 @@ test('what is built names no other site', async () => {
   const sources = [...html.matchAll(/(?:src|href)="([^"]*)"/g)].map(([, source]) => source ?? '');
   expect(sources.length).toBeGreaterThanOrEqual(3);
   expect(sources.filter((source) => !source.startsWith('./'))).toEqual([]);
-  const files = readdirSync(`${DIST}/assets`).map((name) => readFileSync(`${DIST}/assets/${name}`, 'utf8'));
+  const files = readdirSync(`${DIST}/assets`)
+    .filter((name) => /\.(js|css)$/.test(name))
+    .map((name) => readFileSync(`${DIST}/assets/${name}`, 'utf8'));
   const loads = files.flatMap((text) => [...text.matchAll(/(?:import|@import|url)\s*\(?\s*["'`]?(?:https?:)?\/\/[^"'`)\s]+/g)]);
   expect(loads.map(([text]) => text)).toEqual([]);
 });

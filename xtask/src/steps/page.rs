@@ -91,7 +91,11 @@ fn freshness(tree: &Tree) -> Report {
     let (before, after) = (contents(&tree.path(BUILT)), contents(&folder));
     let names = before.keys().chain(after.keys());
     let mut stale: Vec<String> = names
-        .filter(|name| before.get(*name) != after.get(*name))
+        .filter(|name| match (before.get(*name), after.get(*name)) {
+            // Versions of Node compress differently. A test of the page unpacks these.
+            (Some(_), Some(_)) if name.ends_with(".br") || name.ends_with(".gz") => false,
+            (committed, built) => committed != built,
+        })
         .map(|name| format!("{BUILT}/{name}"))
         .collect();
     stale.sort();

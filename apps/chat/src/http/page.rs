@@ -2,8 +2,8 @@
 //! a disk, so no path leads out.
 
 use axum::body::Body;
-use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
+use axum::response::{AppendHeaders, IntoResponse, Response};
 use outvote_node::{ApiError, Route, no_such_route};
 use rust_embed::RustEmbed;
 
@@ -16,6 +16,9 @@ struct Dist;
 const HASHED: &str = "assets/";
 const FOR_EVER: &str = "public, max-age=31536000, immutable";
 const ASK_EACH_TIME: &str = "no-cache";
+/// The page's build puts compressed files beside the plain ones: codings with their endings, the
+/// smaller first. Browsers offer Brotli over HTTPS and on their own machine only.
+const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 pub(crate) fn about() -> Route {
     Route::text("The page", "text/html")
@@ -37,28 +40,48 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
     if method != Method::GET && method != Method::HEAD {
         return ([(header::ALLOW, "GET,HEAD")], super::error::wrong_method().await).into_response();
     }
+    let kind = with_charset(file.metadata.mimetype());
+    let compressed = CODINGS.into_iter().find_map(|(coding, ending)| {
+        let file = is_accepted(&headers, coding).then(|| Dist::get(&format!("{path}.{ending}")))??;
+        Some(([(header::CONTENT_ENCODING, coding)], file))
+    });
+    let (coding, file) = compressed.map_or((None, file), |(coding, file)| (Some(coding), file));
     let tag = format!("\"{}\"", hex::encode(file.metadata.sha256_hash()));
     let cached = if path.starts_with(HASHED) { FOR_EVER } else { ASK_EACH_TIME };
-    let kind = with_charset(file.metadata.mimetype());
     let is_known = is_known(&headers, &tag);
     let head = [(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, cached.into()), (header::ETAG, tag)];
+    let vary = AppendHeaders([(header::VARY, "accept-encoding")]);
     if is_known {
-        return (StatusCode::NOT_MODIFIED, head).into_response();
+        return (StatusCode::NOT_MODIFIED, head, vary, ()).into_response();
     }
     // Without a copy: the bytes are part of the program.
     let body = match file.data {
         std::borrow::Cow::Borrowed(bytes) => Body::from(bytes),
         std::borrow::Cow::Owned(bytes) => Body::from(bytes),
     };
-    (head, body).into_response()
+    (head, vary, coding, body).into_response()
+}
+
+/// Whether the browser names this coding, and not with the weight 0, which refuses it.
+fn is_accepted(headers: &HeaderMap, coding: &str) -> bool {
+    items(headers, header::ACCEPT_ENCODING).any(|item| {
+        let (name, weight) = item.split_once(';').unwrap_or((item, ""));
+        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
+        name.trim().eq_ignore_ascii_case(coding) && weight.is_none_or(|weight| weight > 0.0)
+    })
+}
+
+/// The items of a header that is a list, over all its lines.
+fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
+    let lists = headers.get_all(name).into_iter().filter_map(|list| list.to_str().ok());
+    lists.flat_map(|list| list.split(',')).map(str::trim)
 }
 
 /// Whether the browser, or a cache before it, has what this tag stands for. It may name several,
 /// and a proxy that compresses calls them weak.
 fn is_known(headers: &HeaderMap, tag: &str) -> bool {
-    let lists = headers.get_all(header::IF_NONE_MATCH).iter().filter_map(|list| list.to_str().ok());
-    let mut known = lists.flat_map(|list| list.split(',')).map(str::trim);
-    known.any(|one| one == "*" || one.strip_prefix("W/").unwrap_or(one) == tag)
+    items(headers, header::IF_NONE_MATCH)
+        .any(|one| one == "*" || one.strip_prefix("W/").unwrap_or(one) == tag)
 }
 
 fn with_charset(kind: &str) -> String {

@@ -47,6 +47,32 @@ async fn what_a_browser_or_a_cache_has_is_not_sent_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_browser_gets_the_smallest_file_that_it_can_read() {
+    let cluster = Cluster::start().await;
+    let html = String::from_utf8(cluster.get(0, "/").await.body).unwrap();
+    let script = html.split('"').find(|part| part.starts_with("./assets/") && part.ends_with(".js")).unwrap();
+    let script = script.trim_start_matches('.');
+    let mut tags = std::collections::BTreeSet::new();
+    for (accepted, coding, ending) in [
+        ("gzip, deflate, br, zstd", Some("br"), ".br"),
+        ("GZIP;q=0.5,deflate", Some("gzip"), ".gz"),
+        ("br;q=0, gzip", Some("gzip"), ".gz"),
+        ("gzip; q=0.000", None, ""),
+        ("identity", None, ""),
+    ] {
+        let answer = asked(&cluster, script, ("accept-encoding", accepted)).await;
+        let built = std::fs::read(format!("{}/dist{script}{ending}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        assert_eq!(answer.headers.get("content-encoding").map(String::as_str), coding, "{accepted}");
+        assert!(answer.body == built, "{accepted}");
+        assert_eq!(answer.headers["content-type"], "text/javascript; charset=utf-8");
+        assert!(answer.headers["vary"].contains("accept-encoding"), "{:?}", answer.headers);
+        tags.insert(answer.headers["etag"].clone());
+    }
+    assert_eq!(tags.len(), 3, "a cache tells the codings apart");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_not_served_is_a_404_and_what_is_takes_no_other_method() {
     let cluster = Cluster::start().await;
     for method in ["GET", "POST", "PUT", "DELETE", "OPTIONS"] {

@@ -184,10 +184,12 @@ impl Response {
         let head = std::str::from_utf8(&bytes[..end]).unwrap();
         let mut lines = head.split("\r\n");
         let status = lines.next().unwrap().split(' ').nth(1).unwrap().parse().unwrap();
-        let headers = lines
-            .map(|line| line.split_once(": ").unwrap())
-            .map(|(name, value)| (name.to_ascii_lowercase(), value.to_string()))
-            .collect();
+        let mut headers = BTreeMap::<String, String>::new();
+        for (name, value) in lines.filter_map(|line| line.split_once(": ")) {
+            // Several lines of one name are one list.
+            let list = headers.entry(name.to_lowercase()).or_default();
+            list.extend([if list.is_empty() { "" } else { ", " }, value]);
+        }
         Self { status, headers, body: bytes[end + 4..].to_vec() }
     }
 
