@@ -5,8 +5,6 @@
 //! must carry and turns bytes of strangers into [`Verified`](outvote_types::Verified) values. Rings
 //! 1 and 2 see nothing else.
 
-#[doc(hidden)]
-pub mod comb;
 pub mod error;
 pub mod key;
 pub mod key_file;

@@ -45,8 +45,6 @@ const FUNCTIONS: &[(&str, &str)] = &[
     ("ED25519", SIGN),
     ("curve25519_dalek", VERIFY),
     ("outvote_crypto::verify", VERIFY),
-    ("outvote_crypto::comb", VERIFY),
-    ("crrl::", VERIFY),
     ("subtle::", VERIFY),
     ("sha2::sha512", VERIFY),
     ("sha2::", HASH),

@@ -36,7 +36,5 @@ fn threads_that_write_files_do_nothing_else_in_the_kernel() {
     assert_eq!(kind_of("core", kernel, "[k] nobody_knows"), "kernel: other");
     assert_eq!(kind_of("log", "outvote", "[.] crc32fast::baseline::update"), "log");
     assert_eq!(kind_of("core", "outvote", "[.] Ledwards25519_scalarmulbase_scalarloop"), "sign");
-    let comb = "[.] outvote_crypto::comb::KeyComb::commitment";
-    assert_eq!(kind_of("core", "outvote", comb), "verify signatures");
     assert_eq!(kind_of("core", "outvote", "[.] nobody::knows"), "everything else");
 }

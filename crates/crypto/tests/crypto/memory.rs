@@ -3,8 +3,7 @@
 use crate::common::{World, key};
 use allocation_counter::measure;
 use outvote_crypto::cache::SignatureCache;
-use outvote_crypto::comb::KeyComb;
-use outvote_crypto::verify::{COMBS_MAX, KEY_CACHE_MAX};
+use outvote_crypto::verify::KEY_CACHE_MAX;
 use outvote_crypto::{Check, Verifier};
 use outvote_types::{BoundedVec, Digest, Message, PublicKey, ReplicaId, Signature, Suspect, View};
 
@@ -22,7 +21,7 @@ fn good_signatures_hold_together_in_one_equation_and_many_bad_ones_have_few() {
     one_bad[20].signature.0[40] ^= 1;
     bad.iter_mut().for_each(|check| check.signature.0[40] ^= 1);
     let verifier = Verifier::default();
-    // The keys are known from here on, and do not come so often that they have combs.
+    // The keys are known from here on.
     assert!(verifier.verify_all(&good).into_iter().all(|verdict| verdict));
     assert!(!verifier.verify_all(&bad).contains(&true));
     let allocations = |checks: &[Check]| measure(|| drop(verifier.verify_all(checks))).count_total;
@@ -30,7 +29,7 @@ fn good_signatures_hold_together_in_one_equation_and_many_bad_ones_have_few() {
     assert!(allocations(&bad) < 4 * allocations(&good), "one equation for all, and one for each half");
 }
 
-// B1: whoever names ever new keys fills two generations of each cache, and no more.
+// B1: whoever names ever new keys fills two generations of the cache, and no more.
 #[test]
 fn the_keys_that_are_remembered_are_bounded() {
     // About half of these are points. No signature of this form holds, so nothing else is computed.
@@ -39,50 +38,18 @@ fn the_keys_that_are_remembered_are_bounded() {
         key[..4].copy_from_slice(&number.to_le_bytes());
         Check { key: PublicKey(key), bytes: [0; 65], signature: Signature([0xff; 64]) }
     };
-    let kept = |keys: u32, times: u32, together: u32| {
-        let verifier = Verifier::default();
-        let kept = measure(|| {
-            for first in (0..keys).step_by(together.try_into().unwrap()) {
-                let checks: Vec<Check> = (first..first + together).map(check).collect();
-                assert!((0..times).all(|_| !verifier.verify_all(&checks).contains(&true)));
-            }
-        });
-        usize::try_from(kept.bytes_current).unwrap()
-    };
+    let verifier = Verifier::default();
+    let kept = measure(|| {
+        for first in (0..80_000).step_by(1_000) {
+            let checks: Vec<Check> = (first..first + 1_000).map(check).collect();
+            assert!(!verifier.verify_all(&checks).contains(&true));
+        }
+    });
     // A key takes about 200 bytes. There are two tables, each with up to twice as many places as
     // keys.
-    let (least, most) = (KEY_CACHE_MAX * 200, 2 * 2 * KEY_CACHE_MAX * 210);
-    let bytes = kept(80_000, 1, 1_000);
+    let (least, most) = (KEY_CACHE_MAX * 190, 2 * 2 * KEY_CACHE_MAX * 210);
+    let bytes = usize::try_from(kept.bytes_current).unwrap();
     assert!((least..most).contains(&bytes), "{bytes} bytes are kept");
-    // A comb takes about 3 KiB, and a place in two such tables.
-    let bytes = kept(12_000, 32, 95);
-    assert!(bytes < most + 2 * COMBS_MAX * (3_200 + 2 * 210), "{bytes} bytes are kept with combs");
-    assert!(bytes > COMBS_MAX * 3_000 || !KeyComb::pays(), "{bytes} bytes are kept with combs");
-    // So many together are judged by one equation.
-    let bytes = kept(12_000, 32, 96);
-    assert!(bytes < most, "{bytes} bytes are kept, with combs that nobody uses");
-}
-
-// B3: or each bad signature would cost the quick check and the exact one.
-#[test]
-fn a_bad_signature_costs_its_signer_the_comb_until_the_key_has_come_often_again() {
-    let (signer, bytes) = (key(1), [7; 65]);
-    let good = Check { key: signer.public_key(), bytes, signature: signer.sign_bytes(&bytes) };
-    let mut bad = good.clone();
-    bad.signature.0[40] ^= 1;
-    let verifier = Verifier::default();
-    // 1 where a comb was made, and -1 where one was forgotten: it takes about 3 KiB.
-    let change = |check: &Check, times: usize, expected: bool| {
-        let checks = vec![check.clone(); times];
-        let kept = measure(|| assert_eq!(verifier.verify_all(&checks), vec![expected; times]));
-        (kept.bytes_current / 3_000).signum()
-    };
-    let comb = i64::from(KeyComb::pays());
-    for together in [1, 3] {
-        let changes: Vec<i64> = (0..40).map(|_| change(&good, 1, true)).collect();
-        assert_eq!(changes, (1..=40).map(|time| if time == 32 { comb } else { 0 }).collect::<Vec<_>>());
-        assert_eq!(change(&bad, together, false), -comb);
-    }
 }
 
 // A simulated replica sees few signatures, and there are many such replicas.

@@ -6,7 +6,6 @@ use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::VartimeMultiscalarMul as _;
 use ed25519_consensus::VerificationKey;
-use outvote_crypto::comb::{Equation, KeyComb};
 use outvote_crypto::{Check, Checker, Ed25519, Scheme as _, Verifier, check_committee, is_usable_key};
 use outvote_types::{Kind, Message, PublicKey, ReplicaId, Signable as _, Signature, Signed, Suspect, View};
 use sha2::{Digest as _, Sha512};
@@ -147,30 +146,11 @@ fn points_add_up_alike_on_every_processor() {
     assert_eq!(together, points[0] + points[1] + points[2]);
 }
 
-/// A verifier to which these keys came so often that it has combs of them.
-fn familiar_with(keys: impl Iterator<Item = PublicKey>) -> Verifier {
-    let verifier = Verifier::default();
-    for key in keys {
-        // No signature has this form, so nothing else is computed.
-        let check = Check { key, bytes: [0; 65], signature: Signature([0xff; 64]) };
-        assert!((0..40).all(|_| !verifier.verify_one(&check)));
-    }
-    verifier
-}
-
-// M6: from then on, its checks go another way.
+// M6
 // Faults: F-R09
 #[test]
-fn a_key_that_comes_often_is_judged_as_at_first() {
-    let (checks, expected): (Vec<_>, Vec<_>) = edge_cases().into_iter().unzip();
-    let verifier = familiar_with(checks.iter().map(|check| check.key));
-    // So few that none goes into an equation of all.
-    let together = checks.chunks(15).flat_map(|some| verifier.verify_all(some));
-    assert_eq!(together.collect::<Vec<_>>(), expected);
-    for (check, expected) in checks.iter().zip(expected) {
-        assert_eq!(verifier.verify_one(check), expected, "{check:?}");
-    }
-    let verifier = familiar_with((1..=200).map(|seed| key(seed).public_key()));
+fn one_changed_bit_spoils_a_signature_alone_and_in_a_batch() {
+    let verifier = Verifier::default();
     for seed in 1..=200 {
         // One bit of the signature, of what is signed or of the key is another.
         let good = honest(seed, seed ^ 0x55);
@@ -185,22 +165,6 @@ fn a_key_that_comes_often_is_judged_as_at_first() {
         let company = [good, bad, honest(201 + seed % 50, 1), honest(seed, 1)];
         assert_eq!(verifier.verify_all(&company), [true, false, true, true], "{seed}");
     }
-}
-
-// M6: what a comb accepts is not asked again.
-// Faults: F-R09
-#[test]
-fn a_comb_accepts_what_is_signed_honestly_and_nothing_that_is_bad() {
-    let accepts = |check: &Check| {
-        let comb = KeyComb::new(&check.key);
-        comb.zip(Equation::of(check)).is_some_and(|(comb, equation)| comb.accepts(&equation))
-    };
-    assert!((1..=200).all(|seed| accepts(&honest(seed, seed))));
-    let accepted: Vec<_> = edge_cases().into_iter().filter(|(check, _)| accepts(check)).collect();
-    assert!(accepted.iter().all(|(_, expected)| *expected));
-    // With a commitment in its canonical form, and no small part in it that the factor 8 takes
-    // away.
-    assert!(accepted.len() > 8, "{}", accepted.len());
 }
 
 // Faults: F-R09
