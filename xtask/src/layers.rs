@@ -209,6 +209,19 @@ pub(crate) const HOUSES: &[House] = &[
         ],
     },
     House {
+        sources: "crates/ledger/src/",
+        rooms: &[
+            Room { name: "state", may_name: &[] },
+            Room { name: "archive", may_name: &["state"] },
+            Room { name: "memory", may_name: &["state", "archive"] },
+            // Applications' own tests run in memory.
+            Room { name: "execution", may_name: &["state", "memory"] },
+            Room { name: "transfer", may_name: &["state", "execution"] },
+            Room { name: "snapshot_file", may_name: &["state", "execution", "transfer"] },
+            Room { name: "steps", may_name: &["state", "archive", "execution", "transfer"] },
+        ],
+    },
+    House {
         sources: "crates/node/src/",
         rooms: &[
             // What one process knows of itself.

@@ -1,6 +1,6 @@
 //! The world fails: why execution had to stop.
 
-use crate::backend::BackendError;
+use crate::state::BackendError;
 use outvote_types::{Digest, Sequence};
 
 /// Why a block could not be executed or a state not be opened. None of these comes from an

@@ -6,60 +6,44 @@
 //! client's operations run once and in order, and keeps a digest of the state. The [`Archive`]
 //! keeps the blocks with their results.
 //!
-//! Reading order: [`ledger`], [`application`], [`state`], [`backend`], [`executor`], [`session`],
-//! [`lthash`], [`checkpoint`], [`transfer`], [`archive`], [`snapshot_file`].
+//! | folder | it ... |
+//! | --- | --- |
+//! | [`steps`] | is the [`Ledger`] itself: inputs, outputs, and when what is done. Read it first |
+//! | [`execution`] | applies blocks: the application, sessions, flushes |
+//! | [`state`] | holds keys and values, their digest, and checkpoints |
+//! | [`transfer`] | fetches a checkpoint's state from peers, and installs it |
+//! | [`archive`] | keeps executed blocks with their results |
+//! | [`snapshot_file`] | writes a state into a file, and begins a new cluster from one |
+//! | [`memory`] | is a backend without a disk |
 
-mod answer_budget;
-pub mod application;
 pub mod archive;
-pub mod backend;
-mod block_run;
-mod bucket_set;
-pub mod checkpoint;
-mod commit_rows;
-mod deleted_ranges;
 pub mod error;
-pub mod executor;
-mod flush;
-mod former_value;
-pub mod hash_memo;
-mod install;
-mod key;
-mod key_map;
-mod layout;
-pub mod ledger;
-pub mod lthash;
-pub mod members;
+pub mod execution;
 pub mod memory;
-mod merge;
-mod overlay_entry;
-mod reading;
 pub mod result;
-pub mod sandbox;
-pub mod session;
-mod session_cache;
 pub mod snapshot_file;
 pub mod state;
-mod state_source;
-mod store;
+pub mod steps;
 pub mod transfer;
-mod undo;
 
-pub use application::{Application, Context};
 pub use archive::{Archive, ArchivedBlock, ArchivedResult, PendingBlocks};
-pub use backend::{Backend, BackendError, BackendSnapshot, SUMS_PER_DISK_ROW, Value, Writes};
-pub use checkpoint::CheckpointState;
 pub use error::ExecutionError;
-pub use executor::{Executor, ExecutorConfig};
-pub use hash_memo::HashMemo;
-pub use layout::MAX_APPLICATION_KEY_BYTES;
-pub use ledger::{Found, Input, Ledger, LedgerConfig, Output};
-pub use members::Members;
+pub use execution::{Application, Context, Executor, ExecutorConfig, Sandbox, SessionStanding};
 pub use memory::MemoryBackend;
 pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
-pub use sandbox::Sandbox;
-pub use session::SessionStanding;
 pub use snapshot_file::{SnapshotError, SnapshotReader, found_state, write_snapshot};
-pub use state::{StateReader, StateWriter};
+pub use state::{
+    Backend, BackendError, BackendSnapshot, CheckpointState, HashMemo, MAX_APPLICATION_KEY_BYTES, Members,
+    SUMS_PER_DISK_ROW, StateReader, StateWriter, Value, Writes,
+};
+pub use steps::{Found, Input, Ledger, LedgerConfig, Output};
 pub use transfer::{Transfer, TransferOutput};
+
+// The paths that released programs name.
+#[doc(hidden)]
+pub use {
+    execution::{application, executor, sandbox, session},
+    state::{backend, checkpoint, hash_memo, lthash, members},
+    steps as ledger,
+};

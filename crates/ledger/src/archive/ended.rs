@@ -5,8 +5,7 @@
 
 use super::{ArchiveStore, PAGE_ROWS, REQUESTS, Row, decoded};
 use crate::error::ExecutionError;
-use crate::key::Key;
-use crate::key_map::KeyMap;
+use crate::state::{Key, KeyMap};
 use outvote_types::{Nonce, PublicKey, Sequence, encode};
 use std::collections::BTreeMap;
 use std::convert::Infallible;

@@ -1,6 +1,6 @@
 //! Where the archive's rows lie: in tables beside the state, which change in the same commits.
 
-use crate::backend::BackendError;
+use crate::state::BackendError;
 use std::ops::Bound;
 
 /// Some rows of a table, in the order of their keys.

@@ -2,8 +2,7 @@
 
 use super::{Database, lock};
 use crate::archive::{ArchiveCommit, ArchiveSnapshot, ArchiveStore, Page};
-use crate::backend::{BackendError, Row};
-use crate::key::Key;
+use crate::state::{BackendError, Key, Row};
 use std::ops::Bound;
 use std::sync::{Arc, Mutex};
 

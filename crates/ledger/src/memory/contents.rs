@@ -1,9 +1,7 @@
 //! What a backend in memory holds: the newest values, and of older ones those that somebody may
 //! still ask for.
 
-use crate::backend::{Row, Value};
-use crate::key::Key;
-use crate::key_map::KeyMap;
+use crate::state::{Key, KeyMap, Row, Value};
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 

@@ -1,14 +1,9 @@
 //! Fills an empty database with the state that a new cluster goes on from.
 
 use super::{SnapshotError, SnapshotReader};
-use crate::backend::{Backend, Writes};
-use crate::bucket_set::BucketSet;
-use crate::commit_rows::CommitRows;
-use crate::executor::FORMAT;
-use crate::install::rows_of;
-use crate::key::Key;
-use crate::layout;
-use crate::lthash::Buckets;
+use crate::execution::FORMAT;
+use crate::state::{Backend, BucketSet, Buckets, CommitRows, Key, Writes, layout};
+use crate::transfer::rows_of;
 use outvote_types::{Digest, Origin, encode};
 use std::io::Read;
 

@@ -11,7 +11,7 @@ pub use found::found_state;
 pub use reader::SnapshotReader;
 pub use writer::write_snapshot;
 
-use crate::checkpoint::MAX_CHUNK_BYTES;
+use crate::state::MAX_CHUNK_BYTES;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::fetch::Pair;
 use outvote_types::limits::{MAX_KEY_BYTES, MAX_PAIRS_PER_CHUNK, MAX_VALUE_BYTES};

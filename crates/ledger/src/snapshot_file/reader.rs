@@ -3,10 +3,7 @@
 use super::{
     FORMAT_DIGITS_MAX, HEAD_BYTES_MAX, PART_BYTES_MAX, Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged,
 };
-use crate::backend::Value;
-use crate::layout;
-use crate::lthash::{LtHash, bucket_of, state_root};
-use crate::merge::Pairs;
+use crate::state::{LtHash, Pairs, Value, bucket_of, layout, state_root};
 use borsh::BorshDeserialize;
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{SnapshotHead, decode};

@@ -1,7 +1,7 @@
 //! Writes a state into a file.
 
 use super::{Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged};
-use crate::checkpoint::CheckpointState;
+use crate::state::CheckpointState;
 use borsh::BorshSerialize;
 use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::{Blob, Data, SnapshotHead, encode};

@@ -1,8 +1,6 @@
 //! One bucket, or a part of a large one, on its way from one peer, checked chunk by chunk.
 
-use crate::backend::Value;
-use crate::layout;
-use crate::lthash::{LtHash, bucket_of};
+use crate::state::{LtHash, Value, bucket_of, layout};
 use outvote_types::fetch::Pair;
 use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::planted::{self, Bug};

@@ -1,6 +1,6 @@
 //! What a peer says that a state consists of.
 
-use crate::lthash::state_root;
+use crate::state::state_root;
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{CheckpointCertificate, Snapshot};
 

@@ -6,13 +6,16 @@
 
 mod asking;
 mod bucket;
+mod install;
 mod manifest;
 mod patience;
 mod peer;
 
+pub(crate) use install::rows_of;
+
 use crate::error::ExecutionError;
-use crate::executor::Executor;
-use crate::lthash::LtHash;
+use crate::execution::Executor;
+use crate::state::LtHash;
 use bucket::{Assembly, Chunk, Piece};
 use outvote_types::fetch::Pair;
 use outvote_types::limits::STATE_BUCKETS;

@@ -4,7 +4,7 @@
 
 use crate::common::{Bench, config, open};
 use crate::flushes::blocks;
-use outvote_ledger::checkpoint::CheckpointState;
+use outvote_ledger::state::checkpoint::CheckpointState;
 use outvote_ledger::{ExecutorConfig, MemoryBackend};
 use outvote_types::{Blob, BoundedVec, CheckpointCertificate, Data, Digest, Sequence};
 

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Chain, assert_index_is_exact, config, open, request};
-use outvote_ledger::lthash::{LtHash, bucket_of, state_root};
+use outvote_ledger::state::lthash::{LtHash, bucket_of, state_root};
 use outvote_ledger::{
     Answer, Application, Backend, Context, Executor, HashMemo, MemoryBackend, StateReader, StateWriter,
 };

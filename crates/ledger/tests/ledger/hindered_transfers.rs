@@ -4,7 +4,7 @@
 
 use crate::common::{Bench, Words, assert_index_is_exact, config, open, request};
 use crate::network::{INTERVAL, Network, agreed, bend, certificate_of, has_lost_it, honest, transfer};
-use outvote_ledger::lthash::bucket_of;
+use outvote_ledger::state::lthash::bucket_of;
 use outvote_ledger::transfer::{CHUNK_TIMEOUT_US, MAX_BUCKET_BYTES};
 use outvote_ledger::{
     Backend, BackendError, BackendSnapshot, Executor, MemoryBackend, Transfer, TransferOutput, Value, Writes,

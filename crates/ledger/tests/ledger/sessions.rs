@@ -2,7 +2,9 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, client, code, request};
-use outvote_ledger::session::{MAX_HELD_BYTES_PER_SESSION, NEW_SESSIONS_BURST, NEW_SESSIONS_PER_SECOND};
+use outvote_ledger::execution::session::{
+    MAX_HELD_BYTES_PER_SESSION, NEW_SESSIONS_BURST, NEW_SESSIONS_PER_SECOND,
+};
 use outvote_types::ResultKind::{Applied, Duplicate, Held, NonceReused, Refused, TooFar};
 use outvote_types::{Author, BoundedVec, Nonce, PublicKey, RequestBody, Sealed, Sequence, Signature, merkle};
 

@@ -3,7 +3,7 @@
 
 use crate::common::{Chain, Words, config, request};
 use crate::network::honest;
-use outvote_ledger::ledger::FLUSH_BLOCKS;
+use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{
     Answer, Archive, Executor, Found, Input, Ledger, LedgerConfig, MemoryBackend, Output, Transfer,
 };

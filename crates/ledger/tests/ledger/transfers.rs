@@ -313,7 +313,7 @@ fn a_snapshot_that_is_being_read_stays_a_while() {
         if nonce % INTERVAL == 0 {
             certificate_of(&mut source);
         }
-        assert!(source.executor.snapshots().len() <= outvote_ledger::checkpoint::MAX_SNAPSHOTS);
+        assert!(source.executor.snapshots().len() <= outvote_ledger::state::checkpoint::MAX_SNAPSHOTS);
     }
     assert_eq!(kept, BTreeSet::from([true]));
     assert_eq!(certificate.sequence, Sequence(8));

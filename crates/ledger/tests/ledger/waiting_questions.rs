@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_ledger::ledger::WaitingQuestions;
+use outvote_ledger::steps::WaitingQuestions;
 use outvote_types::{Instant, PublicKey, Sequence};
 use std::rc::Rc;
 

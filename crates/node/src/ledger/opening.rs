@@ -4,7 +4,7 @@ use super::archive_store::DatabaseArchive;
 use super::backend::{RedbBackend, turn};
 use super::execution_thread::Asker;
 use crate::process::{DataLock, DiskWatch, NodeError};
-use outvote_ledger::ledger::FLUSH_BLOCKS;
+use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{
     Application, Archive, Executor, ExecutorConfig, Ledger, LedgerConfig, Members, PendingBlocks,
 };

@@ -1,7 +1,7 @@
 //! A chain of blocks by hand, and an application whose operations do what tests need.
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
-use outvote_ledger::lthash::bucket_of;
+use outvote_ledger::state::lthash::bucket_of;
 use outvote_ledger::{
     Answer, Application, Backend, BlockResult, Context, Executor, ExecutorConfig, MemoryBackend, StateReader,
     StateWriter,

@@ -1,0 +1,384 @@
+//! Runs the requests of one block.
+
+use crate::error::ExecutionError;
+use crate::execution::answer_budget::AnswerBudget;
+use crate::execution::application::{Application, Context};
+use crate::execution::session::{HeldRequest, Session, SessionError, Sessions, Turn};
+use crate::execution::session_cache::CachedSession;
+use crate::result::{Alarm, ExecutedOperation};
+use crate::state::{BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo};
+use outvote_types::limits::MAX_VALUE_BYTES;
+use outvote_types::{
+    Answer, Blob, Digest, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
+    WallTime, encode,
+};
+use std::any::Any;
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Bytes of a refusal's code and of its message at most, together.
+const MAX_REFUSAL_BYTES: usize = 4096;
+
+impl From<SessionError> for ExecutionError {
+    fn from(error: SessionError) -> Self {
+        error.map_or(Self::Damaged { what: "a session" }, Self::Backend)
+    }
+}
+
+/// One block under execution.
+pub(crate) struct BlockRun<'a> {
+    pub(crate) store: &'a mut Store,
+    pub(crate) application: &'a dyn Application,
+    pub(crate) execute_twice: bool,
+    pub(crate) origin: Origin,
+    pub(crate) sequence: Sequence,
+    /// The application's.
+    pub(crate) time: WallTime,
+    pub(crate) room: AnswerBudget,
+    /// Empty between two operations.
+    pub(crate) undo: &'a mut Undo,
+    pub(crate) results: Vec<ExecutedOperation>,
+    /// The digest of each result's leaf.
+    pub(crate) leaves: Vec<Digest>,
+    pub(crate) alarms: Vec<Alarm>,
+}
+
+impl BlockRun<'_> {
+    /// Runs one request of this session, and those that waited for it.
+    pub(crate) fn request(
+        &mut self,
+        cached: &mut CachedSession,
+        body: &RequestBody,
+        request: Digest,
+    ) -> Result<(), ExecutionError> {
+        self.room.next();
+        let is_new = cached.is_new();
+        match planted_turn(cached.session.turn(body.nonce, &request)) {
+            Turn::Apply => {
+                if is_new && !Sessions(self.store).admit(self.time)? {
+                    self.refuse_new_session(body, request);
+                    return Ok(());
+                }
+                self.apply_in_turn(&mut cached.session, body, request)?;
+                cached.mark_changed();
+            }
+            Turn::Ahead => self.hold(cached, body, request)?,
+            Turn::Duplicate => {
+                let answer = Answer::refused("duplicate", "this request was executed before");
+                self.answer_all(body, request, ResultKind::Duplicate, &answer);
+            }
+            Turn::NonceReused => self.nonce_reused(body, request),
+            Turn::TooFar => self.too_far(body, request),
+            Turn::BadNonce => {
+                let answer = Answer::refused("bad-nonce", "nonces are 1 to 2^64 - 2");
+                self.answer_all(body, request, ResultKind::Refused, &answer);
+            }
+        }
+        Ok(())
+    }
+
+    /// E2, E3: the request, then every held one whose turn has come; their leaves follow in the
+    /// same block.
+    fn apply_in_turn(
+        &mut self,
+        session: &mut Session,
+        body: &RequestBody,
+        request: Digest,
+    ) -> Result<(), ExecutionError> {
+        self.apply_all(session, body, request, self.sequence)?;
+        while let Some(held) = Sessions(self.store).release(&body.session, session)? {
+            // One that an earlier committee ordered stands in no block of this one.
+            let ordered_at = self.origin.block(held.ordered_at).unwrap_or_default();
+            self.apply_all(session, &held.body, held.request, ordered_at)?;
+        }
+        Ok(())
+    }
+
+    fn hold(
+        &mut self,
+        cached: &mut CachedSession,
+        body: &RequestBody,
+        request: Digest,
+    ) -> Result<(), ExecutionError> {
+        let waiting = Answer::Done(outvote_types::Blob::default());
+        match Sessions(self.store).held(&body.session, body.nonce)? {
+            Some(held) if held.request == request => {
+                self.answer_all(body, request, ResultKind::Held, &waiting);
+                return Ok(());
+            }
+            // E5: the first one ordered for its nonce keeps it.
+            Some(_) => {
+                self.nonce_reused(body, request);
+                return Ok(());
+            }
+            None => {}
+        }
+        let ordered_at = self.origin.number_of(self.sequence);
+        let held = HeldRequest { ordered_at, request, body: body.clone() };
+        let bytes = encode(&held).len();
+        // E3: within a bound of bytes. The client sends it again once the gap is closed.
+        if bytes > MAX_VALUE_BYTES || !Sessions(self.store).has_room(&cached.session, held.cost(bytes))? {
+            self.too_far(body, request);
+            return Ok(());
+        }
+        if cached.is_new() && !Sessions(self.store).admit(self.time)? {
+            self.refuse_new_session(body, request);
+            return Ok(());
+        }
+        Sessions(self.store).hold(&body.session, &mut cached.session, &held)?;
+        cached.mark_changed();
+        self.answer_all(body, request, ResultKind::Held, &waiting);
+        Ok(())
+    }
+
+    fn nonce_reused(&mut self, body: &RequestBody, request: Digest) {
+        let answer = Answer::refused("nonce-reused", "another request was ordered under this nonce");
+        self.answer_all(body, request, ResultKind::NonceReused, &answer);
+    }
+
+    fn too_far(&mut self, body: &RequestBody, request: Digest) {
+        let answer = Answer::refused("too-far", "too many earlier requests of this session are missing");
+        self.answer_all(body, request, ResultKind::TooFar, &answer);
+    }
+
+    fn refuse_new_session(&mut self, body: &RequestBody, request: Digest) {
+        self.answer_all(body, request, ResultKind::Refused, &Answer::too_many_new_sessions());
+    }
+
+    /// E7: each operation has its leaf, also when nothing is executed.
+    fn answer_all(&mut self, body: &RequestBody, request: Digest, kind: ResultKind, answer: &Answer) {
+        let digest = answer.digest();
+        for (operation, index) in body.operations.iter().zip(0u32..) {
+            let leaf = ResultLeaf { request, index, kind, answer: digest };
+            let leaf_digest = leaf.digest();
+            self.note(body, operation, (leaf, leaf_digest), answer.clone(), self.sequence);
+            let is_concealed = self.is_concealed(operation);
+            self.conceal_last(is_concealed);
+        }
+    }
+
+    fn apply_all(
+        &mut self,
+        session: &mut Session,
+        body: &RequestBody,
+        request: Digest,
+        ordered_at: Sequence,
+    ) -> Result<(), ExecutionError> {
+        let first = self.results.len();
+        self.room.begin();
+        for (operation, index) in body.operations.iter().zip(0u32..) {
+            let position = u32::try_from(self.results.len()).unwrap_or(u32::MAX);
+            let (answer, is_concealed) = self.apply(&self.context(body, operation, position), operation)?;
+            let kind = match answer {
+                Answer::Done(_) => ResultKind::Applied,
+                Answer::Refused { .. } => ResultKind::Refused,
+            };
+            let make = || ResultLeaf { request, index, kind, answer: self.digest(&answer) };
+            let leaf = self.store.memo().leaf((request, index, kind), &answer, make);
+            self.note(body, operation, leaf, answer, ordered_at);
+            let is_concealed = is_concealed || (operation.query && self.is_concealed(operation));
+            self.conceal_last(is_concealed);
+        }
+        session.advance(request, &self.leaves[first..]);
+        Ok(())
+    }
+
+    /// The digest of an answer. Many say what the one before them said, whose digest is known.
+    fn digest(&self, answer: &Answer) -> Digest {
+        match self.results.last() {
+            Some(last) if last.answer == *answer => last.leaf.answer,
+            _ => answer.digest(),
+        }
+    }
+
+    /// Takes note of what came of an operation: its leaf with the leaf's digest, and its answer.
+    fn note(
+        &mut self,
+        body: &RequestBody,
+        operation: &Operation,
+        (leaf, digest): (ResultLeaf, Digest),
+        answer: Answer,
+        ordered_at: Sequence,
+    ) {
+        let is_held = ordered_at != self.sequence;
+        self.leaves.push(digest);
+        self.results.push(ExecutedOperation {
+            session: body.session,
+            nonce: body.nonce,
+            leaf,
+            answer,
+            author: author(body, operation),
+            query: operation.query,
+            ordered_at,
+            held_payload: is_held.then(|| operation.payload.clone()),
+        });
+    }
+
+    /// Whether the application would keep an operation from strangers that it does not apply.
+    fn is_concealed(&self, operation: &Operation) -> bool {
+        let faults = FaultCell::default();
+        let state = StateReader::new(&*self.store, &faults);
+        let conceals = || self.application.conceals(operation, &state);
+        // Where it cannot say, nobody is told.
+        catch_unwind(AssertUnwindSafe(conceals)).unwrap_or(true)
+    }
+
+    /// Keeps what the latest operation says from strangers, if that is wanted.
+    fn conceal_last(&mut self, is_concealed: bool) {
+        if let Some(last) = self.results.last_mut().filter(|_| is_concealed) {
+            last.held_payload = Some(Blob::default());
+        }
+    }
+
+    fn context(&self, body: &RequestBody, operation: &Operation, position: u32) -> Context {
+        Context {
+            time: self.time,
+            sequence: self.origin.number_of(self.sequence),
+            position,
+            session: body.session,
+            author: author(body, operation),
+        }
+    }
+
+    /// The answer, and whether the operation is kept from strangers.
+    fn apply(&mut self, context: &Context, operation: &Operation) -> Result<(Answer, bool), ExecutionError> {
+        let (application, room) = (self.application, self.room);
+        let done = if self.execute_twice {
+            attempt_twice(application, self.store, context, operation, self.undo, room)?
+        } else {
+            attempt(application, self.store, context, operation, self.undo, room)?
+        };
+        if let Some(what) = done.differs {
+            self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
+        }
+        self.undo.clear();
+        if let Some(message) = done.panic {
+            self.alarms.push(Alarm::Panicked { position: context.position, message });
+        }
+        self.room.take(&done.answer, done.reading);
+        Ok((done.answer, done.is_concealed))
+    }
+}
+
+fn author(body: &RequestBody, operation: &Operation) -> PublicKey {
+    operation.author.as_ref().map_or(body.session, |author| author.key)
+}
+
+/// One run of one operation.
+pub(crate) struct Attempt {
+    pub(crate) answer: Answer,
+    pub(crate) panic: Option<String>,
+    /// What its reading takes of the room for answers.
+    pub(crate) reading: usize,
+    /// Whether what the operation says is kept from strangers.
+    pub(crate) is_concealed: bool,
+    /// What differed from an earlier run on the same state: the application is not deterministic.
+    pub(crate) differs: Option<&'static str>,
+}
+
+/// Runs one operation: its whole effect happens, or none of it.
+pub(crate) fn attempt(
+    application: &dyn Application,
+    store: &mut Store,
+    context: &Context,
+    operation: &Operation,
+    undo: &mut Undo,
+    room: AnswerBudget,
+) -> Result<Attempt, BackendError> {
+    let (faults, entries, is_concealed) = (FaultCell::default(), Cell::new(0), Cell::new(false));
+    // A panic leaves the store whole: it is undone below like any other refusal.
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
+        if operation.query {
+            // E12: a thousand of them fit into a request, and every replica answers each before it
+            // goes on.
+            let state = Reading::new(&*store, &faults, room.for_reading(), &entries);
+            return application.query(&operation.payload, &StateReader::new(&state, &faults));
+        }
+        application.apply(
+            context,
+            &operation.payload,
+            &mut StateWriter::new(store, undo, &faults, &is_concealed),
+        )
+    }));
+    let mut done = judge(outcome, faults)?;
+    done.reading = Reading::room_of(entries.get());
+    done.is_concealed = is_concealed.get();
+    // E12: without room for its answer it is refused, before anything of it counts.
+    done.answer = room.fit(done.answer);
+    if matches!(done.answer, Answer::Refused { .. }) {
+        store.roll_back(undo);
+    }
+    Ok(done)
+}
+
+/// Runs one operation, takes it back and runs it again: the second run counts, and both must be
+/// alike.
+pub(crate) fn attempt_twice(
+    application: &dyn Application,
+    store: &mut Store,
+    context: &Context,
+    operation: &Operation,
+    undo: &mut Undo,
+    room: AnswerBudget,
+) -> Result<Attempt, BackendError> {
+    let first = attempt(application, store, context, operation, undo, room)?;
+    let effect = store.effect(undo);
+    store.roll_back(undo);
+    let mut again = attempt(application, store, context, operation, undo, room)?;
+    if again.answer != first.answer {
+        again.differs = Some("the answer");
+    } else if store.effect(undo) != effect {
+        again.differs = Some("what was written");
+    }
+    Ok(again)
+}
+
+/// Asks the application; a panic becomes a refusal, as for operations.
+pub(crate) fn ask(
+    application: &dyn Application,
+    store: &Store,
+    question: &[u8],
+) -> Result<Answer, BackendError> {
+    let faults = FaultCell::default();
+    let outcome =
+        catch_unwind(AssertUnwindSafe(|| application.query(question, &StateReader::new(store, &faults))));
+    judge(outcome, faults).map(|done| done.answer)
+}
+
+/// What clients are told of a panic.
+const PANICKED: &str = "the application failed on this operation";
+
+fn judge(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, BackendError> {
+    let (answer, panic) = match (faults.into_inner(), outcome) {
+        (Some(fault), _) => (fault.into_answer()?, None),
+        (None, Ok(answer)) => (bounded(answer), None),
+        // The message may differ between replicas (addresses, thread names), so it is no part of
+        // the answer.
+        (None, Err(panic)) => (Answer::refused("application-panicked", PANICKED), Some(message_of(&*panic))),
+    };
+    Ok(Attempt { answer, panic, reading: 0, is_concealed: false, differs: None })
+}
+
+fn bounded(answer: Answer) -> Answer {
+    match answer {
+        Answer::Refused { code, message } if code.len() + message.len() > MAX_REFUSAL_BYTES => {
+            Answer::refused("answer-too-long", "the application's reason exceeds 4 KiB")
+        }
+        answer => answer,
+    }
+}
+
+fn message_of(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
+    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".into())
+}
+
+/// A turn, unless a mistake is planted.
+fn planted_turn(turn: Turn) -> Turn {
+    use outvote_types::planted::{Bug, is_on};
+    match turn {
+        Turn::Duplicate if is_on(Bug::DuplicateExecuted) => Turn::Apply,
+        Turn::Ahead if is_on(Bug::HeldOutOfOrder) => Turn::Apply,
+        turn => turn,
+    }
+}

@@ -1,0 +1,47 @@
+//! The agreed state: an ordered key-value space, its digest, and its checkpoints.
+//!
+//! An application sees it through [`StateReader`] and [`StateWriter`] (`access`). Its writes go to
+//! an overlay (`store`) over a [`Backend`], and [`lthash`] keeps the digest up to date. Nothing here
+//! knows blocks, requests or peers.
+
+mod access;
+pub mod backend;
+mod bucket_set;
+pub mod checkpoint;
+mod commit_rows;
+mod deleted_ranges;
+mod former_value;
+pub mod hash_memo;
+mod key;
+mod key_map;
+pub(crate) mod layout;
+pub mod lthash;
+pub mod members;
+mod merge;
+mod overlay_entry;
+mod reading;
+mod state_source;
+mod store;
+mod undo;
+
+pub use access::{MAX_OPERATION_WRITE_BYTES, MAX_RANGE_BYTES, StateReader, StateWriter};
+pub use backend::{Backend, BackendError, BackendSnapshot, SUMS_PER_DISK_ROW, Value, Writes};
+pub use checkpoint::{CheckpointState, MAX_CHUNK_BYTES, MAX_SNAPSHOTS};
+pub use hash_memo::HashMemo;
+pub use layout::MAX_APPLICATION_KEY_BYTES;
+pub use lthash::{LtHash, bucket_of, state_root};
+pub use members::Members;
+
+pub(crate) use access::FaultCell;
+pub(crate) use backend::Row;
+pub(crate) use bucket_set::BucketSet;
+pub(crate) use checkpoint::{Checkpoints, Due};
+pub(crate) use commit_rows::CommitRows;
+pub(crate) use key::Key;
+pub(crate) use key_map::KeyMap;
+pub(crate) use lthash::Buckets;
+pub(crate) use merge::Pairs;
+pub(crate) use reading::Reading;
+pub(crate) use state_source::StateSource;
+pub(crate) use store::Store;
+pub(crate) use undo::Undo;
