@@ -226,13 +226,16 @@ pub(crate) const HOUSES: &[House] = &[
         rooms: &[
             // What one process knows of itself.
             Room { name: "process", may_name: &[] },
-            Room { name: "ledger", may_name: &["process"] },
-            Room { name: "serving", may_name: &["process", "ledger"] },
-            Room { name: "ordering", may_name: &["process", "ledger", "serving"] },
+            Room { name: "execution", may_name: &["process"] },
+            Room { name: "serving", may_name: &["process", "execution"] },
+            Room { name: "ordering", may_name: &["process", "execution", "serving"] },
             // It must not know how blocks come about.
             Room { name: "http", may_name: &["process", "serving"] },
-            Room { name: "start", may_name: &["process", "ledger", "serving", "ordering", "http"] },
-            Room { name: "probes", may_name: &["process", "ledger", "serving", "ordering", "http", "start"] },
+            Room { name: "start", may_name: &["process", "execution", "serving", "ordering", "http"] },
+            Room {
+                name: "probes",
+                may_name: &["process", "execution", "serving", "ordering", "http", "start"],
+            },
         ],
     },
 ];

@@ -9,13 +9,13 @@
 //! | `http` | serves metrics, health and the application's routes |
 //! | `ordering` | runs the replica, its links and its log |
 //! | `serving` | takes clients' requests, and answers them |
-//! | `ledger` | executes and keeps blocks |
+//! | `execution` | drives the ledger, which executes and keeps blocks |
 //! | `process` | is what all of them lean on |
 //!
 //! `sync` stands beside them, for tests to put another in its place.
 
+mod execution;
 mod http;
-mod ledger;
 mod ordering;
 mod process;
 mod serving;

@@ -5,7 +5,7 @@
 //!
 //! Reading order: [`id`], [`digest`], [`quorum`], [`signing`], then the messages in the order in
 //! which a replica meets them: [`request`], [`block`], [`vote`], [`view_change`], [`checkpoint`],
-//! [`ledger`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`], [`message`],
+//! [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`], [`message`],
 //! [`client`], [`handover`].
 #![no_std]
 
@@ -32,8 +32,8 @@ pub mod client;
 pub mod evidence;
 pub mod fetch;
 pub mod handover;
-pub mod ledger;
 pub mod message;
+pub mod ordered;
 pub mod reminder;
 pub mod reply;
 pub mod request;
@@ -52,8 +52,8 @@ pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};
 pub use handover::{Handover, HandoverRecord, Handovers, Origin, SnapshotHead};
 pub use id::{Epoch, Instant, Nonce, Rank, ReplicaId, Sequence, View, WallTime};
-pub use ledger::{FromLedger, Ordered, ToLedger};
 pub use message::{Body, Heartbeat, Message, Prepare, Propose, Status};
+pub use ordered::{FromLedger, Ordered, ToLedger};
 pub use quorum::{Quorum, QuorumError};
 pub use reminder::Reminder;
 pub use reply::{Answer, Outcome, PayloadLeaf, Reply, ResultKind, ResultLeaf};
@@ -63,3 +63,7 @@ pub use signing::{Domain, Kind, PublicKey, Signable, Signature, Signed};
 pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};
+
+// The path that released programs name.
+#[doc(hidden)]
+pub use ordered as ledger;

@@ -1,8 +1,8 @@
 //! The agreed state: an ordered key-value space, its digest, and its checkpoints.
 //!
 //! An application sees it through [`StateReader`] and [`StateWriter`] (`access`). Its writes go to
-//! an overlay (`store`) over a [`Backend`], and [`lthash`] keeps the digest up to date. Nothing here
-//! knows blocks, requests or peers.
+//! an overlay (`store`) over a [`Backend`], and [`lthash`] keeps the digest up to date. Nothing
+//! here knows blocks, requests or peers.
 
 mod access;
 pub mod backend;

@@ -11,8 +11,6 @@ mod manifest;
 mod patience;
 mod peer;
 
-pub(crate) use install::rows_of;
-
 use crate::error::ExecutionError;
 use crate::execution::Executor;
 use crate::state::LtHash;
@@ -28,6 +26,8 @@ use std::collections::BTreeSet;
 
 pub use bucket::MAX_BUCKET_BYTES;
 pub use peer::{CHUNK_TIMEOUT_US, REST_US};
+
+pub(crate) use install::rows_of;
 
 /// Peers that are asked at the same time at most.
 pub const MAX_PEERS_ASKED: usize = 8;

@@ -6,7 +6,7 @@ use super::inbox::{CoreEvent, CoreSender, Inbox, Round};
 use super::log_queue::LogQueue;
 use super::operator_log;
 use super::reachability::Reachability;
-use crate::ledger::{ExecutionJob, Question, Questions};
+use crate::execution::{ExecutionJob, Question, Questions};
 use crate::process::{Clock, DiskWatch, Lies, NodeError, Workers};
 use crate::serving::{GatewayJob, GatewaySender, Recorder};
 use outvote_crypto::Scheme;

@@ -38,7 +38,7 @@ impl LedgerOutlets {
     }
 }
 
-impl crate::ledger::Outlets for LedgerOutlets {
+impl crate::execution::Outlets for LedgerOutlets {
     fn executed(&mut self, block: &Arc<ArchivedBlock>) {
         self.replies.tell(block);
         self.is_small = is_small(block.header());

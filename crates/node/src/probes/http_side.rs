@@ -1,7 +1,7 @@
 //! The HTTP side without a replica behind it, for fuzzers and tests.
 
+use crate::execution::ExecutionJob;
 use crate::http::{ANSWER_TIMEOUT, AppRoutes, Caller, router, serve_stream};
-use crate::ledger::ExecutionJob;
 use crate::process::Identity;
 use crate::serving::{ExecutedSender, NodeHandle, ServingState};
 use axum::Router;

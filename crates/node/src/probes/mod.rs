@@ -5,7 +5,7 @@ mod http_side;
 
 pub use http_side::HttpSide;
 
-use crate::ledger::{DatabaseArchive, ExecutionJob, ExecutionThread, Opening, RedbBackend};
+use crate::execution::{DatabaseArchive, ExecutionJob, ExecutionThread, Opening, RedbBackend};
 use crate::ordering::LedgerOutlets;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use crate::serving::{ExecutedSender, GatewayJob, Listening, Replies, ServingState};

@@ -2,7 +2,7 @@
 
 use super::executed_blocks::ExecutedSource;
 use super::{ExecutedBlocks, ExecutedSender, ServingState};
-use crate::ledger::ExecutionJob;
+use crate::execution::ExecutionJob;
 use crate::process::{Clock, Report};
 use outvote_crypto::{Scheme, sign_body};
 use outvote_session::CommitteeFile;

@@ -3,7 +3,7 @@
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
 use super::{new_folder, only_copy};
-use crate::ledger::{Asker, Opening, open_state};
+use crate::execution::{Asker, Opening, open_state};
 use crate::process::{DataLock, DiskWatch, Identity, NodeError, Released};
 use outvote_ledger::{Application, Executor, Ledger};
 use outvote_replica::{Record, Recovered};

@@ -1,7 +1,7 @@
 //! New homes with the state of an earlier cluster.
 
 use super::home::Home;
-use crate::ledger::RedbBackend;
+use crate::execution::RedbBackend;
 use crate::process::{Clock, DataLock, DiskWatch, NodeError};
 use outvote_ledger::{PendingBlocks, SnapshotError, SnapshotReader, found_state};
 use outvote_storage::{StateOptions, StateStore};

@@ -4,8 +4,8 @@ use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{Home, HomeKeys};
 use super::running::{Bodies, Ends, Ports, RunningNode, queues};
+use crate::execution::ExecutionThread;
 use crate::http::{self, AppRoutes};
-use crate::ledger::ExecutionThread;
 use crate::ordering::{
     CoreOutlets, CoreParts, CoreReport, CoreRuntime, CoreThread, LedgerOutlets, LogQueue, LogThread,
     start_links,

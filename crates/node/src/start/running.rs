@@ -1,8 +1,8 @@
 //! A replica that runs: its queues, its threads, and how all of them end, in order or at the first
 //! failure.
 
+use crate::execution::{ExecutionJob, ExecutionThread, Questions};
 use crate::http::HttpRuntime;
-use crate::ledger::{ExecutionJob, ExecutionThread, Questions};
 use crate::ordering::{
     CoreEvent, CoreRuntime, CoreSender, CoreThread, Inbox, LogJob, LogThread, inbox, tell_core,
 };

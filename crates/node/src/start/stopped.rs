@@ -4,7 +4,7 @@ use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{Home, HomeKeys};
 use super::node::membership;
-use crate::ledger::Asker;
+use crate::execution::Asker;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, Ledger};

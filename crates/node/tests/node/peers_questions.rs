@@ -1,7 +1,7 @@
 //! Whom a replica answers first of those that ask for what only its disk holds.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../src/ledger/questions.rs"]
+#[path = "../../src/execution/questions.rs"]
 #[allow(dead_code, reason = "parts of a state need one")]
 mod questions;
 

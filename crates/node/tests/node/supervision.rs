@@ -113,5 +113,8 @@ fn whoever_works_for_a_replica_is_started_by_the_supervisor() {
     // The first compares two numbers every few seconds for `/readyz`, and decides nothing. The
     // second has the state's commits: should it break off, that is an error of the execution
     // thread, which waits for it and is watched. The third runs in tests alone.
-    assert_eq!(starters, ["http/health.rs", "ledger/committer.rs", "probes/mod.rs", "process/supervisor.rs"]);
+    assert_eq!(
+        starters,
+        ["execution/committer.rs", "http/health.rs", "probes/mod.rs", "process/supervisor.rs"]
+    );
 }

@@ -9,7 +9,7 @@ use super::request_room::RequestRoom;
 use super::requests::{LOOKUP_COST, Submitter};
 use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
-use crate::ledger::ExecutionJob;
+use crate::execution::ExecutionJob;
 use crate::process::{Lies, OnBehaved, Workers};
 use crate::serving::{Orderer, ServingState};
 use outvote_bounds::TokenBucket;
