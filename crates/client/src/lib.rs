@@ -26,7 +26,11 @@ pub use error::ClientError;
 pub use follow::Follow;
 pub use outvote_session::{
     Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion, MemberEntry,
-    OperationResult, Outcome, Receipt, ReceiptError, Rejected, SessionKey, SubmitError, Ticket, Tunables,
-    Verdict,
+    OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, SubmitError,
+    Ticket, Tunables,
 };
 pub use submission::{Finished, Submission};
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use ProvenOperation as Verdict;

@@ -43,12 +43,12 @@ type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
 #[must_use = "the replicas stop when this is dropped"]
 pub struct Cluster {
     committee: CommitteeFile,
-    places: Vec<Place>,
+    places: Vec<LocalReplica>,
     make: MakeApplication,
     _folder: TempDir,
 }
 
-struct Place {
+struct LocalReplica {
     home: Home,
     config: NodeConfig,
     running: Option<RunningNode>,
@@ -143,7 +143,7 @@ impl ClusterBuilder {
             let path = folder.path().join(format!("replica-{index}"));
             let (home, keys) = Home::init(path, config.network.listen, config.network.http)?;
             members.push(entry(&keys, config.network.listen));
-            places.push(Place { home, config, running: None, ports });
+            places.push(LocalReplica { home, config, running: None, ports });
         }
         let salt = salt()?;
         let pages: Vec<String> = places.iter().map(|place| place.config.network.http.to_string()).collect();

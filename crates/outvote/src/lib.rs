@@ -132,7 +132,7 @@ pub use embedded::Embedded;
 pub use outvote_client::{
     Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
     CommitteeFileError, Conclusion, Finished, Follow, LinkState, MemberEntry, OperationResult, Outcome,
-    Receipt, ReceiptError, Rejected, SessionKey, Submission, SubmitError, Ticket, Tunables, Verdict,
+    ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, Submission, SubmitError, Ticket, Tunables,
 };
 pub use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Sign, sign_author, sign_request};
 pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
@@ -148,3 +148,7 @@ pub use outvote_types::{
     Signature, View, WallTime, decode, encode,
 };
 pub use snapshot::{Saving, Snapshot, SnapshotError};
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use ProvenOperation as Verdict;

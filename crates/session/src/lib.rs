@@ -52,8 +52,12 @@ pub use output::{
     Answered, Committed, OperationResult, Outcome, Output, QueryId, ReceiptId, Rejected, SubmitError, Ticket,
 };
 pub use pool::Pool;
-pub use receipt::{Conclusion, Receipt, ReceiptError, Verdict};
+pub use receipt::{Conclusion, ProvenOperation, Receipt, ReceiptError};
 pub use session::Session;
 pub use session_state::SessionKey;
 pub use tunables::Tunables;
 pub use verifier::{ReplyVerifier, SharedVerify};
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use ProvenOperation as Verdict;

@@ -56,7 +56,7 @@ fn main() -> ExitCode {
 }
 
 /// A subject's place in [`SUBJECTS`], a workload and a round.
-type Place = (usize, usize, u64);
+type Trial = (usize, usize, u64);
 /// Tries the workloads of a subject from one on, or that one alone, in a round.
 type Try = fn(Instant, &Judged, usize, u64) -> Result<Count, Failure>;
 
@@ -71,7 +71,7 @@ fn usage() -> Failure {
     Failure(USAGE.to_owned())
 }
 
-fn place_of(words: &[&str]) -> Result<Place, Failure> {
+fn place_of(words: &[&str]) -> Result<Trial, Failure> {
     let [subject, workload, round] = words else { return Err(usage()) };
     let subject = SUBJECTS.iter().position(|(name, ..)| name == subject);
     match (subject, workload.parse(), round.parse()) {
@@ -126,7 +126,7 @@ fn tour<S: Subject<Step: Sync>>(
     })
 }
 
-fn again((subject, workload, round): Place) -> Result<(), Failure> {
+fn again((subject, workload, round): Trial) -> Result<(), Failure> {
     let (.., one) = SUBJECTS[subject];
     one(Instant::now(), &Judged::default(), workload, round).map(|count| println!("{count:?}, all legal"))
 }

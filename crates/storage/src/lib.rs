@@ -17,7 +17,7 @@
 //! A writer thread owns one [`Log`] and uses it so:
 //!
 //! ```
-//! use outvote_storage::{Entry, Log, LogOptions, Promises, SimDisk};
+//! use outvote_storage::{LogEntry, Log, LogOptions, Promises, SimDisk};
 //!
 //! # fn main() -> Result<(), outvote_storage::StorageError> {
 //! let identity = [7; 32]; // of this cluster and this key: another log is refused
@@ -33,8 +33,8 @@
 //! assert!(matches!(log.promises(), Promises::Held(promise) if promise.payload == b"view 1"));
 //! for entry in log.records() {
 //!     match entry? {
-//!         Entry::Record(record) => assert_eq!(record.payload, b"a block"),
-//!         Entry::Damage(damage) => panic!("fetch these from a peer: {damage}"),
+//!         LogEntry::Record(record) => assert_eq!(record.payload, b"a block"),
+//!         LogEntry::Damage(damage) => panic!("fetch these from a peer: {damage}"),
 //!     }
 //! }
 //! # Ok(())
@@ -60,7 +60,7 @@ pub use disk::{Disk, SECTOR_BYTES};
 pub use error::{Cause, StorageError};
 pub use folder::{DATA_VERSION, DataFolder, check_owner, check_version};
 pub use log::promise::{LostDisk, PROMISE_MAX_BYTES, Promise, Promises};
-pub use log::records::{Damage, Entry, Records};
+pub use log::records::{Damage, LogEntry, Records};
 pub use log::recover::{Recovery, TornTail};
 pub use log::sector::{IDENTITY_BYTES, LOG_VERSION};
 pub use log::{
@@ -71,3 +71,7 @@ pub use state::{
     Batch, Change, KEY_MAX_BYTES, PAGE_MAX_BYTES, PAGE_MAX_ENTRIES, Page, Snapshot, StateOptions,
     StateReader, StateStore,
 };
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use LogEntry as Entry;

@@ -4,7 +4,7 @@
 use crate::blocks::BlockPlaces;
 use crate::replica_log::{RECORD, ReplicaLog};
 use outvote_replica::{Promise, Record, Recovered, Voting};
-use outvote_storage::{Damage, Disk, Entry, Log, Promises, StorageError};
+use outvote_storage::{Damage, Disk, Log, LogEntry, Promises, StorageError};
 use outvote_types::{Digest, Sequence, SignedHeader, decode};
 use std::collections::BTreeMap;
 
@@ -53,8 +53,8 @@ pub struct Executed {
 pub fn is_blank<D: Disk>(log: &Log<D>) -> Result<bool, StorageError> {
     for entry in log.records() {
         match entry? {
-            Entry::Record(stored) if stored.kind != RECORD => {}
-            Entry::Record(_) | Entry::Damage(_) => return Ok(false),
+            LogEntry::Record(stored) if stored.kind != RECORD => {}
+            LogEntry::Record(_) | LogEntry::Damage(_) => return Ok(false),
         }
     }
     Ok(true)
@@ -70,9 +70,9 @@ impl<D: Disk> ReplicaLog<D> {
         let places = BlockPlaces::default();
         for entry in log.records() {
             let stored = match entry? {
-                Entry::Record(stored) if stored.kind == RECORD => stored,
-                Entry::Record(_) => continue,
-                Entry::Damage(damage) => {
+                LogEntry::Record(stored) if stored.kind == RECORD => stored,
+                LogEntry::Record(_) => continue,
+                LogEntry::Damage(damage) => {
                     // D23: damage in the middle is never cut away; what is missing is fetched from
                     // peers.
                     damages.push(damage);

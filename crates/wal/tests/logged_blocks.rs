@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use outvote_replica::{Promise, Record};
-use outvote_storage::{Entry, Log, LogOptions, RealDisk};
+use outvote_storage::{Log, LogEntry, LogOptions, RealDisk};
 use outvote_types::{
     Block, BoundedVec, CheckpointCertificate, Digest, Epoch, Header, Rank, ReplicaId, Sequence, Signature,
     Signed, View, WallTime, encode,
@@ -92,5 +92,5 @@ fn what_is_written_again_at_a_checkpoint_is_not_dropped_with_what_is_older() {
     drop(log);
     let log = open(folder.path());
     let first = log.records().next().unwrap().unwrap();
-    assert!(matches!(&first, Entry::Record(record) if record.payload == encode(&stable)), "{first:?}");
+    assert!(matches!(&first, LogEntry::Record(record) if record.payload == encode(&stable)), "{first:?}");
 }

@@ -1,6 +1,6 @@
 //! The log's files: with any bytes in them, opening ends, and what it finds stays found.
 
-use outvote_storage::{Disk as _, Entry, Log, LogOptions, SimDisk};
+use outvote_storage::{Disk as _, Log, LogEntry, LogOptions, SimDisk};
 
 const IDENTITY: [u8; 32] = [5; 32];
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 4096, group_max_bytes: 1 << 16 };
@@ -69,7 +69,7 @@ fn opens(disk: SimDisk) {
     let mut last = None;
     for entry in log.records() {
         match entry {
-            Ok(Entry::Record(record)) => {
+            Ok(LogEntry::Record(record)) => {
                 let index = record.position.index;
                 assert!(last.is_none_or(|last| index > last), "records come in order");
                 assert!(
@@ -78,7 +78,7 @@ fn opens(disk: SimDisk) {
                 );
                 last = Some(index);
             }
-            Ok(Entry::Damage(damage)) => {
+            Ok(LogEntry::Damage(damage)) => {
                 assert!(!damage.missing.is_empty(), "damage takes something away")
             }
             Err(_) => return,

@@ -17,11 +17,11 @@ const SPAN: u64 = 256;
 
 /// Where requests of one session and span came to their end. Where blocks were executed anew, the
 /// last time counts.
-type Places = BTreeMap<Nonce, Sequence>;
+type BlockByNonce = BTreeMap<Nonce, Sequence>;
 
 /// Requests that came to their end, by session and span.
 #[derive(Default)]
-pub(super) struct EndedRequests(KeyMap<Places>);
+pub(super) struct EndedRequests(KeyMap<BlockByNonce>);
 
 impl fmt::Debug for EndedRequests {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,7 +32,7 @@ impl fmt::Debug for EndedRequests {
 impl EndedRequests {
     /// Adds one that ended in this block, which is the latest so far.
     pub(super) fn add(&mut self, session: PublicKey, nonce: Nonce, at: Sequence) {
-        let make = || Ok::<_, Infallible>(Places::new());
+        let make = || Ok::<_, Infallible>(BlockByNonce::new());
         let Ok(span) = self.0.find_or_make(&span_of(&session, nonce), make);
         if let Some((_, places)) = self.0.at(span) {
             places.insert(nonce, at);
@@ -82,7 +82,7 @@ pub(super) fn find(
     loop {
         let page = now.range(REQUESTS, Bound::Included(&from), Bound::Included(&end), PAGE_ROWS)?;
         for (_, places) in &page.rows {
-            if let Some(at) = decoded::<Places>(REQUESTS, places)?.get(&nonce) {
+            if let Some(at) = decoded::<BlockByNonce>(REQUESTS, places)?.get(&nonce) {
                 return Ok(Some(*at));
             }
         }

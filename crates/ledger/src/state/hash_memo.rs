@@ -39,15 +39,15 @@ pub(crate) type Element = Option<Arc<Lanes>>;
 
 /// Things that are looked for by a number that few of them have in common. Each number names a
 /// place, and what comes there last stays.
-struct Places<T, const COUNT: usize>(Vec<Option<T>>);
+struct DirectMapped<T, const COUNT: usize>(Vec<Option<T>>);
 
-impl<T, const COUNT: usize> Default for Places<T, COUNT> {
+impl<T, const COUNT: usize> Default for DirectMapped<T, COUNT> {
     fn default() -> Self {
         Self((0..COUNT).map(|_| None).collect())
     }
 }
 
-impl<T, const COUNT: usize> Places<T, COUNT> {
+impl<T, const COUNT: usize> DirectMapped<T, COUNT> {
     fn at(&mut self, number: u64) -> &mut Option<T> {
         &mut self.0[number as usize % COUNT]
     }
@@ -55,10 +55,10 @@ impl<T, const COUNT: usize> Places<T, COUNT> {
 
 #[derive(Default)]
 struct Remembered {
-    pairs: Places<Pair, PLACES>,
+    pairs: DirectMapped<Pair, PLACES>,
     /// By the first bytes of the sum, which are as good as random.
-    digests: Places<(LtHash, Digest), PLACES>,
-    leaves: Places<Leaf, LEAF_PLACES>,
+    digests: DirectMapped<(LtHash, Digest), PLACES>,
+    leaves: DirectMapped<Leaf, LEAF_PLACES>,
     /// Oldest first.
     summaries: VecDeque<Replaced>,
 }

@@ -32,7 +32,7 @@ struct SessionQuestion<T> {
 
 /// The block whose state a question waits for (none once that is there), its asker's turn, and how
 /// many had come before.
-type Place = (Sequence, u64, u64);
+type QueueKey = (Sequence, u64, u64);
 
 /// In the order in which their turn comes. Each has somebody to whom its answer goes; whoever gets
 /// none is let go of.
@@ -40,7 +40,7 @@ pub struct WaitingQuestions<T> {
     /// Where these sessions stand. That is found at once, and a user's work waits for it, so it
     /// stands behind nobody's long questions.
     sessions: VecDeque<SessionQuestion<T>>,
-    questions: BTreeMap<Place, Question<T>>,
+    questions: BTreeMap<QueueKey, Question<T>>,
     /// How many came so far.
     count: u64,
     /// Whose turn it was last.
@@ -133,7 +133,7 @@ impl<T> WaitingQuestions<T> {
         }
     }
 
-    fn first_later(&self) -> Option<Place> {
+    fn first_later(&self) -> Option<QueueKey> {
         self.questions.range((Sequence(1), 0, 0)..).next().map(|(place, _)| *place)
     }
 

@@ -36,7 +36,7 @@ pub(crate) type Outcome<E> = Result<(), CommitError<E>>;
 type Done<W, C> = (W, Result<(), <C as Commit<W>>::Error>);
 
 /// Where the one writer is.
-enum Place<W> {
+enum WriterLocation<W> {
     /// Here, with nothing to do.
     Here(W),
     /// With the thread, which is at a commit.
@@ -47,7 +47,7 @@ enum Place<W> {
 
 /// The writer of a database, and the thread to which it is lent.
 pub(crate) struct Committer<W: Send + 'static, C: Commit<W>> {
-    place: Place<W>,
+    place: WriterLocation<W>,
     /// `None` while this is dropped.
     lender: Option<Lender<W, C>>,
 }
@@ -58,22 +58,22 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     /// # Errors
     /// When the system has no thread left.
     pub(crate) fn start(writer: W) -> io::Result<Self> {
-        Ok(Self { place: Place::Here(writer), lender: Some(Lender::start()?) })
+        Ok(Self { place: WriterLocation::Here(writer), lender: Some(Lender::start()?) })
     }
 
     /// The writer, unless a commit is under way or it is lost.
     pub(crate) const fn writer(&self) -> Option<&W> {
         match &self.place {
-            Place::Here(writer) => Some(writer),
-            Place::Away | Place::Nowhere => None,
+            WriterLocation::Here(writer) => Some(writer),
+            WriterLocation::Away | WriterLocation::Nowhere => None,
         }
     }
 
     /// The same, to write with.
     pub(crate) const fn writer_mut(&mut self) -> Option<&mut W> {
         match &mut self.place {
-            Place::Here(writer) => Some(writer),
-            Place::Away | Place::Nowhere => None,
+            WriterLocation::Here(writer) => Some(writer),
+            WriterLocation::Away | WriterLocation::Nowhere => None,
         }
     }
 
@@ -83,24 +83,24 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     /// When the writer is not here, or the thread is gone.
     pub(crate) fn begin(&mut self, commit: C) -> Outcome<C::Error> {
         let lender = self.lender.as_ref().ok_or(CommitError::BrokeOff)?;
-        let place = std::mem::replace(&mut self.place, Place::Nowhere);
-        let Place::Here(writer) = place else {
+        let place = std::mem::replace(&mut self.place, WriterLocation::Nowhere);
+        let WriterLocation::Here(writer) = place else {
             self.place = place;
             return Err(CommitError::BrokeOff);
         };
         lender.jobs.send((writer, commit)).map_err(|_| CommitError::BrokeOff)?;
-        self.place = Place::Away;
+        self.place = WriterLocation::Away;
         Ok(())
     }
 
     /// Whether a commit is under way whose outcome nobody was told yet.
     pub(crate) const fn is_away(&self) -> bool {
-        matches!(self.place, Place::Away)
+        matches!(self.place, WriterLocation::Away)
     }
 
     /// Whether the writer will never come back.
     pub(crate) const fn is_lost(&self) -> bool {
-        matches!(self.place, Place::Nowhere)
+        matches!(self.place, WriterLocation::Nowhere)
     }
 
     /// What became of the commit under way, if it is over.
@@ -123,8 +123,8 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
 
     fn take_back(&mut self, done: Option<Done<W, C>>) -> Outcome<C::Error> {
         let (place, outcome) = match done {
-            Some((writer, outcome)) => (Place::Here(writer), outcome.map_err(CommitError::Failed)),
-            None => (Place::Nowhere, Err(CommitError::BrokeOff)),
+            Some((writer, outcome)) => (WriterLocation::Here(writer), outcome.map_err(CommitError::Failed)),
+            None => (WriterLocation::Nowhere, Err(CommitError::BrokeOff)),
         };
         self.place = place;
         outcome

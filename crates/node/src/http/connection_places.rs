@@ -59,7 +59,7 @@ impl Default for Caller {
 }
 
 /// A connection's place, given back when it is dropped.
-pub(crate) struct Place {
+pub(crate) struct ConnectionPermit {
     /// Goes first, so that nobody is taken for one who has a place that is free.
     _mark: Arc<()>,
     _in_all: Option<OwnedSemaphorePermit>,
@@ -68,34 +68,34 @@ pub(crate) struct Place {
 
 /// What an address may have.
 struct AddressShare {
-    pool: PlacePool,
+    pool: PermitPool,
     unread: Arc<Semaphore>,
 }
 
 /// Places, and who has them.
-struct PlacePool {
+struct PermitPool {
     places: Arc<Semaphore>,
     connections: OpenConnections,
 }
 
 /// All places.
-pub(crate) struct Places {
-    open: PlacePool,
-    for_health: PlacePool,
+pub(crate) struct ConnectionPermits {
+    open: PermitPool,
+    for_health: PermitPool,
     shares: HashMap<IpAddr, AddressShare>,
 }
 
-impl Default for Places {
+impl Default for ConnectionPermits {
     fn default() -> Self {
-        let (open, for_health) = (PlacePool::new(CONNECTIONS_MAX), PlacePool::new(FOR_HEALTH_MAX));
+        let (open, for_health) = (PermitPool::new(CONNECTIONS_MAX), PermitPool::new(FOR_HEALTH_MAX));
         Self { open, for_health, shares: HashMap::new() }
     }
 }
 
-impl Places {
+impl ConnectionPermits {
     /// A place for a connection from there. It never takes long: the places for health are soon
     /// free again.
-    pub(crate) async fn take(&mut self, from: IpAddr) -> (Place, Caller) {
+    pub(crate) async fn take(&mut self, from: IpAddr) -> (ConnectionPermit, Caller) {
         let from = network(from);
         let share = self.share(from);
         let unread = Arc::clone(&share.unread);
@@ -108,7 +108,7 @@ impl Places {
         let one = self.pool(is_for_health).take().await;
         let mark = Arc::new(());
         let caller = Caller { is_for_health, unread, place: Arc::downgrade(&mark), ..Caller::of(from) };
-        (Place { _mark: mark, _in_all: one, _of_its_address: own }, caller)
+        (ConnectionPermit { _mark: mark, _in_all: one, _of_its_address: own }, caller)
     }
 
     /// B1: where most come from, the oldest connection gives way to somebody whose address has
@@ -130,7 +130,7 @@ impl Places {
         self.pool(caller.is_for_health).connections.add(connection);
     }
 
-    fn pool(&mut self, is_for_health: bool) -> &mut PlacePool {
+    fn pool(&mut self, is_for_health: bool) -> &mut PermitPool {
         if is_for_health { &mut self.for_health } else { &mut self.open }
     }
 
@@ -146,13 +146,13 @@ impl Places {
             (FROM_ONE_ADDRESS_MAX, UNREAD_FROM_ONE_ADDRESS_MAX)
         };
         self.shares.entry(from).or_insert_with(|| AddressShare {
-            pool: PlacePool::new(places),
+            pool: PermitPool::new(places),
             unread: Arc::new(Semaphore::new(unread as usize)),
         })
     }
 }
 
-impl PlacePool {
+impl PermitPool {
     fn new(max: usize) -> Self {
         Self { places: Arc::new(Semaphore::new(max)), connections: OpenConnections::default() }
     }

@@ -1,9 +1,9 @@
-//! Serves connections with bounds: how many ([`Places`]), how long a request's head may take and
+//! Serves connections with bounds: how many ([`ConnectionPermits`]), how long a request's head may take and
 //! may be, how long its body may take, how long the answer takes to begin, and how long what was
 //! sent may stay unread. A client that sends a byte a minute is cut off, and one that asks nothing
 //! gives way to the next.
 
-use super::connection_places::{Caller, Places};
+use super::connection_places::{Caller, ConnectionPermits};
 use super::open_connections::RequestActivity;
 use super::request_target;
 use axum::Router;
@@ -46,7 +46,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(crate) async fn serve(listener: TcpListener, router: Router) {
     let listener = ListenerGuard::from(listener);
     tell_of_plain_http(&listener);
-    let (mut places, failures) = (Places::default(), Refusals::default());
+    let (mut places, failures) = (ConnectionPermits::default(), Refusals::default());
     let mut connections = JoinSet::new();
     loop {
         match listener.accept().await {

@@ -25,11 +25,11 @@ struct Said {
     /// Its clock. Released versions do not say.
     #[serde(default)]
     now_us: Option<u64>,
-    replicas: Vec<Entry>,
+    replicas: Vec<ReportedReplica>,
 }
 
 #[derive(Deserialize)]
-struct Entry {
+struct ReportedReplica {
     id: u16,
     #[serde(default)]
     observer: bool,

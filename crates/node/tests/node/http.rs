@@ -9,7 +9,7 @@ mod connection_places;
 #[allow(dead_code, reason = "what the server needs")]
 mod open_connections;
 
-use connection_places::{CONNECTIONS_MAX, Caller, FROM_ONE_ADDRESS_MAX, Place, Places};
+use connection_places::{CONNECTIONS_MAX, Caller, ConnectionPermit, ConnectionPermits, FROM_ONE_ADDRESS_MAX};
 use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
 };
@@ -29,12 +29,17 @@ const LONG: usize = 3 << 20;
 /// room.
 const UNREAD_MAX: usize = 72 << 20;
 
-async fn take(places: &mut Places, from: &str) -> (Place, Caller) {
+async fn take(places: &mut ConnectionPermits, from: &str) -> (ConnectionPermit, Caller) {
     places.take(from.parse::<IpAddr>().unwrap()).await
 }
 
 /// A connection that ends when it has to, with its request if one is under way.
-fn stay(places: &mut Places, place: Place, caller: &Caller, request: Option<Arc<()>>) -> JoinHandle<()> {
+fn stay(
+    places: &mut ConnectionPermits,
+    place: ConnectionPermit,
+    caller: &Caller,
+    request: Option<Arc<()>>,
+) -> JoinHandle<()> {
     let task = tokio::spawn(async move {
         std::future::pending::<()>().await;
         drop((place, request));
@@ -47,7 +52,7 @@ fn stay(places: &mut Places, place: Place, caller: &Caller, request: Option<Arc<
 // Faults: F-K12, F-X13
 #[tokio::test]
 async fn one_address_leaves_places_to_the_others() {
-    let mut places = Places::default();
+    let mut places = ConnectionPermits::default();
     for (greedy, neighbour, other) in [
         ("192.0.2.1", "::ffff:192.0.2.1", "192.0.2.2"),
         ("2001:db8:0:1::1", "2001:db8:0:1:ffff::2", "2001:db8:0:2::1"),
@@ -70,7 +75,7 @@ async fn one_address_leaves_places_to_the_others() {
 #[tokio::test]
 async fn this_machine_may_have_all_places_but_those_for_health() {
     for local in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
-        let mut places = Places::default();
+        let mut places = ConnectionPermits::default();
         let mut taken = Vec::new();
         for _ in 0..CONNECTIONS_MAX {
             let (place, caller) = take(&mut places, local).await;
@@ -88,7 +93,7 @@ async fn this_machine_may_have_all_places_but_those_for_health() {
 // Faults: F-X01
 #[tokio::test]
 async fn who_says_nothing_gives_way_to_the_next_one_of_the_same_address() {
-    let (mut places, mut silent) = (Places::default(), Vec::new());
+    let (mut places, mut silent) = (ConnectionPermits::default(), Vec::new());
     for number in 0..=CONNECTIONS_MAX {
         let (place, caller) = take(&mut places, "127.0.0.1").await;
         assert!(!caller.is_for_health, "{number} others have said nothing");
@@ -101,7 +106,7 @@ async fn who_says_nothing_gives_way_to_the_next_one_of_the_same_address() {
 #[tokio::test]
 async fn where_nothing_has_been_asked_for_longest_gives_way_and_where_an_answer_is_awaited_does_not() {
     for (from, max) in [("127.0.0.1", CONNECTIONS_MAX), ("192.0.2.1", FROM_ONE_ADDRESS_MAX)] {
-        let (mut places, mut here, mut idle) = (Places::default(), Vec::new(), Vec::new());
+        let (mut places, mut here, mut idle) = (ConnectionPermits::default(), Vec::new(), Vec::new());
         for number in 0..max {
             let (place, caller) = take(&mut places, from).await;
             let request = caller.activity.begin();
@@ -124,7 +129,7 @@ async fn where_nothing_has_been_asked_for_longest_gives_way_and_where_an_answer_
 // Faults: F-X13
 #[tokio::test]
 async fn where_most_come_from_the_oldest_gives_way_to_somebody_from_elsewhere() {
-    let (mut places, mut here) = (Places::default(), Vec::new());
+    let (mut places, mut here) = (ConnectionPermits::default(), Vec::new());
     for number in 0..CONNECTIONS_MAX {
         let (place, caller) = take(&mut places, &format!("192.0.2.{}", number % 4)).await;
         here.push(stay(&mut places, place, &caller, Some(caller.activity.begin())));
@@ -140,7 +145,7 @@ async fn where_most_come_from_the_oldest_gives_way_to_somebody_from_elsewhere() 
 // place, and everybody for the listener.
 #[tokio::test]
 async fn nobody_waits_for_the_place_of_somebody_who_has_left() {
-    let mut places = Places::default();
+    let mut places = ConnectionPermits::default();
     for number in 0..CONNECTIONS_MAX {
         // Most come from the first address.
         let from = if number < CONNECTIONS_MAX / 4 { 1 } else { 2 + number % 4 };

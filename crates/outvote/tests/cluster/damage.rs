@@ -4,7 +4,7 @@ use crate::support::{Counter, count_up, own, submit, until, until_level};
 use crate::wire::{connect_to, say};
 use outvote::{Client, Cluster, Home, Nonce, PublicKey, ReplicaId, Sequence};
 use outvote_storage::{
-    Change, DataFolder, Entry, Log, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
+    Change, DataFolder, Log, LogEntry, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
 };
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, ToReplica, encode};
 use std::collections::BTreeMap;
@@ -47,8 +47,8 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
     let whole = files_in(&folder);
     let log = log_of(&home);
     let records = log.records().map(|entry| match entry.expect("read") {
-        Entry::Record(stored) => stored,
-        Entry::Damage(damage) => panic!("nothing is damaged yet: {damage}"),
+        LogEntry::Record(stored) => stored,
+        LogEntry::Damage(damage) => panic!("nothing is damaged yet: {damage}"),
     });
     let record = records.filter(|stored| stored.kind == REPLICAS_RECORD).last().expect("a record").payload;
     let outvote_storage::Promises::Held(held) = log.promises() else { panic!("it has promised") };

@@ -5,7 +5,7 @@ use crate::damage::{REPLICAS_RECORD, log_of};
 use crate::disks::copy;
 use crate::support::{Counter, count_up};
 use outvote::{Cluster, Embedded, Home, Mode, ReplicaId, Sequence, Snapshot};
-use outvote_storage::{Change, Entry, Promises, StateOptions, StateStore};
+use outvote_storage::{Change, LogEntry, Promises, StateOptions, StateStore};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -61,8 +61,8 @@ fn lose_proofs(home: &Home) {
     let Promises::Held(held) = log.promises() else { panic!("it has promised") };
     let promise = held.payload.clone();
     let records = log.records().filter_map(|entry| match entry.unwrap() {
-        Entry::Record(stored) => (stored.kind == REPLICAS_RECORD).then_some(stored.payload),
-        Entry::Damage(damage) => panic!("nothing is damaged: {damage}"),
+        LogEntry::Record(stored) => (stored.kind == REPLICAS_RECORD).then_some(stored.payload),
+        LogEntry::Damage(damage) => panic!("nothing is damaged: {damage}"),
     });
     let (proofs, others): (Vec<_>, Vec<_>) =
         records.partition(|record: &Vec<u8>| record.first() == Some(&CERTIFICATE));

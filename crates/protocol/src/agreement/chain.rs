@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Batch, Block, Certificate, Digest, Instant, Ordered, Sealed, Sequence, View, WallTime};
 
-pub(crate) use entry::Entry;
+pub(crate) use entry::HeldBlock;
 
 /// What a block lacks before it and its ancestors are held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,12 +47,12 @@ struct Held {
 }
 
 impl Held {
-    fn add(&mut self, entry: &Entry) {
+    fn add(&mut self, entry: &HeldBlock) {
         self.bytes = self.bytes.saturating_add(entry.held());
         self.incomplete = self.incomplete.saturating_add(usize::from(entry.block.is_none()));
     }
 
-    fn remove(&mut self, entry: &Entry) {
+    fn remove(&mut self, entry: &HeldBlock) {
         self.bytes = self.bytes.saturating_sub(entry.held());
         self.incomplete = self.incomplete.saturating_sub(usize::from(entry.block.is_none()));
     }
@@ -63,7 +63,7 @@ impl Held {
 pub(crate) struct Chain {
     genesis: Digest,
     /// Blocks above the committed one, by identity.
-    pub(crate) entries: BTreeMap<Digest, Box<Entry>>,
+    pub(crate) entries: BTreeMap<Digest, Box<HeldBlock>>,
     held: Held,
     /// The highest committed block. Never goes down but to a state that a quorum proved (C4).
     pub(crate) committed: Sequence,
@@ -179,7 +179,7 @@ impl Chain {
     }
 
     /// The uncommitted blocks from `id` down to the committed one; only those that are known.
-    pub(crate) fn way_down(&self, id: Digest) -> impl Iterator<Item = (Digest, &Entry)> {
+    pub(crate) fn way_down(&self, id: Digest) -> impl Iterator<Item = (Digest, &HeldBlock)> {
         let mut next = Some(id);
         core::iter::from_fn(move || {
             let id = next.take()?;
@@ -197,7 +197,7 @@ impl Chain {
     pub(crate) fn path_to(
         &self,
         id: Digest,
-        is_meant: fn(&Entry) -> bool,
+        is_meant: fn(&HeldBlock) -> bool,
     ) -> impl Iterator<Item = Digest> + use<> {
         let mut path = self.way_down(id).filter(|(_, entry)| is_meant(entry)).map(|(id, _)| id);
         // There is no other as a rule, and then this takes no memory.
@@ -236,7 +236,7 @@ impl Chain {
     }
 
     /// Adds a header or block, or puts it in the place of the one with this identity.
-    pub(crate) fn put(&mut self, id: Digest, entry: Entry) {
+    pub(crate) fn put(&mut self, id: Digest, entry: HeldBlock) {
         self.held.add(&entry);
         if let Some(before) = self.entries.insert(id, entry.into()) {
             self.held.remove(&before);
@@ -307,7 +307,7 @@ impl Chain {
 
     /// Drops the others. What those that stay were attached to may be gone: a dropped block may
     /// have had children.
-    fn retain(&mut self, stays: impl Fn(&Digest, &Entry) -> bool) {
+    fn retain(&mut self, stays: impl Fn(&Digest, &HeldBlock) -> bool) {
         let mut held = Held::default();
         self.entries.retain(|id, entry| {
             let stays = stays(id, entry);

@@ -1,6 +1,6 @@
 //! Headers and the batches that they name, as they come in (N4, N8, N9).
 
-use crate::agreement::chain::Entry;
+use crate::agreement::chain::HeldBlock;
 use crate::limits::INVALID_BATCHES_MAX;
 use crate::record::Record;
 use crate::replica::Replica;
@@ -68,7 +68,7 @@ impl Replica {
         }
         if !self.chain.entries.contains_key(&id) {
             let due = self.now.plus(self.fetch_delay_us());
-            let mut entry = Entry::new(header.clone(), self.now, self.wall, due);
+            let mut entry = HeldBlock::new(header.clone(), self.now, self.wall, due);
             let bad = &self.catch_up.invalid_batches;
             entry.invalid |= header.body.batches.iter().any(|batch| bad.contains(&batch.digest));
             let invalid = entry.invalid;

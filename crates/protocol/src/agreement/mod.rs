@@ -22,7 +22,7 @@ mod view_change;
 mod member_set;
 mod sequential_map;
 
-pub(crate) use chain::{Chain, Entry, Missing, bytes_of};
+pub(crate) use chain::{Chain, HeldBlock, Missing, bytes_of};
 pub(crate) use current_view::{CurrentView, Mode, Tip};
 pub(crate) use evidence::Charges;
 pub(crate) use sequential_map::SequentialMap;

@@ -5,19 +5,19 @@ use alloc::collections::VecDeque;
 use outvote_types::{Rank, Sequence};
 
 /// A key that others follow.
-pub(crate) trait Place: Copy + Ord {
+pub(crate) trait SequentialKey: Copy + Ord {
     /// How many places before `later` it lies in a row without gaps; `None` where that cannot be
     /// said.
     fn before(self, later: Self) -> Option<u64>;
 }
 
-impl Place for Sequence {
+impl SequentialKey for Sequence {
     fn before(self, later: Self) -> Option<u64> {
         later.0.checked_sub(self.0)
     }
 }
 
-impl Place for Rank {
+impl SequentialKey for Rank {
     fn before(self, later: Self) -> Option<u64> {
         if self.view == later.view { self.sequence.before(later.sequence) } else { None }
     }
@@ -34,7 +34,7 @@ impl<K, T> Default for SequentialMap<K, T> {
     }
 }
 
-impl<K: Place, T> SequentialMap<K, T> {
+impl<K: SequentialKey, T> SequentialMap<K, T> {
     /// Where the entry is, or belongs.
     fn find(&self, key: K) -> Result<usize, usize> {
         let Some((last, _)) = self.0.back() else { return Err(0) };

@@ -1,6 +1,6 @@
 //! Serving what peers ask for, and taking what they send (C9, C10).
 
-use crate::agreement::Entry;
+use crate::agreement::HeldBlock;
 use crate::limits::FETCHES_PER_SECOND;
 use crate::output::{Output, Recipients};
 use crate::peer::FetchKind;
@@ -108,7 +108,7 @@ impl Replica {
         }
         self.on_missing_block(&id, from);
         if !self.chain.entries.contains_key(&id) {
-            self.chain.put(id, Entry::new(block.header.clone(), self.now, self.wall, self.now));
+            self.chain.put(id, HeldBlock::new(block.header.clone(), self.now, self.wall, self.now));
         }
         for batch in &block.batches {
             self.chain.fill(&id, batch, self.now);

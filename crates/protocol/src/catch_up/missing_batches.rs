@@ -1,6 +1,6 @@
 //! Batches of echoed proposals that are not here yet (N9).
 
-use crate::agreement::Entry;
+use crate::agreement::HeldBlock;
 use crate::limits::RANGE_FROM_SLOTS;
 use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
@@ -16,7 +16,7 @@ struct Lacking {
 }
 
 impl Lacking {
-    fn has(&self, entry: &Entry) -> bool {
+    fn has(&self, entry: &HeldBlock) -> bool {
         let header = &entry.header.body;
         // B2: what there is no room for would be asked for again and again, by an idle cluster for
         // ever.

@@ -1,6 +1,6 @@
 //! Ranges of committed blocks, checked by walking the parent hashes from a commit certificate (C5).
 
-use crate::agreement::Entry;
+use crate::agreement::HeldBlock;
 use crate::limits::{RANGE_FROM_SLOTS, RANGE_PACE, RANGE_WINDOWS_MAX, ROUNDS_UNANSWERED};
 use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
@@ -276,7 +276,7 @@ impl Replica {
     /// C5: a commit certificate for the last block proves all of them by their parent hashes.
     fn take_segment(&mut self, segment: Vec<(Digest, Block)>, certificate: Certificate) {
         for (id, block) in segment {
-            let mut entry = Entry::new(block.header.clone(), self.now, self.wall, self.now);
+            let mut entry = HeldBlock::new(block.header.clone(), self.now, self.wall, self.now);
             // C10, M8: no range is vouched for whose batches are not those of its headers.
             entry.is_compared = true;
             for batch in &block.batches {

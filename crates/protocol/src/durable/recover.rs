@@ -1,6 +1,6 @@
 //! When a replica votes again after a restart (D7 to D11). `outvote-wal` says whether it may.
 
-use crate::agreement::{Entry, Mode, Tip};
+use crate::agreement::{HeldBlock, Mode, Tip};
 use crate::durable::log_contents::LogContents;
 use crate::durable::promise::Lock;
 use crate::output::Note;
@@ -42,7 +42,7 @@ impl Replica {
             if header.sequence <= self.chain.committed {
                 continue;
             }
-            let mut entry = Entry::new(block.header.clone(), self.now, self.wall, self.now);
+            let mut entry = HeldBlock::new(block.header.clone(), self.now, self.wall, self.now);
             for batch in &block.batches {
                 entry.fill(batch, self.now);
             }

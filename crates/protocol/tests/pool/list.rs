@@ -8,7 +8,7 @@ use crate::requests::session::Admission;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-struct Entry {
+struct WaitingRequest {
     digest: Digest,
     bytes: usize,
     source: Source,
@@ -19,7 +19,7 @@ struct Entry {
 /// What a pool must hold.
 #[derive(Default)]
 pub(crate) struct List {
-    waiting: BTreeMap<Name, Entry>,
+    waiting: BTreeMap<Name, WaitingRequest>,
     ordered: BTreeMap<PublicKey, BTreeMap<Nonce, Digest>>,
     ordered_since: VecDeque<PublicKey>,
     /// Each session that has something free, through whom, and whether its turn of this round is
@@ -29,11 +29,11 @@ pub(crate) struct List {
 }
 
 impl List {
-    fn free(&self) -> impl Iterator<Item = (&Name, &Entry)> {
+    fn free(&self) -> impl Iterator<Item = (&Name, &WaitingRequest)> {
         self.waiting.iter().filter(|(_, entry)| !entry.is_proposed)
     }
 
-    fn owned(&self) -> impl Iterator<Item = (&Name, &Entry)> {
+    fn owned(&self) -> impl Iterator<Item = (&Name, &WaitingRequest)> {
         self.waiting.iter().filter(|(_, entry)| entry.source == Source::Own)
     }
 
@@ -138,7 +138,7 @@ impl List {
             return Admission::Full;
         }
         let bytes = request.encoded_bytes();
-        self.waiting.insert(name, Entry { digest, bytes, source, since: now, is_proposed: false });
+        self.waiting.insert(name, WaitingRequest { digest, bytes, source, since: now, is_proposed: false });
         self.line_up();
         Admission::Added
     }
@@ -265,12 +265,12 @@ impl List {
     }
 }
 
-const fn is_ours(entry: &Entry) -> bool {
+const fn is_ours(entry: &WaitingRequest) -> bool {
     !matches!(entry.source, Source::Peer(_))
 }
 
 /// The first of each session.
-fn lowest<'a>(entries: impl Iterator<Item = (&'a Name, &'a Entry)>) -> impl Iterator<Item = Name> {
+fn lowest<'a>(entries: impl Iterator<Item = (&'a Name, &'a WaitingRequest)>) -> impl Iterator<Item = Name> {
     let mut lowest: BTreeMap<PublicKey, Nonce> = BTreeMap::new();
     for (name, _) in entries {
         lowest.entry(name.0).or_insert(name.1);

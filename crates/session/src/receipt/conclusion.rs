@@ -2,7 +2,7 @@
 //!
 //! The page says the same in the same words: `web/src/lib/verify/conclusion.ts`.
 
-use super::Verdict;
+use super::ProvenOperation;
 use outvote_types::{Answer, ResultKind};
 
 /// Whether a receipt is the last word on its request.
@@ -28,7 +28,7 @@ impl Conclusion {
     }
 }
 
-impl Verdict {
+impl ProvenOperation {
     /// What this receipt proves of its request.
     #[must_use]
     pub fn conclusion(&self) -> Conclusion {

@@ -17,10 +17,14 @@ pub use format::{
     SignaturePart, Step,
 };
 pub use hex::{Hex, HexBytes};
-pub use verify::{ReceiptError, Verdict};
+pub use verify::{ProvenOperation, ReceiptError};
 
 /// The format's name and version, the first field of every receipt.
 pub const FORMAT: &str = "outvote-receipt/1";
 /// Characters of a receipt's JSON at most: two bytes per hexadecimal digit of the longest answer,
 /// and room for the rest.
 pub const MAX_RECEIPT_CHARACTERS: usize = 16 * 1024 * 1024;
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use ProvenOperation as Verdict;

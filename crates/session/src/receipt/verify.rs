@@ -70,7 +70,7 @@ impl From<CommitteeError> for ReceiptError {
 
 /// What a sound receipt says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct ProvenOperation {
     /// The block that executed the operation.
     pub sequence: Sequence,
     /// That block's agreed time.
@@ -100,7 +100,7 @@ impl Receipt {
     ///
     /// # Errors
     /// The first thing that does not hold.
-    pub fn verify(&self, committee: &Committee) -> Result<Verdict, ReceiptError> {
+    pub fn verify(&self, committee: &Committee) -> Result<ProvenOperation, ReceiptError> {
         check_committee(committee)?;
         self.verify_with(&Keyring::new(committee.clone()), &Verifier::default())
     }
@@ -113,7 +113,7 @@ impl Receipt {
         &self,
         keyring: &Keyring,
         verify: &V,
-    ) -> Result<Verdict, ReceiptError> {
+    ) -> Result<ProvenOperation, ReceiptError> {
         let cluster = keyring.committee().cluster_id();
         if self.format != FORMAT {
             return Err(ReceiptError::OtherFormat(self.format.clone()));
@@ -141,7 +141,7 @@ impl Receipt {
         let answer =
             self.result.answer.answer().ok_or(ReceiptError::Malformed("the answer exceeds 1 MiB"))?;
         self.check_replies(keyring, verify, &executed, &answer)?;
-        Ok(Verdict {
+        Ok(ProvenOperation {
             sequence: executed.sequence,
             time: executed.time,
             ordered: ordered.sequence,

@@ -3,7 +3,7 @@
 
 use crate::support::{Cluster, Executed, answer, key, operation, request, result};
 use outvote_crypto::{Verifier, sign_author};
-use outvote_session::{Receipt, ReceiptError, Verdict};
+use outvote_session::{ProvenOperation, Receipt, ReceiptError};
 use outvote_types::client::ReceiptParts;
 use outvote_types::{Answer, BoundedVec, Nonce, Operation, RequestBody, ResultKind, Sequence, Signature};
 
@@ -58,7 +58,7 @@ fn released_example() -> (Cluster, Receipt) {
     (cluster, receipt)
 }
 
-fn read(text: &str, cluster: &Cluster) -> Result<Verdict, ReceiptError> {
+fn read(text: &str, cluster: &Cluster) -> Result<ProvenOperation, ReceiptError> {
     Receipt::from_json(text)?.verify(&cluster.committee)
 }
 

@@ -7,14 +7,14 @@ mod forge;
 mod spellings;
 
 use cases::Case;
-use outvote_session::{CommitteeFile, Receipt, Verdict};
+use outvote_session::{CommitteeFile, ProvenOperation, Receipt};
 use serde_json::{Value, json};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/receipt-vectors.json");
 /// A character that is repeated so often is written once, with its count.
 const RUN_MIN: usize = 200;
 
-fn verdict(case: &Case) -> Option<Verdict> {
+fn verdict(case: &Case) -> Option<ProvenOperation> {
     let committee = CommitteeFile::parse(&case.committee).ok()?.committee;
     Receipt::from_json(&case.receipt).ok()?.verify(&committee).ok()
 }

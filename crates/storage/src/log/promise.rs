@@ -68,7 +68,7 @@ struct Copy {
 
 /// Where a group lies, for the hole before it to be measured.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Place {
+pub(crate) struct GroupExtent {
     /// Groups are numbered, and no number is given to two of which anything can be read.
     pub(crate) number: u64,
     pub(crate) segment: u64,
@@ -81,7 +81,7 @@ pub(crate) struct Place {
     pub(crate) end_index: Option<u64>,
 }
 
-impl Place {
+impl GroupExtent {
     /// Whether something is missing between the two that was long enough for a promise: two
     /// records, so many sectors apart.
     fn is_hole_before(&self, next: &Self) -> bool {
@@ -106,7 +106,7 @@ pub(crate) struct Search {
     /// Those that no finished write shows, in order, and the last one before them.
     recent: Vec<Copy>,
     /// The group that was read last.
-    group: Option<Place>,
+    group: Option<GroupExtent>,
     /// The highest counter of a write that was finished.
     pub(crate) shown: u64,
     /// The highest counter that anything shows: none of them is given out again.
@@ -144,7 +144,7 @@ impl Search {
     }
 
     /// Another group begins.
-    pub(crate) fn begin_group(&mut self, place: Place) {
+    pub(crate) fn begin_group(&mut self, place: GroupExtent) {
         let is_hole = self.group.replace(place).is_some_and(|before| before.is_hole_before(&place));
         if is_hole {
             self.recent.iter_mut().for_each(|earlier| earlier.is_before_hole = true);

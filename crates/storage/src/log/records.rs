@@ -42,7 +42,7 @@ impl fmt::Display for Damage {
 
 /// What a log holds, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Entry {
+pub enum LogEntry {
     /// An intact record.
     Record(Record),
     /// A hole.
@@ -110,13 +110,13 @@ impl<'log, D: Disk> Records<'log, D> {
         Damage { segment, file: file_name(segment), offset, missing }
     }
 
-    fn advance(&mut self) -> Result<Option<Entry>, StorageError> {
+    fn advance(&mut self) -> Result<Option<LogEntry>, StorageError> {
         loop {
             if let Some(record) = self.waiting.take() {
                 self.expected = record.position.index + 1;
                 self.bad = None;
                 if record.kind < FIRST_RESERVED_KIND {
-                    return Ok(Some(Entry::Record(record)));
+                    return Ok(Some(LogEntry::Record(record)));
                 }
             }
             let Some((number, reader)) = &mut self.reader else {
@@ -124,7 +124,7 @@ impl<'log, D: Disk> Records<'log, D> {
                     continue;
                 }
                 let has_hole = self.expected < self.end;
-                return Ok(has_hole.then(|| Entry::Damage(self.damage(self.end))));
+                return Ok(has_hole.then(|| LogEntry::Damage(self.damage(self.end))));
             };
             let number = *number;
             if let Some(raw) = reader.ready.pop_front() {
@@ -136,7 +136,7 @@ impl<'log, D: Disk> Records<'log, D> {
                 }
                 self.waiting = Some(Record { position: raw.position, kind: raw.kind, payload: raw.payload });
                 if index > self.expected {
-                    return Ok(Some(Entry::Damage(self.damage(index))));
+                    return Ok(Some(LogEntry::Damage(self.damage(index))));
                 }
                 continue;
             }
@@ -152,7 +152,7 @@ impl<'log, D: Disk> Records<'log, D> {
 }
 
 impl<D: Disk> Iterator for Records<'_, D> {
-    type Item = Result<Entry, StorageError>;
+    type Item = Result<LogEntry, StorageError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if self.has_failed {

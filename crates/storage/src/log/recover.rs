@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
-use crate::log::promise::{LostDisk, Place, Promises, Search};
+use crate::log::promise::{GroupExtent, LostDisk, Promises, Search};
 use crate::log::sector::{HEADER_SECTORS, Seal, SectorHeader, SegmentHeader, le_u64};
 use crate::log::segment::{Raw, SegmentReader, file_name, file_number, read_header};
 use crate::log::{KIND_PROMISE, KIND_TRUNCATED};
@@ -324,9 +324,9 @@ impl Group {
         Self { header, start, prefix_end: header.first_index, first_bad, truncated: None }
     }
 
-    fn place(&self, segment: u64, limit: Option<Limit>) -> Place {
+    fn place(&self, segment: u64, limit: Option<Limit>) -> GroupExtent {
         let header = &self.header;
-        Place {
+        GroupExtent {
             number: header.group,
             segment,
             start: self.start,

@@ -2,7 +2,7 @@
 //! becomes a wrong record.
 
 use outvote_storage::{
-    Crash, Disk, Entry, Fault, LOG_VERSION, Log, LogOptions, Promises, SECTOR_BYTES, SimDisk, StorageError,
+    Crash, Disk, Fault, LOG_VERSION, Log, LogEntry, LogOptions, Promises, SECTOR_BYTES, SimDisk, StorageError,
 };
 
 const IDENTITY: [u8; 32] = [5; 32];
@@ -49,12 +49,12 @@ fn replay(log: &Log<SimDisk>) -> Found {
     let mut next = None;
     for entry in log.records() {
         match entry.unwrap() {
-            Entry::Record(record) => {
+            LogEntry::Record(record) => {
                 assert!(next.is_none_or(|next| record.position.index >= next));
                 next = Some(record.position.index + 1);
                 found.payloads.push(record.payload);
             }
-            Entry::Damage(damage) => {
+            LogEntry::Damage(damage) => {
                 assert!(!damage.missing.is_empty());
                 assert!(next.is_none_or(|next| damage.missing.start >= next));
                 assert!(damage.to_string().contains(&damage.file));
@@ -123,8 +123,8 @@ fn damage_in_the_middle_is_named_and_the_rest_stays_readable() {
     let (disk, payloads) = sample();
     let (log, _) = open(disk);
     let entries: Vec<_> = log.records().map(Result::unwrap).collect();
-    let Entry::Record(victim) = entries[4].clone() else { panic!("no damage yet") };
-    let Entry::Record(later) = entries[20].clone() else { panic!("no damage yet") };
+    let LogEntry::Record(victim) = entries[4].clone() else { panic!("no damage yet") };
+    let LogEntry::Record(later) = entries[20].clone() else { panic!("no damage yet") };
     let mut disk = log.into_disk();
     let file = segments(&disk)[0].clone();
     let at =
@@ -133,8 +133,8 @@ fn damage_in_the_middle_is_named_and_the_rest_stays_readable() {
     let (log, recovery) = open(disk);
     assert_eq!(recovery.torn_tail, None);
     let damage = log.records().find_map(|entry| match entry.unwrap() {
-        Entry::Damage(damage) => Some(damage),
-        Entry::Record(_) => None,
+        LogEntry::Damage(damage) => Some(damage),
+        LogEntry::Record(_) => None,
     });
     let damage = damage.unwrap();
     assert_eq!((damage.segment, damage.offset), (1, (at / SECTOR_BYTES * SECTOR_BYTES) as u64));

@@ -2,7 +2,7 @@
 //! more than rot would. And lost ones, for which something older comes back that is intact and in
 //! its place.
 
-use outvote_storage::{Disk, Entry, Log, LogOptions, Position, Recovery, SECTOR_BYTES, SimDisk};
+use outvote_storage::{Disk, Log, LogEntry, LogOptions, Position, Recovery, SECTOR_BYTES, SimDisk};
 
 const IDENTITY: [u8; 32] = [5; 32];
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 4096, group_max_bytes: 1 << 20 };
@@ -27,7 +27,7 @@ fn sample() -> SimDisk {
 }
 
 /// All that an opening tells: records and holes, the promise, and where it goes on.
-fn told(disk: SimDisk) -> (Vec<Entry>, String, Recovery) {
+fn told(disk: SimDisk) -> (Vec<LogEntry>, String, Recovery) {
     let (log, recovery) = Log::open(disk, IDENTITY, OPTIONS).unwrap();
     let entries = log.records().map(Result::unwrap).collect();
     (entries, format!("{:?}", log.promises()), recovery)
@@ -116,7 +116,7 @@ fn what_comes_back_in_its_old_place_completes_no_record() {
     let (place, end) = (13 * SECTOR_BYTES, disk.content(&file).unwrap().len());
     let old = &lost.content(&file).unwrap()[place..end];
     let (entries, ..) = told(overwritten(&disk, &file, place, old));
-    assert!(matches!(entries[..], [Entry::Damage(_)]), "{entries:?}");
+    assert!(matches!(entries[..], [LogEntry::Damage(_)]), "{entries:?}");
 }
 
 /// The process that wrote a record knows its place, and reads it there for others.

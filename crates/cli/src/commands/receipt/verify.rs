@@ -5,7 +5,7 @@ use crate::files;
 use crate::output::Output;
 use crate::proof_file;
 use clap::Args;
-use outvote::{Committee, Conclusion, Receipt, ReceiptError, Verdict, load_committee};
+use outvote::{Committee, Conclusion, ProvenOperation, Receipt, ReceiptError, load_committee};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
 use outvote_crypto::shell::shell_word;
@@ -60,7 +60,7 @@ const fn worth(mode: Mode) -> &'static str {
 pub(super) fn check(
     file: &Path,
     committee: &Committee,
-) -> Result<Result<(Receipt, Verdict), String>, Failure> {
+) -> Result<Result<(Receipt, ProvenOperation), String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
     let text = proof_file::unwrapped(&text);
     let checked = Receipt::from_json(&text).and_then(|receipt| {
@@ -76,7 +76,7 @@ pub(super) fn check(
     }))
 }
 
-fn in_json(verdict: &Verdict) -> Value {
+fn in_json(verdict: &ProvenOperation) -> Value {
     let answer = match &verdict.answer {
         Answer::Done(bytes) => json!({"done": hex::encode(&bytes[..])}),
         Answer::Refused { code, message } => json!({"refused": {"code": code, "message": message}}),
@@ -93,7 +93,7 @@ fn in_json(verdict: &Verdict) -> Value {
 }
 
 /// The message that a chat's receipt is about, if it is one.
-fn message_of(verdict: &Verdict) -> Option<Value> {
+fn message_of(verdict: &ProvenOperation) -> Option<Value> {
     // Anybody can ask a question whose bytes look like a message.
     if verdict.query {
         return None;
@@ -112,7 +112,7 @@ fn message_of(verdict: &Verdict) -> Option<Value> {
     Some(json!({"room": room, "index": index, "text": text}))
 }
 
-fn in_words(verdict: &Verdict, worth: &str, file: &Path) -> String {
+fn in_words(verdict: &ProvenOperation, worth: &str, file: &Path) -> String {
     let conclusion = verdict.conclusion();
     let did = if conclusion == Conclusion::Applied { "executed" } else { "has" };
     let mut text = format!(

@@ -3,7 +3,7 @@
 use super::client_queue::{Drain, QueuedFrame, queue};
 use super::inline_verify::InlineVerify;
 use super::lookups::{Ask, LookupJob, LookupSender};
-use super::receipts::Place;
+use super::receipts::OperationLocator;
 use super::repeat_limit::RepeatLimit;
 use super::request_room::RequestRoom;
 use super::requests::{LOOKUP_COST, Submitter};
@@ -187,10 +187,10 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
             return;
         }
         ToReplica::Receipt { id: query, session, nonce, index } => {
-            Ask::Receipt { query, place: Place::Named { session, nonce, index } }
+            Ask::Receipt { query, place: OperationLocator::Named { session, nonce, index } }
         }
         ToReplica::ReceiptAt { id: query, sequence, position } => {
-            Ask::Receipt { query, place: Place::At { sequence, position } }
+            Ask::Receipt { query, place: OperationLocator::At { sequence, position } }
         }
         ToReplica::Follow { from } => Ask::Follow { from },
         ToReplica::More { upto } => Ask::More { upto },

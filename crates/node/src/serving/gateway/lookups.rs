@@ -8,7 +8,7 @@ use super::block_stream::Followers;
 use super::client_queue::ClientQueue;
 use super::connections::Connections;
 use super::new_block_signal::NewBlockSignal;
-use super::receipts::Place;
+use super::receipts::OperationLocator;
 use super::results::send_results;
 use super::throttle::Throttle;
 use super::{Common, ConnectionId, GatewayJob, GatewaySender};
@@ -63,7 +63,7 @@ pub(crate) enum LookupJob {
 /// What a client asks for.
 pub(crate) enum Ask {
     /// The parts of a receipt.
-    Receipt { query: u64, place: Place },
+    Receipt { query: u64, place: OperationLocator },
     /// The committed operations.
     Follow { from: Sequence },
     /// It took the blocks up to here.

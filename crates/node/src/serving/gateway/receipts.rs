@@ -13,7 +13,7 @@ use outvote_types::{
 };
 
 /// Which operation a receipt is about.
-pub(crate) enum Place {
+pub(crate) enum OperationLocator {
     /// By the session's own count.
     Named { session: PublicKey, nonce: Nonce, index: u32 },
     /// By its place among a block's results.
@@ -28,7 +28,7 @@ impl Lookups {
     pub(super) fn receipt_parts(
         &self,
         asker: ConnectionId,
-        place: &Place,
+        place: &OperationLocator,
     ) -> Result<Option<ReceiptParts>, NodeError> {
         // C4, D17
         if !self.state.policy.may_reply() {
@@ -69,9 +69,12 @@ impl Lookups {
         }))
     }
 
-    fn locate(&self, place: &Place) -> Result<Option<(std::sync::Arc<ArchivedBlock>, usize)>, NodeError> {
+    fn locate(
+        &self,
+        place: &OperationLocator,
+    ) -> Result<Option<(std::sync::Arc<ArchivedBlock>, usize)>, NodeError> {
         match place {
-            Place::Named { session, nonce, index } => {
+            OperationLocator::Named { session, nonce, index } => {
                 let Some(sequence) = self.archive.executed_at(session, *nonce)? else {
                     return Ok(None);
                 };
@@ -82,7 +85,7 @@ impl Lookups {
                     .position(|result| result.is_result_of(session, *nonce) && result.leaf.index == *index);
                 Ok(position.map(|position| (block, position)))
             }
-            Place::At { sequence, position } => {
+            OperationLocator::At { sequence, position } => {
                 let Some(block) = self.archive.block(*sequence)? else { return Ok(None) };
                 Ok(usize::try_from(*position).ok().map(|position| (block, position)))
             }

@@ -7,7 +7,7 @@ use outvote_types::{Batch, Block, BoundedVec, Digest, Instant, Sealed, SignedHea
 
 /// A header that was heard of, and its batches as they come in.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub(crate) struct HeldBlock {
     pub(crate) header: SignedHeader,
     /// By the header's positions; emptied when the block is whole.
     pub(crate) parts: Vec<Option<Sealed<Batch>>>,
@@ -38,7 +38,7 @@ pub(crate) struct Entry {
     pub(crate) fetches: usize,
 }
 
-impl Entry {
+impl HeldBlock {
     pub(crate) fn new(header: SignedHeader, now: Instant, wall: WallTime, fetch_due: Instant) -> Self {
         let parts = header.body.batches.iter().map(|_| None).collect();
         let mut entry = Self {

@@ -1,7 +1,7 @@
 //! The log: appended groups, promises, seals, new segments, truncation.
 
 use super::{SharedDisk, Subject};
-use outvote_storage::{Entry, Log, LogOptions, Position, Promises, StorageError};
+use outvote_storage::{Log, LogEntry, LogOptions, Position, Promises, StorageError};
 
 /// Whose log it is.
 pub const IDENTITY: [u8; 32] = [9; 32];
@@ -76,11 +76,11 @@ impl LogSubject {
         let (mut wanted, mut found, mut named) = (model.appended.iter(), 0, 0);
         for entry in self.log.records() {
             match entry.map_err(|error| error.to_string())? {
-                Entry::Record(record) if wanted.any(|other| *other == record.payload) => found += 1,
-                Entry::Record(record) => {
+                LogEntry::Record(record) if wanted.any(|other| *other == record.payload) => found += 1,
+                LogEntry::Record(record) => {
                     return Err(format!("record {} was invented or moved", record.position.index));
                 }
-                Entry::Damage(damage) => named += (damage.missing.end - damage.missing.start) as usize,
+                LogEntry::Damage(damage) => named += (damage.missing.end - damage.missing.start) as usize,
             }
         }
         let needed = model.appended.len() - model.truncated;
@@ -182,14 +182,14 @@ impl Subject for LogSubject {
         let mut found = Vec::new();
         for entry in self.log.records() {
             match entry.map_err(|error| error.to_string())? {
-                Entry::Record(record) => {
+                LogEntry::Record(record) => {
                     let again = self.log.read(record.position).map_err(|error| error.to_string())?;
                     if again != record {
                         return Err(format!("record {} reads in two ways", record.position.index));
                     }
                     found.push(record.payload);
                 }
-                Entry::Damage(damage) => return Err(format!("a crash is no damage: {damage}")),
+                LogEntry::Damage(damage) => return Err(format!("a crash is no damage: {damage}")),
             }
         }
         let starts = [model.truncated, model.truncating];
