@@ -19,7 +19,7 @@ impl Replica {
             );
         }
         // N18: where members trust each other, a lease is for the leader alone.
-        let prepares = !self.quorum.trusts_members() || self.current.leads;
+        let prepares = !self.quorum.prepares_alone() || self.current.leads;
         if let Some(voted) =
             self.current.voted.filter(|_| self.may_vote() && !self.current.sitting_out && prepares)
         {

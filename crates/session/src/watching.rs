@@ -21,7 +21,7 @@ impl Pool {
 
     /// R8: whether one answer is enough.
     pub(crate) fn is_one_enough(&self) -> bool {
-        self.keyring().quorum().trusts_members()
+        self.keyring().quorum().one_answer_suffices()
     }
 
     /// Has a replica that is about to get these requests send their results, where it does not yet.

@@ -127,7 +127,7 @@ impl World {
 
     /// R8: where one answer is enough, sessions hear of a new leader at once.
     pub(crate) fn tell_of_view(&mut self, at: ReplicaId) {
-        let hint = self.machines[at.index()].hint().filter(|_| self.quorum.trusts_members());
+        let hint = self.machines[at.index()].hint().filter(|_| self.quorum.one_answer_suffices());
         if let Some(hint) = hint.filter(|_| !self.links.without_clients.contains(&at)) {
             (0..self.sessions.len()).for_each(|client| self.tell(client, at, ToClient::NotYet(hint)));
         }

@@ -9,6 +9,10 @@
 //! | enough to overrule what a replica holds itself | `f + 1` | `q` |
 //!
 //! `q` is never "2f+1": at n = 5 two such "quorums" share one member, at n = 6 none.
+//!
+//! `quorum/federated.rs` lists what else differs between the two.
+
+mod federated;
 
 use crate::committee::Mode;
 use crate::id::{ReplicaId, View};
@@ -105,13 +109,6 @@ impl Quorum {
             // No member lies, but one disk may rot, and one link may be bad.
             Mode::Federated => self.quorum(),
         }
-    }
-
-    /// Whether members are believed: a leader's own PREPARE certifies what it proposes (N18), and
-    /// what a member passes on counts as checked (M8).
-    #[must_use]
-    pub const fn trusts_members(self) -> bool {
-        matches!(self.mode, Mode::Federated)
     }
 
     /// Who leads `view`.

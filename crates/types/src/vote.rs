@@ -94,7 +94,7 @@ impl Certificate {
     /// nothing of signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: crate::quorum::Quorum) -> bool {
-        if self.phase == Phase::Prepare && quorum.trusts_members() {
+        if self.phase == Phase::Prepare && quorum.prepares_alone() {
             // N18: one vote, and the leader's.
             return self.votes.iter().map(|(id, _)| *id).eq([quorum.leader(self.view)]);
         }

@@ -128,7 +128,7 @@ impl Gather<'_> {
             self.open.bad.push(part);
             return;
         }
-        if self.keyring.quorum().trusts_members() {
+        if self.keyring.quorum().takes_members_word() {
             // M8: whoever took it from its client has checked it.
             return;
         }
@@ -145,7 +145,7 @@ impl Gather<'_> {
             self.open.bad.push(part);
         }
         // One for each as a rule. A vector that grows would copy them again and again.
-        if !self.keyring.quorum().trusts_members() {
+        if !self.keyring.quorum().takes_members_word() {
             self.open.checks.reserve(batch.requests.len());
         }
         for request in &batch.requests {

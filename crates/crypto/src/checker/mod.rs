@@ -140,7 +140,7 @@ impl Checker {
     /// # Errors
     /// Like [`Self::prepare`].
     pub fn prepare_from(&mut self, from: ReplicaId, message: Message) -> Result<Pending, Rejected> {
-        let speaker = self.keyring.quorum().trusts_members().then_some(from);
+        let speaker = self.keyring.quorum().takes_members_word().then_some(from);
         self.prepare_of(message, speaker)
     }
 
@@ -247,7 +247,7 @@ impl Checker {
     /// Remembers the signatures of a request that was vouched for elsewhere, so that the proposal
     /// that carries it is not checked again.
     pub fn remember(&mut self, request: &Verified<Request>) {
-        if self.keyring.quorum().trusts_members() {
+        if self.keyring.quorum().takes_members_word() {
             // M8: nobody will ask.
             return;
         }

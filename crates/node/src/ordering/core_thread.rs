@@ -13,7 +13,7 @@ use outvote_crypto::Scheme;
 use outvote_ledger::Input;
 use outvote_replica::{Action, Config, Event, Note, Recipients, Recovered, Replica, Tunables};
 use outvote_transport::PeerSender;
-use outvote_types::{Fetch, Instant, Mode, ReplicaId, ToLedger};
+use outvote_types::{Fetch, Instant, Quorum, ReplicaId, ToLedger};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -367,8 +367,9 @@ impl CoreThread {
             Action::Note(note) => {
                 // R8: where one answer is enough, clients ask the leader alone, and nobody else
                 // would tell them of the next one.
-                let is_one_enough = self.report.identity.committee.committee.mode == Mode::Federated;
-                self.has_news_for_clients |= is_one_enough && matches!(note, Note::Entered { .. });
+                let committee = &self.report.identity.committee.committee;
+                self.has_news_for_clients |= matches!(note, Note::Entered { .. })
+                    && committee.quorum().is_ok_and(Quorum::one_answer_suffices);
                 operator_log::tell(&note);
                 if let Some(recorder) = &self.recorder {
                     recorder.note(Clock::wall(), self.report.identity.me, &note);

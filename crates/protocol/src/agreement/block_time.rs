@@ -50,7 +50,7 @@ impl Replica {
     /// W7: whether the leader, by whose word alone this block is certified, seems to have a clock
     /// that is far off. What it has agreed on with others shows it that itself.
     pub(super) fn doubts_time(&mut self, certificate: &Certificate) -> bool {
-        let is_alone = certificate.phase == Phase::Prepare && self.quorum.trusts_members();
+        let is_alone = certificate.phase == Phase::Prepare && self.quorum.doubts_leaders_clock();
         if !is_alone || self.quorum.quorum() == 1 {
             return false;
         }

@@ -122,7 +122,7 @@ impl Replica {
         // N12: a later slot covers the earlier ones.
         if self.may_vote() && certificate.sequence > self.current.committed_vote {
             self.current.committed_vote = certificate.sequence;
-            if self.quorum.trusts_members() {
+            if self.quorum.prepares_alone() {
                 // N18: this is the one vote, and so what the clocks run from (V3).
                 self.slots.at(certificate.rank()).voted_at.get_or_insert(self.now);
             }
@@ -133,7 +133,7 @@ impl Replica {
     /// N18: whether this is the lock that an earlier life may have died with before it could vote.
     /// No other round would show the leader that it is here.
     fn is_lock_unsaid(&mut self, certificate: &Certificate) -> bool {
-        self.quorum.trusts_members()
+        self.quorum.prepares_alone()
             && certificate.rank() == self.lock.rank
             && certificate.view == self.current.view
             && certificate.sequence > self.current.committed_vote

@@ -18,7 +18,7 @@ impl Replica {
         if is_kept {
             if let Some(entry) = self.chain.entries.get_mut(&id) {
                 // M8: a leader that is trusted has compared them.
-                let is_trusted = self.quorum.trusts_members() && from == propose.header.body.leader;
+                let is_trusted = self.quorum.takes_members_word() && from == propose.header.body.leader;
                 entry.is_compared = from == self.config.me || is_trusted;
             }
             for batch in &propose.batches {
@@ -102,7 +102,7 @@ impl Replica {
         } else if phase == Phase::Commit && view == self.current.view {
             self.measure_commit(&vote.body, voted_at);
         }
-        if phase == Phase::Commit && self.quorum.trusts_members() && replica != self.config.me {
+        if phase == Phase::Commit && self.quorum.doubts_leaders_clock() && replica != self.config.me {
             self.trust_time(vote.body.rank(), id);
         }
         match counted {
@@ -112,7 +112,7 @@ impl Replica {
             }
             Counted::Completes(certificate) => self.on_certificate(certificate, None),
             Counted::Contradicts(first) => self.convict(Evidence::Votes(first, vote)),
-            Counted::New if is_news && self.quorum.trusts_members() => {
+            Counted::New if is_news && self.quorum.prepares_alone() => {
                 self.show_header(vote.body.rank(), replica);
             }
             Counted::New if !is_known => {
@@ -160,7 +160,7 @@ impl Replica {
     /// certificate has overtaken us, only those up to its slot. Of a leader that equivocates they
     /// may be other blocks than the certified ones: none of them is ever certified.
     pub(crate) fn try_prepare(&mut self, certified: Option<Sequence>) {
-        if self.quorum.trusts_members() {
+        if self.quorum.prepares_alone() {
             // N18: nobody prepares but the leader, by its proposal.
             return;
         }

@@ -110,7 +110,7 @@ impl Replica {
     fn gathers_until(&self, since: Instant) -> Instant {
         let committed_at = self.timers.committed_at;
         let is_late = since.since(committed_at) > self.timers.commit_time_us.saturating_mul(RETURN_COMMITS);
-        let is_one_round = self.quorum.trusts_members();
+        let is_one_round = self.quorum.prepares_alone();
         let batches = if is_one_round { GATHER_BATCHES_ONE_ROUND } else { GATHER_BATCHES };
         let many = self.config.tunables.batch_count_max.saturating_mul(batches);
         // P10: what peers relay waits for nobody.

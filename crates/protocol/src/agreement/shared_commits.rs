@@ -14,15 +14,9 @@ pub(crate) struct Unshared {
 }
 
 impl Replica {
-    /// N19: whether a follower's own COMMIT and the leader's are a quorum, so that followers need
-    /// nobody else's.
-    const fn needs_the_leader_alone(&self) -> bool {
-        self.quorum.trusts_members() && matches!(self.quorum.n(), 2 | 3)
-    }
-
     /// N19: to whom a COMMIT goes at once.
     pub(super) fn awaits_commit(&self) -> Recipients {
-        match (self.needs_the_leader_alone(), self.is_leader()) {
+        match (self.quorum.commits_through_leader(), self.is_leader()) {
             (false, _) => Recipients::Others,
             (true, true) => Recipients::Myself,
             (true, false) => Recipients::One(self.leader()),
@@ -31,7 +25,7 @@ impl Replica {
 
     /// N19: this COMMIT of ours is signed.
     pub(super) fn share_later(&mut self, vote: &Signed<Vote>) {
-        if !self.needs_the_leader_alone() || vote.body.view != self.current.view {
+        if !self.quorum.commits_through_leader() || vote.body.view != self.current.view {
             return;
         }
         let after_us = if self.is_leader() { LEADER_SHARES_US } else { FOLLOWER_SHARES_US };

@@ -102,7 +102,7 @@ impl Slot {
             Err(place) => votes.0.insert(place, (body.replica, (body.id, vote.signature))),
         }
         // N18: where members trust each other, the leader's own PREPARE is enough, and no other is.
-        let is_alone = body.phase == Phase::Prepare && quorum.trusts_members();
+        let is_alone = body.phase == Phase::Prepare && quorum.prepares_alone();
         if *done || (is_alone && body.replica != quorum.leader(body.view)) {
             return Counted::New;
         }

@@ -17,7 +17,8 @@ impl Replica {
             committed: self.chain.committed,
             stable: self.checkpoints.stable_sequence(),
             // D10: a replica that is about to stop will sit out, and says so while it can.
-            sitting_out: self.current.sitting_out || (self.is_leaving && !self.quorum.trusts_members()),
+            sitting_out: self.current.sitting_out
+                || (self.is_leaving && self.quorum.sits_out_after_restart()),
             replica: self.config.me,
         };
         self.send(to, Draft::Status(status), None);

@@ -23,7 +23,7 @@ impl Replica {
         let is_of_view = phase == Phase::Commit && view == self.current.view;
         // A block that others showed here is committed by now, or our own vote is for it.
         let is_lacking = sequence > self.chain.committed && voter != self.config.me;
-        if self.quorum.trusts_members() && is_of_view && is_lacking {
+        if self.quorum.only_leader_shows_blocks() && is_of_view && is_lacking {
             let (since, due) = (self.now, self.now.plus(self.fetch_delay_us()));
             self.catch_up.unseen.get_or_insert(Unseen { view, sequence, voter, since, due });
         }

@@ -191,7 +191,7 @@ impl Replica {
         // D7: what was prepared here before is not known any more, so nothing at or below the lease
         // is prepared. N18: only a leader prepares where members trust each other, and it leads
         // here no more.
-        self.current.sitting_out = !self.quorum.trusts_members();
+        self.current.sitting_out = self.quorum.sits_out_after_restart();
         if planted::is_on(Bug::LeaseLostAtRestart) {
             self.disk.promise.lease = Sequence(0);
         }

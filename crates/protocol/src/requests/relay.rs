@@ -81,7 +81,7 @@ impl Relays {
 impl Replica {
     /// How long a request may wait for a proposal before it is relayed.
     fn relay_patience_us(&self) -> u64 {
-        if self.quorum.trusts_members() {
+        if self.quorum.relays_at_once() {
             // P1: clients send to the leader alone (R4), so whoever came here knew another one.
             return 0;
         }

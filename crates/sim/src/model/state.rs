@@ -83,7 +83,7 @@ impl Configuration {
 
     /// Whether one round of votes decides, since nobody lies.
     pub(super) const fn is_one_round(&self) -> bool {
-        self.quorum.trusts_members()
+        self.quorum.prepares_alone()
     }
 
     pub(super) fn is(&self, mutant: Mutant) -> bool {

@@ -31,7 +31,8 @@ impl Replica {
     pub(crate) fn need_certified(&mut self, certificate: &Certificate, shown_by: Option<ReplicaId>) {
         // C12: where only the leader shows its blocks, somebody else shows this one because that
         // one cannot be reached.
-        let (first, last) = if self.quorum.trusts_members() { (shown_by, None) } else { (None, shown_by) };
+        let (first, last) =
+            if self.quorum.only_leader_shows_blocks() { (shown_by, None) } else { (None, shown_by) };
         let voters = certificate.votes.iter().map(|(replica, _)| *replica);
         let is_agreed = certificate.phase == Phase::Commit;
         self.need_as(
