@@ -106,7 +106,8 @@ impl Replica {
         self.current.voted = Some(Tip { sequence: certificate.sequence, id: certificate.id, time });
         self.current.base = certificate.sequence;
         let view = self.current.view;
-        if core::mem::take(&mut self.current.sitting_out) {
+        // D18: a replica that was retired while it sat out follows on, and casts no vote.
+        if core::mem::take(&mut self.current.sitting_out) && self.may_vote() {
             self.note(Note::VotesAgain { view });
         }
         if self.current.mode == Mode::Changing {

@@ -152,6 +152,25 @@ fn an_old_copy_of_the_disk_is_noticed() {
     assert_eq!(cluster.ordered(3), vec![(9, 1)], "it follows");
 }
 
+// D18: an old copy of a disk is found after a start, so while its replica sits out.
+#[test]
+fn a_replica_that_is_retired_while_it_sits_out_does_not_say_that_it_votes_again() {
+    let mut cluster = Cluster::with(4, 1024, small_lease());
+    cluster.start_all();
+    cluster.run_ms(20);
+    cluster.kill(3);
+    cluster.restart(3);
+    assert!(cluster.replica(3).status().sitting_out);
+    let (header, _) = block(0, 0, 100, cluster.replica(3).status().committed_id, 0, &[]);
+    cluster.give(1, 3, Message::Commit(vote(Phase::Commit, &header.body, 3)));
+    cluster.request(0, request(9, 1, b"x"));
+    cluster.run_ms(50);
+    assert_eq!(cluster.ordered(3), vec![(9, 1)], "it follows");
+    let notes = &cluster.nodes[3].notes;
+    assert!(notes.iter().any(|note| matches!(note, Note::Observer { .. })));
+    assert!(!notes.iter().any(|note| matches!(note, Note::VotesAgain { .. })), "{notes:?}");
+}
+
 // Faults: F-S14, F-S07
 // D24: that a key votes no more is not forgotten with the one record that says so.
 #[test]
