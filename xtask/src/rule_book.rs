@@ -1,4 +1,4 @@
-//! The rules of `docs/protocol.md` and where code and tests cite them.
+//! The rules of `docs/protocol-rules.md` and where code and tests cite them.
 
 use crate::fault_book;
 use crate::rust_source;
@@ -77,7 +77,7 @@ pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String>
 pub fn unknown(book: &Book, citations: &Citations) -> Vec<String> {
     let strangers = citations.iter().filter(|(number, _)| !book.rules.contains_key(*number));
     strangers
-        .map(|(number, place)| format!("{place} cites {number}, which docs/protocol.md does not have"))
+        .map(|(number, place)| format!("{place} cites {number}, which docs/protocol-rules.md does not have"))
         .collect()
 }
 

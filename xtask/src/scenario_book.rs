@@ -1,10 +1,10 @@
-//! The scenarios of `docs/protocol.md` and which tests play them.
+//! The scenarios of `docs/protocol-rules.md` and which tests play them.
 
 use crate::rust_source;
 use std::collections::BTreeMap;
 
 /// Where the table of scenarios begins.
-const HEADING: &str = "## 9. Scenarios";
+const HEADING: &str = "## Scenarios";
 
 /// The scenarios of the book.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

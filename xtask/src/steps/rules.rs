@@ -1,11 +1,11 @@
-//! Each rule of `docs/protocol.md` is cited by a comment in the code and by one in a test, and each
-//! citation is of a rule.
+//! Each rule of `docs/protocol-rules.md` is cited by a comment in the code and by one in a test,
+//! and each citation is of a rule.
 
 use crate::report::Report;
 use crate::rule_book::{Citations, cited_in, coverage, read_book, unknown};
 use crate::tree::Tree;
 
-pub(super) const BOOK: &str = "docs/protocol.md";
+pub(super) const BOOK: &str = "docs/protocol-rules.md";
 const TOPS: &[&str] = &["crates", "apps"];
 /// The simulator and the liars speak of rules but do not carry them out: their word proves none.
 const NO_PROOF: &[&str] = &["crates/sim/", "crates/adversary/"];

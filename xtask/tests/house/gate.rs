@@ -17,7 +17,7 @@ fn a_failure_fails_the_gate_and_is_counted_in_the_last_line() {
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert_eq!(text.lines().last(), Some("0 passed, 1 failed, 0 skipped"));
-    assert!(text.contains("docs/protocol.md is missing"), "{text}");
+    assert!(text.contains("docs/protocol-rules.md is missing"), "{text}");
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn rules_cited_by_code_and_tests_pass_the_gate() {
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
     let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol.md"), book).expect("the book");
+    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
     fs::write(folder.path().join("crates/a/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
@@ -45,7 +45,7 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
     }
     let book: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
     let citing: String = (1..=88).map(|number| format!("// V{number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol.md"), book).expect("the book");
+    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
@@ -62,7 +62,7 @@ fn the_simulator_and_the_liars_prove_no_rule() {
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
     let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol.md"), book).expect("the book");
+    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
     fs::write(folder.path().join("crates/sim/src/a.rs"), format!("{citing}// V91\n")).expect("code");
     fs::write(folder.path().join("crates/sim/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");

@@ -51,7 +51,7 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
     assert_eq!(
         coverage(&read_book(BOOK), &code, &tests),
         [
-            "c.rs:2 cites V7, which docs/protocol.md does not have",
+            "c.rs:2 cites V7, which docs/protocol-rules.md does not have",
             "no comment in the code of a correct replica or client cites V2",
             "no comment in a test cites V1",
         ]
@@ -66,7 +66,7 @@ fn full_coverage_has_nothing_to_say() {
 
 #[test]
 fn the_real_book_can_be_read() {
-    let text = xtask::Tree::own().read("docs/protocol.md").expect("docs/protocol.md");
+    let text = xtask::Tree::own().read("docs/protocol-rules.md").expect("docs/protocol-rules.md");
     let book = read_book(&text);
     assert_eq!(book.complaints, Vec::<String>::new());
     assert!(book.rules.len() >= 90, "{} rules", book.rules.len());

@@ -2,7 +2,7 @@
 
 use xtask::{read_scenarios, scenario_coverage, scenarios_in};
 
-const BOOK: &str = "# Book\n\n| 9 | not here |\n\n## 9. Scenarios\n\n| no. | scenario |\n| --- | --- |\n| 1 | one |\n\
+const BOOK: &str = "# Book\n\n| 9 | not here |\n\n## Scenarios\n\n| no. | scenario |\n| --- | --- |\n| 1 | one |\n\
                     | 2 | two |\n| 3 | three |\n\n- Scenario 3 later: no such thing yet.\n\n## 10. Rest\n\n| 4 | no |\n";
 
 #[test]
@@ -15,7 +15,7 @@ fn the_table_of_the_section_is_read() {
 
 #[test]
 fn gaps_repeats_and_excuses_without_a_reason_are_found() {
-    let table = "## 9. Scenarios\n| 1 | a |\n| 3 | b |\n| 3 | c |\n- Scenario 3 later\n- Scenario 7 later: why\n- Scenario 1 never: x\n";
+    let table = "## Scenarios\n| 1 | a |\n| 3 | b |\n| 3 | c |\n- Scenario 3 later\n- Scenario 7 later: why\n- Scenario 1 never: x\n";
     let book = read_scenarios(table);
     assert_eq!(book.complaints.len(), 5, "{:?}", book.complaints);
     assert!(book.later.is_empty());

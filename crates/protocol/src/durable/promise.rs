@@ -1,4 +1,4 @@
-//! What is promised on disk, and what has to wait for it (table 5 of `docs/protocol.md`).
+//! What is promised on disk, and what has to wait for it (D1 to D6).
 
 use crate::output::{Output, Ticket};
 use crate::record::{Promise, Record};

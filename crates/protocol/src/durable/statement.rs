@@ -1,5 +1,4 @@
-//! The statements that bind their signer (table 5 of `docs/protocol.md`), wherever a message shows
-//! them.
+//! The statements that bind their signer (D18), wherever a message shows them.
 
 use outvote_types::{
     Certificate, Data, Header, Message, NewView, NewViewBody, Reminder, ReplicaId, Signature, Signed,

@@ -1,4 +1,4 @@
-//! Nothing that table 5 of the protocol names leaves before it is durable.
+//! Nothing that D1 to D5 name leaves before it is durable.
 
 use super::Verdict;
 use crate::disk::Disk;

@@ -1,4 +1,4 @@
-//! Scenario 51 of `docs/protocol.md`: logs that are damaged in the middle are mended from the
+//! Scenario 51 of `docs/protocol-rules.md`: logs that are damaged in the middle are mended from the
 //! others, and what nobody has any more is named and never skipped.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/protocol.md` section 9 about load, and leaders that are blamed for it or hide
+//! Scenarios of `docs/protocol-rules.md` about load, and leaders that are blamed for it or hide
 //! behind it.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 

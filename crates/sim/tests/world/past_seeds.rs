@@ -63,7 +63,7 @@ fn seeds_that_failed_once_fail_no_more() {
 
 /// Seed 1006144. A request is ordered while one of three correct replicas is cut off, and another
 /// loses its state after that: both have a later one now, and the third alone can tell what became
-/// of the request. The liar's answers fit nothing. That is said (protocol, section 10), and is no
+/// of the request. The liar's answers fit nothing. That is said (a known limit), and is no
 /// stall.
 #[test]
 fn outcomes_that_too_few_can_tell_stay_pending() {

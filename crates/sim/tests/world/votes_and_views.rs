@@ -1,4 +1,4 @@
-//! Scenarios of `docs/protocol.md` section 9 about votes, locks and changes of the view.
+//! Scenarios of `docs/protocol-rules.md` about votes, locks and changes of the view.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
