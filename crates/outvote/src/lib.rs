@@ -73,8 +73,7 @@
 //!
 //! ```no_run
 //! use outvote::{Answer, Client, Sequence};
-//! # use std::{error::Error, io};
-//! # struct Database; struct Transaction;
+//! # use std::{error::Error, io}; struct Database; struct Transaction;
 //! # impl Database {
 //! #     fn last_block(&self) -> io::Result<u64> { Ok(0) }
 //! #     fn begin(&mut self) -> io::Result<Transaction> { Ok(Transaction) } }
@@ -129,6 +128,8 @@ mod snapshot;
 
 pub use cluster::{Cluster, ClusterBuilder, ClusterError};
 pub use embedded::Embedded;
+#[doc(hidden)]
+pub use outvote_client::Verdict;
 pub use outvote_client::{
     Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
     CommitteeFileError, Conclusion, Finished, Follow, LinkState, MemberEntry, OperationResult, Outcome,
@@ -141,14 +142,9 @@ pub use outvote_node::{
     HomeKeys, Limits, Listeners, LogConfig, LogFormat, Network, Node, NodeConfig, NodeError, NodeHandle,
     ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
 };
-pub use outvote_types::client::StreamedOperation;
 pub use outvote_types::{
     Author, Blob, BoundedVec, Committee, DecodeError, Digest, Domain, Handover, Header, Member, Mode, Nonce,
     Operation, Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind, Sequence,
-    Signature, View, WallTime, decode, encode,
+    Signature, View, WallTime, client::StreamedOperation, decode, encode,
 };
 pub use snapshot::{Saving, Snapshot, SnapshotError};
-
-// The name that released programs know.
-#[doc(hidden)]
-pub use ProvenOperation as Verdict;

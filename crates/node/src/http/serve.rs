@@ -1,7 +1,7 @@
-//! Serves connections with bounds: how many ([`ConnectionPermits`]), how long a request's head may take and
-//! may be, how long its body may take, how long the answer takes to begin, and how long what was
-//! sent may stay unread. A client that sends a byte a minute is cut off, and one that asks nothing
-//! gives way to the next.
+//! Serves connections with bounds: how many ([`ConnectionPermits`]), how long a request's head may
+//! take and may be, how long its body may take, how long the answer takes to begin, and how long
+//! what was sent may stay unread. A client that sends a byte a minute is cut off, and one that asks
+//! nothing gives way to the next.
 
 use super::connection_places::{Caller, ConnectionPermits};
 use super::open_connections::RequestActivity;

@@ -18,15 +18,15 @@ impl Quorum {
         self.is_federated()
     }
 
-    /// D7: a restarted follower prepares nothing up to its lease. Only in byzantine mode: a follower
-    /// that never prepares has forgotten no PREPARE.
+    /// D7: a restarted follower prepares nothing up to its lease. Only in byzantine mode: a
+    /// follower that never prepares has forgotten no PREPARE.
     #[must_use]
     pub const fn sits_out_after_restart(self) -> bool {
         !self.prepares_alone()
     }
 
-    /// N19: a follower's own COMMIT and the leader's are a quorum, so followers do not wait for each
-    /// other's.
+    /// N19: a follower's own COMMIT and the leader's are a quorum, so followers do not wait for
+    /// each other's.
     #[must_use]
     pub const fn commits_through_leader(self) -> bool {
         self.prepares_alone() && matches!(self.n, 2 | 3)
