@@ -31,6 +31,8 @@ const SIM: &str = "outvote-sim";
 const BENCH: &str = "outvote-bench";
 const OUTVOTE: &str = "outvote";
 const CHAT: &str = "outvote-chat";
+const TERMINAL: &str = "outvote-chat-terminal";
+const COMMAND: &str = "outvote-command";
 const KV: &str = "outvote-kv";
 const CHAOS: &str = "outvote-chaos";
 const TORTURE: &str = "outvote-torture";
@@ -144,16 +146,34 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM],
     },
+    // What all commands share. Of the chat it takes what a name is, and how text is made harmless
+    // for a terminal.
+    Row {
+        name: COMMAND,
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, CHAT],
+        may_use: None,
+        must_not_reach: &[SIM, BENCH],
+    },
+    Row {
+        name: TERMINAL,
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, COMMAND, CHAT],
+        may_use: None,
+        must_not_reach: &[SIM, BENCH],
+    },
     Row {
         name: "outvote-cli",
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, CHAT, KV, BENCH],
+        may_name: &[
+            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, CHAT, TERMINAL, KV, BENCH,
+        ],
         may_use: None,
         must_not_reach: &[],
     },
     // The same program with all of its commands.
     Row {
         name: "outvote-laboratory",
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, CHAT, KV, BENCH],
+        may_name: &[
+            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, CHAT, TERMINAL, KV, BENCH,
+        ],
         may_use: None,
         must_not_reach: &[],
     },

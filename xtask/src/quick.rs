@@ -63,6 +63,9 @@ pub fn folders_of(paths: &BTreeSet<String>) -> BTreeSet<String> {
     let folder = |path: &String| {
         let mut parts = path.split('/');
         match (parts.next()?, parts.next()?) {
+            // Their tests start the program, so the program's crate has them.
+            ("crates", "command") => Some("crates/cli".to_owned()),
+            ("apps", "chat") if parts.next() == Some("terminal") => Some("crates/cli".to_owned()),
             (top @ ("crates" | "apps"), name) => Some(format!("{top}/{name}")),
             ("xtask", _) => Some("xtask".to_owned()),
             _ => None,

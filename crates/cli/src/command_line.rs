@@ -1,7 +1,7 @@
 //! What holds for the arguments of all commands: an empty variable is an unset one, and `~` is the
 //! user's folder also where no shell has replaced it.
 
-use crate::place::{expanded, is_set};
+use crate::home_folder::{expanded, is_set};
 use clap::builder::{PathBufValueParser, Resettable, TypedValueParser as _};
 use clap::{Arg, Command, Error, FromArgMatches};
 use std::any::TypeId;

@@ -1,42 +1,31 @@
 //! The `outvote` command.
 //!
-//! One file per command in `commands/`; what they share is `output` (text or JSON, exit codes),
-//! `place` (which home is meant) and `cluster_folder` (the homes of a demo or a trial network).
+//! One file per command in `commands/`. `outvote-chat-terminal` has the commands of the chat, and
+//! `outvote-command` what all commands share: output, exit codes, the home that is meant.
 
-mod address;
 mod application;
 mod cluster_folder;
 mod command_line;
 mod commands;
-mod connection;
 mod desktop;
-mod failure;
-mod files;
-mod first_process;
-mod identities;
-mod kept_requests;
 mod log_lines;
 mod medium;
 mod memory;
-mod output;
 mod page;
 mod parameters;
-mod place;
-mod progress;
 mod proof_file;
-mod seen;
-mod sending;
 mod snapshot_source;
 mod split;
-mod stopping;
-mod text_arguments;
-mod time_words;
 mod trust;
 mod votes;
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
+use outvote_command::{
+    address, cluster_report, connection, failure, files, first_process, home_folder, identities, output,
+    sending, stopping, text_arguments, time_words,
+};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -70,7 +59,7 @@ enum Command {
     Demo(commands::demo::Demo),
     /// The group chat from a terminal.
     #[command(after_help = "Example: outvote chat register ada && outvote chat send lobby hello")]
-    Chat(commands::chat::Chat),
+    Chat(outvote_chat_terminal::Chat),
     /// The cluster as seen from here.
     Status(commands::status::Status),
     /// Says which mode and how many replicas suit you, and what they cost here.

@@ -28,7 +28,7 @@ pub(crate) struct Votes {
 
 /// Whether anything is agreed on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum VoteSupply {
     /// Enough replicas vote.
     Enough,
     /// Too few do.
@@ -66,13 +66,13 @@ impl Votes {
         }
     }
 
-    pub(crate) fn verdict(&self) -> Verdict {
+    pub(crate) fn supply(&self) -> VoteSupply {
         if self.there + self.hidden >= self.needed {
-            Verdict::Enough
+            VoteSupply::Enough
         } else if self.unseen + self.hidden >= self.needed {
-            Verdict::Unknown
+            VoteSupply::Unknown
         } else {
-            Verdict::TooFew
+            VoteSupply::TooFew
         }
     }
 
@@ -99,15 +99,15 @@ impl Votes {
     /// Why nothing is agreed on, or why that cannot be told from here.
     pub(crate) fn shortage(&self) -> Option<String> {
         let Self { n, needed, there, .. } = *self;
-        match self.verdict() {
-            Verdict::Enough => None,
-            Verdict::TooFew if self.lost + self.mistimed == 0 => {
+        match self.supply() {
+            VoteSupply::Enough => None,
+            VoteSupply::TooFew if self.lost + self.mistimed == 0 => {
                 Some(format!("{} replicas are away, and at most {} may be", self.silent(), self.spare()))
             }
-            Verdict::TooFew => {
+            VoteSupply::TooFew => {
                 Some(format!("only {there} of {n} replicas {}, and {needed} are needed", self.condition()))
             }
-            Verdict::Unknown => Some(format!(
+            VoteSupply::Unknown => Some(format!(
                 "this machine reaches {} of {n} replicas, so it cannot tell whether the others agree without it",
                 n.saturating_sub(self.silent())
             )),

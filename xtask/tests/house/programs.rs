@@ -28,6 +28,9 @@ fn a_changed_file_belongs_to_its_crate() {
     ];
     let paths: BTreeSet<String> = paths.map(str::to_owned).into();
     assert_eq!(folders_of(&paths), ["apps/kv", "crates/cli", "xtask"].map(str::to_owned).into());
+    for path in ["apps/chat/terminal/src/lib.rs", "crates/command/src/lib.rs"] {
+        assert_eq!(folders_of(&[path.to_owned()].into()), ["crates/cli".to_owned()].into(), "{path}");
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::days::Days;
 use super::decode::{text_of, without_formatting};
 use super::forms::{Form, Said, form_of};
 use super::log_time::{LogDay, LogTime};
-use super::transcript::{Entry, is_note, read_heading};
+use super::transcript::{TranscriptMessage, is_note, read_heading};
 use crate::content::Attachment;
 use crate::names::is_name;
 use crate::operation::MAX_TEXT_BYTES;
@@ -133,7 +133,7 @@ pub struct LogLines<R> {
     is_over: bool,
     days: Days,
     /// The last message of a transcript of ours: its text may go on.
-    entry: Option<Entry>,
+    entry: Option<TranscriptMessage>,
     is_transcript: bool,
     said: Option<Message>,
     repeated_bytes: usize,
@@ -232,7 +232,7 @@ impl<R: BufRead> LogLines<R> {
             return;
         }
         self.end_entry();
-        match Entry::read(line, self.line) {
+        match TranscriptMessage::read(line, self.line) {
             Some(entry) => self.entry = Some(entry),
             None if line.is_empty() => {}
             None if is_note(line) => self.events += 1,
@@ -244,10 +244,12 @@ impl<R: BufRead> LogLines<R> {
     fn end_entry(&mut self) {
         match self.entry.take() {
             // The place of a message that was taken away.
-            Some(Entry { text, .. }) if text == "(deleted)" || text.starts_with("(deleted by ") => {
+            Some(TranscriptMessage { text, .. })
+                if text == "(deleted)" || text.starts_with("(deleted by ") =>
+            {
                 self.events += 1
             }
-            Some(Entry { time, name, text, line, .. }) => self.say(time, &name, text, line),
+            Some(TranscriptMessage { time, name, text, line, .. }) => self.say(time, &name, text, line),
             None => {}
         }
     }

@@ -5,7 +5,7 @@ use super::log_time::{LogDay, LogTime};
 
 /// A message, whose text may go on in the next lines.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct TranscriptMessage {
     pub(super) time: LogTime,
     pub(super) name: String,
     pub(super) text: String,
@@ -53,7 +53,7 @@ fn without_number(line: &str) -> &str {
     number.map_or(line, |(_, rest)| rest)
 }
 
-impl Entry {
+impl TranscriptMessage {
     /// The first line of a message.
     pub(super) fn read(line: &str, number: u64) -> Option<Self> {
         let (time, rest) = LogTime::read(without_number(line))?;

@@ -2,8 +2,8 @@
 
 use crate::failure::Failure;
 use crate::files;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use clap::{Args, Subcommand};
 use outvote::{Home, NodeConfig};
 use outvote_crypto::shell::shell_word;
@@ -32,14 +32,14 @@ pub(crate) enum Config {
 #[derive(Debug, Args)]
 pub(crate) struct Check {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 /// Shows.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 /// Explains.
@@ -53,7 +53,7 @@ impl Config {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
             Self::Check(check) => {
-                let paths = config_files(&check.place)?;
+                let paths = config_files(&check.folder)?;
                 for path in &paths {
                     NodeConfig::load(path)?;
                 }
@@ -73,14 +73,14 @@ impl Config {
 }
 
 /// The configuration of a home, or of all homes of a cluster's folder.
-fn config_files(place: &Place) -> Result<Vec<PathBuf>, Failure> {
-    let own = Home::new(place.path()).config();
+fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
+    let own = Home::new(folder.path()).config();
     if files::is_there(&own)? {
         return Ok(vec![own]);
     }
-    let homes = crate::cluster_folder::ClusterFolder::new(place.path()).homes();
+    let homes = crate::cluster_folder::ClusterFolder::new(folder.path()).homes();
     if homes.is_empty() {
-        let home = place.path().display();
+        let home = folder.path().display();
         return Err(Failure::usage(format!(
             "no config/config.toml in {home}: name a replica's home with --home"
         )));
@@ -90,12 +90,12 @@ fn config_files(place: &Place) -> Result<Vec<PathBuf>, Failure> {
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let paths = config_files(&self.place)?;
+        let paths = config_files(&self.folder)?;
         let [path] = paths.as_slice() else {
             return Err(Failure::usage(format!(
                 "{} holds several replicas: name one's home, such as --home {}",
-                self.place.path().display(),
-                shell_word(self.place.path().join("replica-0"))
+                self.folder.path().display(),
+                shell_word(self.folder.path().join("replica-0"))
             )));
         };
         output.print(&NodeConfig::load(path)?, |config| toml::to_string(config).unwrap_or_default())

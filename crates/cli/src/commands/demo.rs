@@ -5,9 +5,9 @@ use crate::cluster_folder::{ClusterFolder, FIRST_PORT, Founding, check_ports};
 use crate::desktop;
 use crate::failure::Failure;
 use crate::first_process::leave_to_command;
+use crate::home_folder::HomeFolder;
 use crate::output::{Output, note};
 use crate::page::{get, livez};
-use crate::place::Place;
 use crate::snapshot_source::Source;
 use crate::trust::Trust;
 use clap::Args;
@@ -41,7 +41,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 )]
 pub(crate) struct Demo {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// How many replicas. Unless told otherwise 4, with `--mode federated` 3, and in a home that is
     /// there as many as it has.
     #[arg(long)]
@@ -68,14 +68,14 @@ pub(crate) struct Demo {
 
 impl Demo {
     pub(crate) fn run(mut self, output: Output) -> Result<(), Failure> {
-        let folder = ClusterFolder::new(self.place.path());
+        let folder = ClusterFolder::new(self.folder.path());
         // Once: the system has another name for it when it was built anew.
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let mut is_greeted = false;
         while self.run_one(&folder, &program, output, is_greeted)? {
             is_greeted = true;
             // As many as there were, also if the home of one is gone.
-            let committee = self.place.committee()?.committee;
+            let committee = self.folder.committee()?.committee;
             let (places, homes) = (folder.listens(None)?, folder.numbered_homes());
             let first = homes.first().zip(places.first());
             let port =
@@ -145,7 +145,7 @@ impl Demo {
 
     /// What is there must be a cluster, and of the size and mode that were asked for.
     fn check_cluster(&self, folder: &ClusterFolder) -> Result<(), Failure> {
-        let (home, committee) = (self.place.path().display(), self.place.committee()?.committee);
+        let (home, committee) = (self.folder.path().display(), self.folder.committee()?.committee);
         let members = committee.members.len();
         if folder.homes().is_empty() {
             return Err(Failure::usage(format!(
@@ -158,7 +158,7 @@ impl Demo {
                 "{home} holds a {here} cluster, which keeps its mode: leave --mode out, or choose another --home for a {asked} one. To take \
                  everything along, stop this one, save it with `outvote snapshot save --home {} -o chat.snapshot`, and give the new \
                  one --from chat.snapshot",
-                shell_word(self.place.path())
+                shell_word(self.folder.path())
             )));
         }
         if self.replicas.is_some_and(|asked| asked != members) {
@@ -167,7 +167,7 @@ impl Demo {
             )));
         }
         if let Some(from) = &self.from
-            && !Source::open(from)?.led_to(&self.place.handovers())
+            && !Source::open(from)?.led_to(&self.folder.handovers())
         {
             return Err(Failure::usage(format!(
                 "{home} holds a cluster that did not go on from {}: choose another --home for one that does",
@@ -187,7 +187,7 @@ impl Demo {
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         leave_to_command();
-        let file = self.place.committee()?;
+        let file = self.folder.committee()?;
         let homes = folder.numbered_homes();
         note(&format!("starting {} replicas; their logs are {}", homes.len(), self.logs()));
         for id in (0..file.http.len()).filter(|id| homes.iter().all(|(there, _)| there != id)) {
@@ -208,7 +208,7 @@ impl Demo {
                 _ = interrupt.recv() => break false,
                 _ = terminate.recv() => break false,
                 () = &mut ready, if !is_greeted => {
-                    greet(&self.place, &file, &replicas, output)?;
+                    greet(&self.folder, &file, &replicas, output)?;
                     if !self.no_open {
                         desktop::open(&format!("http://{first}"));
                     }
@@ -235,7 +235,7 @@ impl Demo {
     }
 
     fn logs(&self) -> String {
-        self.place.path().join("replica-*/log.txt").display().to_string()
+        self.folder.path().join("replica-*/log.txt").display().to_string()
     }
 
     /// Ends when people can begin: the first page answers, and the chat has its lobby.

@@ -1,19 +1,17 @@
 //! `outvote evidence`: proofs that a replica lied, for anybody to check.
 
-use crate::commands::status;
+use crate::cluster_report::{self, checker, proven};
 use crate::connection::runtime;
 use crate::failure::Failure;
 use crate::files;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use crate::proof_file;
 use clap::{Args, Subcommand};
-use outvote_crypto::{Checker, Ed25519};
 use outvote_session::evidence_file::read_evidence;
-use outvote_types::{Committee, Evidence as Proof};
+use outvote_types::Evidence as Proof;
 use serde_json::{Value, json};
 use std::path::PathBuf;
-use std::sync::Arc;
 
 /// Bytes of an evidence file at most: two openings of a view with all their certificates, in
 /// hexadecimal, with room.
@@ -40,14 +38,14 @@ pub(crate) enum Evidence {
 #[derive(Debug, Args)]
 pub(crate) struct List {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 /// Shows one.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// Its identity, or the beginning of it.
     id: String,
 }
@@ -56,7 +54,7 @@ pub(crate) struct Show {
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// What `evidence show` printed, or the bytes in hexadecimal.
     file: PathBuf,
     /// The committee; that of --home unless told otherwise.
@@ -68,7 +66,7 @@ impl Evidence {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
             Self::List(list) => {
-                let evidence = held(&list.place)?;
+                let evidence = held(&list.folder)?;
                 output.print(&json!({"evidence": evidence}), |_| match evidence.as_slice() {
                     [] => "no replica was caught lying".into(),
                     found => found.iter().map(in_words).collect::<Vec<_>>().join("\n"),
@@ -81,8 +79,8 @@ impl Evidence {
 }
 
 /// What the replicas that answer hold, one entry for each lie.
-fn held(place: &Place) -> Result<Vec<Value>, Failure> {
-    let report = runtime()?.block_on(status::gather(place.committee()?))?;
+fn held(folder: &HomeFolder) -> Result<Vec<Value>, Failure> {
+    let report = runtime()?.block_on(cluster_report::gather(folder.committee()?))?;
     let is_reached =
         report["replicas"].as_array().into_iter().flatten().any(|replica| replica["reachable"] == true);
     if !is_reached {
@@ -91,21 +89,6 @@ fn held(place: &Place) -> Result<Vec<Value>, Failure> {
         ));
     }
     Ok(report["evidence"].as_array().cloned().unwrap_or_default())
-}
-
-/// Judges proofs against members of this committee.
-pub(crate) fn checker(committee: Committee) -> Result<Checker, Failure> {
-    let scheme = Ed25519::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
-    Ok(Checker::new(committee, Arc::new(scheme)))
-}
-
-/// What a proof says, if it proves anything.
-pub(crate) fn proven(checker: &Checker, proof: &Proof) -> Option<Value> {
-    let charge = checker.check_evidence(proof)?;
-    Some(json!({
-        "id": proof.id().to_hex(), "accused": charge.accused.0, "rule": charge.rule.in_words(), "view": charge.view.0,
-        "sequence": charge.sequence.0,
-    }))
 }
 
 fn in_words(evidence: &Value) -> String {
@@ -123,7 +106,7 @@ fn in_words(evidence: &Value) -> String {
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let evidence = held(&self.place)?;
+        let evidence = held(&self.folder)?;
         let wanted = self.id.to_ascii_lowercase();
         let mut found =
             evidence.iter().filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
@@ -147,7 +130,7 @@ impl Verify {
     fn run(self, output: Output) -> Result<(), Failure> {
         let committee = match &self.committee {
             Some(path) => outvote::load_committee(path)?.committee,
-            None => self.place.committee()?.committee,
+            None => self.folder.committee()?.committee,
         };
         let proof = self.read()?;
         let Some(mut entry) = proven(&checker(committee)?, &proof) else {

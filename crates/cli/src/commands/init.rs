@@ -3,8 +3,8 @@
 use crate::address::Reached;
 use crate::failure::Failure;
 use crate::files;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use clap::Args;
 use outvote::{Home, NodeConfig, NodeError};
 use outvote_chat::terminal::escape;
@@ -26,7 +26,7 @@ const SHOWN_CHARACTERS: usize = 80;
 )]
 pub(crate) struct Init {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// Where the other members and the clients reach this replica from outside, by name or by
     /// number.
     #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
@@ -66,7 +66,7 @@ pub(crate) struct PublicPart {
 impl Init {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (keys, http, made) = if self.again {
-            let home = Home::new(self.place.path());
+            let home = Home::new(self.folder.path());
             let keys = home.keys()?;
             // Somebody who is told of these keys uses them: no later `init` may take them for half
             // of something.
@@ -74,7 +74,7 @@ impl Init {
             (keys, NodeConfig::load_with(&home.config(), [])?.network.http, None)
         } else {
             let listen = self.listen.unwrap_or_else(|| self.address.listen());
-            let (_, keys, made) = Home::make(self.place.path(), listen, self.http).map_err(refused)?;
+            let (_, keys, made) = Home::make(self.folder.path(), listen, self.http).map_err(refused)?;
             (keys, self.http, Some(made))
         };
         let public = PublicPart {

@@ -2,9 +2,9 @@
 
 use crate::connection::{connect, refused, runtime, settled};
 use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
 use crate::identities::Identities;
 use crate::output::{Output, note};
-use crate::place::Place;
 use crate::sending::Sender;
 use clap::{Args, Subcommand};
 use outvote_client::Outcome;
@@ -37,7 +37,7 @@ pub(crate) enum Kv {
 #[derive(Debug, Args)]
 pub(crate) struct Put {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// The key.
     key: String,
     /// The value.
@@ -48,7 +48,7 @@ pub(crate) struct Put {
 #[derive(Debug, Args)]
 pub(crate) struct Get {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// The key.
     key: String,
 }
@@ -57,7 +57,7 @@ pub(crate) struct Get {
 #[derive(Debug, Args)]
 pub(crate) struct Cas {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// The key.
     key: String,
     /// What must be there; without it, nothing.
@@ -73,7 +73,7 @@ impl Kv {
         match self {
             Self::Put(put) => {
                 let operation = KvOperation::Put { key: put.key.into(), value: put.value.into() };
-                runtime.block_on(write(&put.place, &operation, output))
+                runtime.block_on(write(&put.folder, &operation, output))
             }
             Self::Cas(cas) => {
                 let operation = KvOperation::Cas {
@@ -81,7 +81,7 @@ impl Kv {
                     expected: cas.expect.map(Into::into),
                     value: cas.value.map(Into::into),
                 };
-                runtime.block_on(write(&cas.place, &operation, output))
+                runtime.block_on(write(&cas.folder, &operation, output))
             }
             Self::Get(get) => runtime.block_on(get.run(output)),
         }
@@ -90,11 +90,11 @@ impl Kv {
 
 impl Get {
     async fn run(self, output: Output) -> Result<(), Failure> {
-        let client = connect(&self.place, None).await?;
+        let client = connect(&self.folder, None).await?;
         let answered = client.query(KvQuestion::Get { key: self.key.clone().into() }.encode()).await?;
         let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(misfit()) };
         let (shown, sequence) =
-            (value.as_deref().map(in_json), self.place.origin().number_of(answered.sequence));
+            (value.as_deref().map(in_json), self.folder.origin().number_of(answered.sequence));
         let result = json!({"key": self.key, "value": shown, "sequence": sequence.0});
         match &value {
             // For a script in text mode, no value must not look like an empty one.
@@ -106,13 +106,13 @@ impl Get {
     }
 }
 
-async fn write(place: &Place, operation: &KvOperation, output: Output) -> Result<(), Failure> {
+async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> Result<(), Failure> {
     // Before a key is made: none is left behind where there is no cluster.
-    place.committee()?;
-    let (writer, is_new) = Identities::of(place).load_or_create(WRITER)?;
+    folder.committee()?;
+    let (writer, is_new) = Identities::of(folder).load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
     let hearer = |operation: &[u8], outcome: Option<&Outcome>| note(&what_had_waited(operation, outcome));
-    let sender = Sender::new(place, writer, None, next_time, Box::new(hearer))?;
+    let sender = Sender::new(folder, writer, None, next_time, Box::new(hearer))?;
     let finished = sender.say(operation.encode()).await?;
     if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == NOT_OURS) {
         if is_new {
@@ -123,7 +123,7 @@ async fn write(place: &Place, operation: &KvOperation, output: Output) -> Result
     }
     let (_, committed) = settled(finished)?;
     let answer = committed.answer().ok_or_else(misfit)?;
-    let sequence = place.origin().number_of(committed.sequence);
+    let sequence = folder.origin().number_of(committed.sequence);
     match parse(answer)? {
         KvAnswer::Stored => {
             output.print(&json!({"stored": true, "sequence": sequence.0}), |_| "stored".into())

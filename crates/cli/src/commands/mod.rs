@@ -1,7 +1,6 @@
 //! The commands, one file each.
 
 pub(crate) mod advise;
-pub(crate) mod chat;
 pub(crate) mod committee;
 pub(crate) mod config;
 pub(crate) mod demo;

@@ -4,10 +4,10 @@ use crate::address::open_demo;
 use crate::application::App;
 use crate::failure::Failure;
 use crate::first_process::leave_to_command;
+use crate::home_folder::{HomeFolder, is_set};
 use crate::log_lines::{Flushed, LogLines};
 use crate::medium::{data_of, unfit};
 use crate::output::{Output, line, note};
-use crate::place::{Place, is_set};
 use clap::Args;
 use outvote::{Home, Node};
 use outvote_node::{LogFormat, RunningNode};
@@ -29,7 +29,7 @@ const OPEN_FILES_BESIDES: u64 = 3072;
 #[command(after_help = "Example: outvote start --home ./outvote-demo/replica-0")]
 pub(crate) struct Start {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// The application; what ran here before unless told otherwise, and the chat in a new home.
     #[arg(long, value_enum)]
     app: Option<App>,
@@ -40,13 +40,13 @@ pub(crate) struct Start {
 
 impl Start {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.place.path());
-        let node = match App::of_home(self.place.path(), self.app)? {
+        let home = Home::new(self.folder.path());
+        let node = match App::of_home(self.folder.path(), self.app)? {
             App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),
             App::Kv => Node::open(home, outvote_kv::Kv)?,
         };
         let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
-        if let Some(medium) = unfit(&data_of(self.place.path())) {
+        if let Some(medium) = unfit(&data_of(self.folder.path())) {
             tracing::warn!(
                 "this replica's data lies on {medium}: what it promises may be lost when the power fails, and then its key \
                  never votes again; move it to a disk of this machine"
@@ -96,7 +96,7 @@ impl Start {
     fn greet(&self, running: &RunningNode, http: SocketAddr) -> Result<(), Failure> {
         let (handle, committee) = (running.handle(), running.handle().committee());
         let greeting = json!({
-            "id": handle.me().0, "pid": std::process::id(), "home": self.place.path().to_string_lossy(),
+            "id": handle.me().0, "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
             "http": format!("http://{http}"),
         });

@@ -1,242 +1,34 @@
 //! `outvote status`: the cluster as seen from here, each replica asked for itself.
 
-use crate::address::is_here;
-use crate::commands::evidence;
+use crate::cluster_report::{gather, name_machines};
 use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use crate::split::Split;
-use crate::time_words::{clocks_apart, now_us, wrong_clock, wrong_date};
-use crate::votes::{Verdict, Votes};
+use crate::time_words::{clocks_apart, wrong_clock, wrong_date};
+use crate::votes::{VoteSupply, Votes};
 use clap::Args;
-use outvote::{Client, Committee, CommitteeFile, ReplicaId};
-use outvote_chat::terminal::{escape, escape_name};
-use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
-use outvote_session::evidence_file::read_evidence;
+use outvote_chat::terminal::escape_name;
 use outvote_types::{Mode, Quorum};
-use serde_json::{Value, json};
-use std::time::{Duration, Instant};
-
-/// How long a replica may take to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Proofs that are looked at for each member and replica: an honest one keeps one for each member
-/// and rule (X4).
-const PROOFS_MAX: usize = 16;
-/// How long anybody at all is looked for.
-const PATIENCE: Duration = Duration::from_secs(2);
+use serde_json::Value;
 
 /// The cluster as seen from here.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote status --home ./outvote-demo --output json")]
 pub(crate) struct Status {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let file = self.place.committee()?;
+        let file = self.folder.committee()?;
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let mut report = runtime.block_on(gather(file))?;
-        name_machines(&mut report, &self.place.machine_names());
+        name_machines(&mut report, &self.folder.machine_names());
         output.print(&report, in_words)
     }
-}
-
-/// Adds whose machine each replica is, as the committee file says.
-pub(crate) fn name_machines(report: &mut Value, names: &[String]) {
-    let replicas = report["replicas"].as_array_mut().into_iter().flatten();
-    for (replica, name) in replicas.zip(names) {
-        replica["name"] = name.as_str().into();
-    }
-}
-
-/// Asks every replica for its own entry and joins the answers.
-pub(crate) async fn gather(file: CommitteeFile) -> Result<Value, Failure> {
-    match Client::builder(file.clone()).patience(PATIENCE).connect().await {
-        Ok(client) => gather_with(&client).await,
-        // No replica can be reached: that is a status, too.
-        Err(_) => join(&file, Vec::new()),
-    }
-}
-
-/// The same over links that are there already.
-pub(crate) async fn gather_with(client: &Client) -> Result<Value, Failure> {
-    let file = client.committee().clone();
-    let quorum = file.committee.quorum().map_err(Failure::usage)?;
-    let asked = quorum.members().map(|id| {
-        let client = client.clone();
-        tokio::spawn(async move { ask(&client, id).await })
-    });
-    let mut answers = Vec::new();
-    for answer in asked.collect::<Vec<_>>() {
-        answers.push(answer.await.ok().flatten());
-    }
-    join(&file, answers)
-}
-
-/// A replica's report, and its clock unless it is of a version that does not tell it.
-type Answer = (Value, Option<ClockReading>);
-
-fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Failure> {
-    let committee = &file.committee;
-    let quorum = committee.quorum().map_err(Failure::usage)?;
-    let clocks: Vec<_> = answers.iter().map(|answer| answer.as_ref().and_then(|(_, clock)| *clock)).collect();
-    let reports: Vec<_> = answers.into_iter().map(|answer| answer.map(|(report, _)| report)).collect();
-    let reports = reports.as_slice();
-    let Compared { clocks, has_majority } = compare(&clocks, quorum.f());
-    let mut replicas: Vec<Value> = quorum.members().map(|id| entry(file, reports, id)).collect();
-    for (id, replica) in replicas.iter_mut().enumerate() {
-        let found: Option<ClockFound> = clocks.get(id).copied().flatten();
-        replica["clock_ahead_us"] = found.map(|clock| clock.ahead_us).into();
-        replica["clock_wrong"] = (has_majority && found.is_some_and(|clock| clock.is_off)).into();
-    }
-    dethrone(&mut replicas, quorum.f());
-    Ok(json!({
-        "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(), "demo": committee.demo,
-        "n": quorum.n(), "f": quorum.f(), "quorum": quorum.quorum(), "epoch": committee.epoch.0,
-        "clocks_agree": has_majority, "dated_us": dated(reports, quorum.f()),
-        "replicas": replicas, "evidence": proofs(committee, reports)?,
-    }))
-}
-
-/// The proofs that hold, one for each lie. A replica may show anything against anybody: the signed
-/// bytes alone convict (X2).
-fn proofs(committee: &Committee, reports: &[Option<Value>]) -> Result<Vec<Value>, Failure> {
-    let most = PROOFS_MAX * committee.members.len();
-    let lists = reports.iter().flatten().filter_map(|report| report["evidence"].as_array());
-    let mut shown = lists.flat_map(|list| list.iter().take(most)).peekable();
-    let mut found: Vec<Value> = Vec::new();
-    if shown.peek().is_none() {
-        return Ok(found);
-    }
-    let checker = evidence::checker(committee.clone())?;
-    for proof in shown.filter_map(|entry| entry["proof"].as_str()) {
-        if found.iter().any(|known| known["proof"] == proof) {
-            continue;
-        }
-        let proven = read_evidence(proof).ok().and_then(|read| evidence::proven(&checker, &read));
-        let Some(mut entry) = proven else { continue };
-        // Replicas hold the same proof, or each its own about the same lie.
-        let is_same = |known: &Value| {
-            ["accused", "rule", "view", "sequence"].iter().all(|field| known[*field] == entry[*field])
-        };
-        if !found.iter().any(is_same) {
-            entry["proof"] = proof.into();
-            found.push(entry);
-        }
-    }
-    Ok(found)
-}
-
-/// The highest number under this name that an honest replica backs, if `f` of those that answer
-/// lie: they may claim any.
-fn backed(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
-    let reachable = replicas.iter().filter(|replica| replica["reachable"] == true);
-    let mut stated: Vec<u64> = reachable.filter_map(|replica| replica[field].as_u64()).collect();
-    stated.sort_unstable_by(|a, b| b.cmp(a));
-    stated.get(f).or(stated.last()).copied()
-}
-
-/// How far the cluster is, by a report: others are behind that.
-pub(crate) fn furthest(report: &Value, field: &str) -> u64 {
-    let f = report["f"].as_u64().and_then(|f| usize::try_from(f).ok()).unwrap_or(0);
-    report["replicas"].as_array().and_then(|replicas| backed(replicas, field, f)).unwrap_or(0)
-}
-
-/// The date of new messages, if more replicas than may lie say that it lies ahead of the clocks.
-fn dated(reports: &[Option<Value>], f: usize) -> Option<u64> {
-    let mut stated: Vec<u64> =
-        reports.iter().flatten().filter_map(|report| report["dated_us"].as_u64()).collect();
-    stated.sort_unstable_by(|a, b| b.cmp(a));
-    stated.get(f).copied()
-}
-
-/// Only the present view has a leader, and not one that the cluster has left: a replica that just
-/// restarted does not know better.
-fn dethrone(replicas: &mut [Value], f: usize) {
-    let Some(current) = backed(replicas, "view", f) else { return };
-    for replica in replicas {
-        if replica["view"].as_u64().is_some_and(|view| view < current) {
-            replica["leader"] = false.into();
-        }
-    }
-}
-
-/// Asks a replica for its report and its clock. It counts as away if it does not answer.
-async fn ask(client: &Client, id: ReplicaId) -> Option<Answer> {
-    let inspect = || tokio::time::timeout(ANSWER_TIMEOUT, client.inspect(id, "status"));
-    let read = |answer: String| serde_json::from_str::<Value>(&answer).ok();
-    let first = read(inspect().await.ok()?.ok()?)?;
-    // It may have waited for a link that was only being made. So another one tells the time.
-    let (asked_us, asked_at) = (now_us(), Instant::now());
-    let second = inspect().await.ok().and_then(Result::ok).and_then(read);
-    let took = asked_at.elapsed();
-    let told_us = second.as_ref().and_then(|report| report["now_us"].as_u64());
-    Some((second.unwrap_or(first), told_us.map(|told_us| ClockReading::new(told_us, asked_us, took))))
-}
-
-fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
-    // What came may be any JSON at all. An entry that is none is no answer.
-    let report = reports.get(id.index()).and_then(Option::as_ref).unwrap_or(&Value::Null);
-    let here = file.committee.cluster_id().to_hex();
-    // It has the key and the address that this file names, and another file: what it says is about
-    // others.
-    let other_cluster = report["cluster"].as_str().filter(|theirs| *theirs != here).unwrap_or_default();
-    if let (true, Value::Object(mut own)) = (other_cluster.is_empty(), report["replicas"][id.index()].clone())
-    {
-        let others = report["replicas"].as_array().into_iter().flatten();
-        let missed = others.filter(|other| other["reachable"] == false).map(|other| other["id"].clone());
-        for said in own.values_mut() {
-            if let Value::String(text) = said {
-                // In a table or a list of findings, no line of it may pass for one about another
-                // replica.
-                *text = escape(text).into_owned();
-            }
-        }
-        own.insert("id".into(), id.0.into());
-        own.insert("cannot_reach".into(), missed.collect());
-        own.insert("reached_by".into(), reached_by(file, reports, id));
-        own.insert("other_cluster".into(), "".into());
-        // Released versions say the same in one way only.
-        let may_vote = own.get("observer") != Some(&true.into());
-        own.entry("may_vote").or_insert(may_vote.into());
-        own.insert("twin_met_by".into(), twin_met_by(reports, id));
-        return own.into();
-    }
-    json!({
-        "id": id.0, "pid": 0, "address": file.address(id).unwrap_or_default(), "reachable": false, "leader": false,
-        "view": 0, "committed": 0, "executed": 0, "stable_checkpoint": 0, "state_digest": "", "state_digest_at": 0,
-        "sitting_out": false, "behaviour": "", "may_vote": null, "cannot_reach": [], "reached_by": reached_by(file, reports, id),
-        "other_cluster": beginning(other_cluster),
-        "twin_met_by": twin_met_by(reports, id),
-    })
-}
-
-/// So much of a cluster's name as people compare.
-fn beginning(cluster: &str) -> String {
-    escape(&cluster.chars().take(16).collect::<String>()).into_owned()
-}
-
-/// Who of the others that answer has a link to this replica. On this machine itself nobody reaches
-/// more than is reached from here.
-fn reached_by(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
-    let is_reached = |report: &Option<Value>| {
-        report.as_ref().is_some_and(|report| report["replicas"][id.index()]["reachable"] == true)
-    };
-    let others =
-        reports.iter().enumerate().filter(|(other, report)| *other != id.index() && is_reached(report));
-    let is_elsewhere = file.address(id).is_some_and(|address| !is_here(address));
-    others.filter(|_| is_elsewhere).map(|(other, _)| other).collect()
-}
-
-/// Who has met a second process with this replica's keys.
-fn twin_met_by(reports: &[Option<Value>], id: ReplicaId) -> Value {
-    let others = reports.iter().flatten();
-    let others = others.filter(|other| other["replicas"][id.index()]["twins_met"].as_u64() > Some(0));
-    others.map(|other| other["me"].clone()).collect()
 }
 
 /// What a cluster with such a report survives, in the words of its mode.
@@ -291,8 +83,8 @@ fn remarks(report: &Value) -> Vec<String> {
     let mut remarks = Vec::new();
     let votes = Votes::count(report);
     let shortage = || {
-        votes.shortage().map(|shortage| match votes.verdict() {
-            Verdict::TooFew => format!("{shortage}: nothing is agreed on; see `outvote doctor`"),
+        votes.shortage().map(|shortage| match votes.supply() {
+            VoteSupply::TooFew => format!("{shortage}: nothing is agreed on; see `outvote doctor`"),
             _ => format!("{shortage}; see `outvote doctor`"),
         })
     };

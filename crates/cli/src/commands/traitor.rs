@@ -1,10 +1,10 @@
 //! `outvote traitor`: makes a running replica of a demo lie, or stop lying.
 
-use crate::commands::status;
+use crate::cluster_report;
 use crate::connection::{connect, runtime};
 use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
 use crate::output::{Output, note};
-use crate::place::Place;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use outvote::ReplicaId;
@@ -19,7 +19,7 @@ use serde_json::json;
 #[command(after_help = "Example: outvote traitor 2 equivocate\n         outvote traitor 2 honest")]
 pub(crate) struct Traitor {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// Which replica.
     id: u16,
     /// How it behaves from now on.
@@ -36,7 +36,7 @@ fn behaviours() -> impl TypedValueParser<Value = Behaviour> {
 
 impl Traitor {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let file = self.place.committee()?;
+        let file = self.folder.committee()?;
         let n = file.committee.members.len();
         if usize::from(self.id) >= n {
             return Err(Failure::usage(format!(
@@ -59,13 +59,13 @@ impl Traitor {
             ));
         }
         runtime()?.block_on(async {
-            let client = connect(&self.place, None).await?;
+            let client = connect(&self.folder, None).await?;
             let refused = |LiarRefusal { why, cure }| Failure::failed(format!("{why}: {cure}"));
             let mut turn = None;
             if self.behaviour != Behaviour::Honest {
-                turn = liar_turn(self.place.path()).await.map_err(refused)?;
-                let report = status::gather_with(&client).await?;
-                if let Some(refusal) = liar_refusal(&report, liar, self.place.path()) {
+                turn = liar_turn(self.folder.path()).await.map_err(refused)?;
+                let report = cluster_report::gather_with(&client).await?;
+                if let Some(refusal) = liar_refusal(&report, liar, self.folder.path()) {
                     return Err(refused(refusal));
                 }
             }

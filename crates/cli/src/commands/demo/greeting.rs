@@ -2,8 +2,8 @@
 
 use super::supervised::Supervised;
 use crate::failure::Failure;
+use crate::home_folder::{DEFAULT_HOME, HomeFolder};
 use crate::output::Output;
-use crate::place::{DEFAULT_HOME, Place};
 use outvote::CommitteeFile;
 use outvote_crypto::shell::shell_word;
 use outvote_types::{Mode, Quorum};
@@ -12,7 +12,7 @@ use std::path::Path;
 
 /// Greets people and programs.
 pub(super) fn greet(
-    place: &Place,
+    folder: &HomeFolder,
     file: &CommitteeFile,
     replicas: &[Supervised],
     output: Output,
@@ -28,7 +28,7 @@ pub(super) fn greet(
         })
         .collect();
     let greeting = json!({
-        "home": place.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": page,
+        "home": folder.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": page,
         "mode": file.committee.mode.name(), "replicas": entries,
     });
     output.print(&greeting, |_| {
@@ -42,9 +42,9 @@ pub(super) fn greet(
              (In a checkout, say `cargo run --release --` for `outvote`.)\n\n\
              Ctrl-C stops everything. The data stays in {}.",
             keepers(replicas.len(), quorum),
-            where_to(place),
+            where_to(folder),
             lie_to_try(file.committee.mode, quorum),
-            place.path().display(),
+            folder.path().display(),
         )
     })
 }
@@ -60,12 +60,12 @@ fn keepers(running: usize, quorum: Quorum) -> String {
 }
 
 /// The folder in which the other commands are to be said.
-fn where_to(place: &Place) -> String {
-    if place.path() == Path::new(DEFAULT_HOME) {
+fn where_to(folder: &HomeFolder) -> String {
+    if folder.path() == Path::new(DEFAULT_HOME) {
         // Where the other commands look by themselves.
         return "in the same folder".into();
     }
-    let path = std::path::absolute(place.path()).unwrap_or_else(|_| place.path().into());
+    let path = std::path::absolute(folder.path()).unwrap_or_else(|_| folder.path().into());
     format!("after `export OUTVOTE_HOME={}`", shell_word(path))
 }
 

@@ -2,10 +2,11 @@
 
 use super::Finding;
 use crate::address::open_demo;
+use crate::cluster_report;
 use crate::commands::status;
 use crate::split::{Sides, Split};
 use crate::time_words::{clocks_apart, wrong_clock, wrong_date};
-use crate::votes::{Verdict, Votes};
+use crate::votes::{VoteSupply, Votes};
 use outvote::CommitteeFile;
 use outvote_node::demo_folder;
 use outvote_types::Mode;
@@ -21,7 +22,7 @@ pub(super) async fn examine(file: CommitteeFile, home: &Path, findings: &mut Vec
         let cure = "unless this is a trial, stop, and make another with `outvote committee create`";
         findings.push(Finding::ill("committee", found, cure));
     }
-    let report = match status::gather(file).await {
+    let report = match cluster_report::gather(file).await {
         Ok(report) => report,
         Err(failure) => {
             findings.push(Finding::ill("cluster", failure.to_string(), "see the message"));
@@ -30,7 +31,7 @@ pub(super) async fn examine(file: CommitteeFile, home: &Path, findings: &mut Vec
     };
     findings.push(trust(&report));
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
-    let top = status::furthest(&report, "executed");
+    let top = cluster_report::furthest(&report, "executed");
     for replica in &replicas {
         findings.push(one(replica, top));
     }
@@ -92,7 +93,7 @@ fn quorum(report: &Value, home: &Path) -> Finding {
         };
         return Finding::well("quorum", found);
     };
-    if votes.verdict() == Verdict::Unknown {
+    if votes.supply() == VoteSupply::Unknown {
         return Finding::note(
             "quorum",
             shortage,

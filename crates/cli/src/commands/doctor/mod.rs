@@ -6,8 +6,8 @@ mod home;
 use crate::cluster_folder::ClusterFolder;
 use crate::connection::runtime;
 use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use serde::Serialize;
@@ -22,7 +22,7 @@ use serde_json::json;
 )]
 pub(crate) struct Doctor {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 /// One thing that was looked at.
@@ -61,23 +61,23 @@ impl Finding {
 impl Doctor {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let mut findings = Vec::new();
-        let folder = ClusterFolder::new(self.place.path());
+        let folder = ClusterFolder::new(self.folder.path());
         let homes = folder.homes();
-        if homes.is_empty() && self.place.path().join("config").is_dir() {
-            home::examine(self.place.path(), &mut findings);
+        if homes.is_empty() && self.folder.path().join("config").is_dir() {
+            home::examine(self.folder.path(), &mut findings);
         }
         for path in &homes {
             home::examine(path, &mut findings);
         }
-        match self.place.committee() {
-            Ok(file) => runtime()?.block_on(cluster::examine(file, self.place.path(), &mut findings)),
+        match self.folder.committee() {
+            Ok(file) => runtime()?.block_on(cluster::examine(file, self.folder.path(), &mut findings)),
             // The one home has said so already.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
             Err(failure) => findings.push(Finding::ill("committee", failure.to_string(), "see the message")),
         }
         let ills = findings.iter().filter(|finding| !finding.ok).count();
         output.print(&json!({"ok": ills == 0, "findings": findings}), |_| {
-            in_words(&findings, ills, &self.place.machine_names())
+            in_words(&findings, ills, &self.folder.machine_names())
         })?;
         if ills == 0 {
             Ok(())

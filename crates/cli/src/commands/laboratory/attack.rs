@@ -1,6 +1,7 @@
 //! `outvote attack`: what users lose while somebody attacks.
 
 use super::TemporaryFolder;
+use super::bench::failure_of;
 use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
@@ -66,7 +67,7 @@ impl Attack {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         if let (Some(name), Some(committee)) = (&self.crowd, &self.committee) {
             let file = outvote::load_committee(committee)?;
-            return wide_runtime()?.block_on(crowd::serve(name, file)).map_err(Failure::from);
+            return wide_runtime()?.block_on(crowd::serve(name, file)).map_err(failure_of);
         }
         let plan = self.plan()?;
         if self.list {
@@ -84,7 +85,7 @@ impl Attack {
             write_record(path, &report)?;
         }
         if let Some(folder) = &self.write {
-            page::write(&report, folder)?;
+            page::write(&report, folder).map_err(failure_of)?;
         }
         let missed = report.rows.iter().filter(|row| row.verdict == Verdict::Failed).count();
         if missed > 0 {
@@ -129,7 +130,8 @@ impl Attack {
             Ok(ClusterFiles { folder: folder.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
-        wide_runtime()?.block_on(unless_stopped(attack::run(plan, &program, &mut fresh, &note)))
+        let attacks = attack::run(plan, &program, &mut fresh, &note);
+        wide_runtime()?.block_on(unless_stopped(async { attacks.await.map_err(failure_of) }))
     }
 }
 

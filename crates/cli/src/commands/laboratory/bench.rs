@@ -110,19 +110,18 @@ enum Signed {
     Envelope,
 }
 
-impl From<BenchError> for Failure {
-    fn from(error: BenchError) -> Self {
-        match error {
-            BenchError::Option { .. } => Self::usage(error),
-            other => Self::failed(other),
-        }
+/// A measurement's error as the failure of its command.
+pub(super) fn failure_of(error: BenchError) -> Failure {
+    match error {
+        BenchError::Option { .. } => Failure::usage(error),
+        other => Failure::failed(other),
     }
 }
 
 impl Bench {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let options = self.options();
-        options.check()?;
+        options.check().map_err(failure_of)?;
         // A client that is alone has one thread, as in the commands that have one client: more of
         // them would wake each other for each message, and that would be measured as well.
         let runtime = if options.clients == 1 { runtime()? } else { wide_runtime()? };
@@ -181,32 +180,35 @@ impl Bench {
         let is_default =
             self.falls().is_some() || self.first_commit || self.idle.is_some() || self.pages.is_some();
         if !is_default {
-            files.set_all(&options.settings())?;
+            files.set_all(&options.settings()).map_err(failure_of)?;
         }
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let app = if self.pages.is_some() { "chat" } else { "kv" };
-        let mut cluster = Cluster::start(&program, app, files)?;
+        let mut cluster = Cluster::start(&program, app, files).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;
         if self.first_commit {
-            let report = outvote_bench::first_commit(&cluster, begun).await?;
+            let report = outvote_bench::first_commit(&cluster, begun).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         } else if let Some(seconds) = self.idle {
             let seconds = Duration::from_secs(seconds);
-            let report = outvote_bench::idle(&mut cluster, seconds, progress).await?;
+            let report = outvote_bench::idle(&mut cluster, seconds, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         } else if self.timeline {
-            let report = outvote_bench::timeline(&cluster, progress).await?;
+            let report = outvote_bench::timeline(&cluster, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         } else if let Some((times, fall)) = self.falls() {
-            let report = outvote_bench::failover(&mut cluster, times, fall, progress).await?;
+            let report =
+                outvote_bench::failover(&mut cluster, times, fall, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         } else if let Some(pages) = self.pages.map(usize::from) {
             let rate = self.rate.unwrap_or(MESSAGES_PER_SECOND);
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
-            let report = outvote_bench::pages(&mut cluster, PHRASES, plan, progress).await?;
+            let report =
+                outvote_bench::pages(&mut cluster, PHRASES, plan, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         } else {
-            let report = outvote_bench::throughput(&mut cluster, options, progress).await?;
+            let report =
+                outvote_bench::throughput(&mut cluster, options, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
         }
         cluster.stop().await;

@@ -1,6 +1,7 @@
 //! What both kinds of cluster cost on this machine, within half a minute.
 
 use super::TemporaryFolder;
+use super::bench::failure_of;
 use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::commands::advise::Figures;
 use crate::connection::wide_runtime;
@@ -75,24 +76,30 @@ async fn each(quorum: Quorum, ops_per_s: u32, folder: &TemporaryFolder) -> Resul
 
 async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Figures, Failure> {
     let folder = ClusterFolder::new(root);
-    let port = free_ports(replicas)?;
+    let port = free_ports(replicas).map_err(failure_of)?;
     let committee = folder.create(Founding { mode, ..Founding::of(replicas, port) })?;
     check_ports(&folder.listens(None)?)?;
     let program = std::env::current_exe().map_err(Failure::failed)?;
-    let mut cluster = Cluster::start(&program, "kv", ClusterFiles { folder: root.into(), committee })?;
+    let mut cluster = Cluster::start(&program, "kv", ClusterFiles { folder: root.into(), committee })
+        .map_err(failure_of)?;
     let silent: &(dyn Fn(&str) + Sync) = &|_| {};
     let options = Options { clients: CLIENTS, measured: MEASURED, warm_up: WARM_UP, ..Options::default() };
-    let most = outvote_bench::throughput(&mut cluster, &options, silent).await?;
+    let most = outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?;
     let at_ops_per_s = (f64::from(wanted) <= BEARABLE * most.ops_per_s).then_some(wanted);
     let latency = match at_ops_per_s {
         Some(rate) => {
             let options = Options { rate: Some(rate.into()), ..options };
-            outvote_bench::throughput(&mut cluster, &options, silent).await?.latency_ms
+            outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?.latency_ms
         }
         None => most.latency_ms,
     };
     let failover_ms = if cluster.quorum().away() > 0 {
-        Some(outvote_bench::failover(&mut cluster, 1, Fall::Killed, silent).await?.failover_ms)
+        Some(
+            outvote_bench::failover(&mut cluster, 1, Fall::Killed, silent)
+                .await
+                .map_err(failure_of)?
+                .failover_ms,
+        )
     } else {
         None
     };

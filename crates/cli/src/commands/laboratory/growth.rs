@@ -2,6 +2,7 @@
 //! clients and history.
 
 use super::TemporaryFolder;
+use super::bench::failure_of;
 use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
@@ -73,9 +74,9 @@ impl GrowthCommand {
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let runtime = wide_runtime()?;
         let series = growth::run(&plan, &program, &mut fresh, &self.record, &note);
-        let measured = runtime.block_on(unless_stopped(series))?;
+        let measured = runtime.block_on(unless_stopped(async { series.await.map_err(failure_of) }))?;
         if let Some(docs) = &self.write {
-            growth::write(&Record::all(&self.record)?, docs)?;
+            growth::write(&Record::all(&self.record).map_err(failure_of)?, docs).map_err(failure_of)?;
         }
         output.print(&measured.values().collect::<Vec<_>>(), |_| growth::section(&measured, ""))
     }

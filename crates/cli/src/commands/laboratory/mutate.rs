@@ -3,8 +3,8 @@
 
 use crate::failure::Failure;
 use crate::output::{Output, note};
-use crate::progress::bar;
 use clap::Args;
+use outvote_command::progress::bar;
 use outvote_sim::campaign::cores;
 use outvote_sim::mutation::{Game, Mutation, Options, Report, Tally, campaign, kit, play};
 use serde_json::{Value, json};

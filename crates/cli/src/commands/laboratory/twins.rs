@@ -4,8 +4,8 @@
 use super::mutate::MINUTES_MAX;
 use crate::failure::Failure;
 use crate::output::{Output, note};
-use crate::progress::bar;
 use clap::Args;
+use outvote_command::progress::bar;
 use outvote_sim::campaign::cores;
 use outvote_sim::twins::{Alphabet, Options, Report, Scenario, What, campaign, kit, play};
 use serde_json::{Value, json};

@@ -2,12 +2,12 @@
 //! receipt of it.
 
 use super::verify;
-use crate::commands::status;
+use crate::cluster_report;
 use crate::connection::connect;
 use crate::failure::Failure;
 use crate::files;
+use crate::home_folder::HomeFolder;
 use crate::output::{Output, line};
-use crate::place::Place;
 use clap::{Args, value_parser};
 use outvote::{Client, ClientError, Receipt, Sequence, Ticket};
 use outvote_types::{Nonce, Origin, PublicKey};
@@ -32,7 +32,7 @@ const WHERE_PLACES_ARE: &str =
 )]
 pub(crate) struct Get {
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
     /// The block that executed it.
     #[arg(value_parser = value_parser!(u64).range(1..), required_unless_present = "of")]
     sequence: Option<u64>,
@@ -65,7 +65,7 @@ impl Get {
     }
 
     async fn at(&self, sequence: Sequence, position: u32) -> Result<Receipt, Failure> {
-        let origin = self.place.origin();
+        let origin = self.folder.origin();
         let Some(block) = origin.block(sequence) else {
             return Err(Failure::failed(format!(
                 "block {sequence} was agreed on by a committee before this one, which ended with block {}: a receipt that was saved then \
@@ -73,7 +73,7 @@ impl Get {
                 origin.sequence
             )));
         };
-        let client = connect(&self.place, None).await?;
+        let client = connect(&self.folder, None).await?;
         // A replica that has nothing there may only be late. So the receipt is waited for until it
         // is certain that there is none.
         tokio::select! {
@@ -85,13 +85,13 @@ impl Get {
 
     /// The receipt of what came of the request in an earlier one.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
-        let committee = self.place.committee()?.committee;
+        let committee = self.folder.committee()?.committee;
         let checked = verify::check(earlier, &committee)?;
         let (known, _) =
             checked.map_err(|why| Failure::failed(format!("{} proves nothing: {why}", earlier.display())))?;
         let operation = &known.operation;
         let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
-        let client = connect(&self.place, None).await?;
+        let client = connect(&self.folder, None).await?;
         // Replicas may keep what it says from strangers, and the earlier receipt has it.
         let asking = client.receipt_knowing(ticket, operation.index, vec![operation.payload.0.clone()]);
         match tokio::time::timeout(OUTCOME_PATIENCE, asking).await {
@@ -112,8 +112,8 @@ impl Get {
 async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Failure {
     let mut latest = 0;
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
-        latest = match status::gather_with(client).await {
-            Ok(report) if is_backed(&report) => status::furthest(&report, "executed"),
+        latest = match cluster_report::gather_with(client).await {
+            Ok(report) if is_backed(&report) => cluster_report::furthest(&report, "executed"),
             _ => return std::future::pending().await,
         };
         if latest >= block.0 {

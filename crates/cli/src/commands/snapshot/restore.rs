@@ -1,8 +1,8 @@
 //! `outvote snapshot restore`: the state with which a cluster began, for a replica that lost it.
 
 use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
 use crate::output::Output;
-use crate::place::Place;
 use crate::snapshot_source::Source;
 use clap::Args;
 use outvote::Home;
@@ -17,12 +17,12 @@ pub(crate) struct Restore {
     /// The snapshot from which the cluster was made.
     file: PathBuf,
     #[command(flatten)]
-    place: Place,
+    folder: HomeFolder,
 }
 
 impl Restore {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.place.path());
+        let home = Home::new(self.folder.path());
         let (source, shown) = (Source::open(&self.file)?, home.root().display());
         source.check_room(home.root(), 1)?;
         source.restore(&home)?;

@@ -1,0 +1,111 @@
+//! The commands, and which code runs for each.
+
+use crate::speaker::{Speaker, Who};
+use crate::told::Told;
+use crate::{
+    export, fetch, history, import, invitations, members, notify, register, report, roles, rooms, say, send,
+    show, tail, tui,
+};
+use clap::{Args, Subcommand};
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use std::pin::Pin;
+
+/// The group chat from a terminal.
+#[derive(Debug, Args)]
+pub struct Chat {
+    #[command(flatten)]
+    who: Who,
+    #[command(subcommand)]
+    command: Command,
+}
+
+// Each command says what it does where it stands: a word here would replace all of that.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    Register(register::Register),
+    Rooms(rooms::Rooms),
+    Create(rooms::Create),
+    Join(rooms::Join),
+    Leave(rooms::Leave),
+    Members(members::Members),
+    Invite(invitations::Invite),
+    Invitations(invitations::Invitations),
+    Withdraw(invitations::Withdraw),
+    Remove(members::Remove),
+    Send(send::Send),
+    Fetch(fetch::Fetch),
+    History(history::History),
+    Tail(tail::Tail),
+    Show(show::Show),
+    Reply(say::Reply),
+    React(say::React),
+    Edit(say::Edit),
+    Delete(say::Delete),
+    Direct(say::Direct),
+    Report(report::Report),
+    Role(roles::Role),
+    Mute(roles::Mute),
+    Ban(roles::Ban),
+    Claim(roles::Claim),
+    Notify(notify::Notify),
+    Export(export::Export),
+    Import(import::Import),
+    Tui(tui::Tui),
+}
+
+/// What a command is about to tell. In a box: otherwise each place that runs commands would be
+/// built with all of them in it.
+type Telling<'a> = Pin<Box<dyn Future<Output = Result<Told, Failure>> + std::marker::Send + 'a>>;
+
+impl Chat {
+    /// Runs the command that was typed.
+    pub fn run(self, output: Output) -> Result<(), Failure> {
+        let speaker = Speaker::from(self.who);
+        let runtime = runtime()?;
+        match self.command {
+            Command::History(command) => runtime.block_on(command.run(&speaker, output)),
+            Command::Tail(command) => runtime.block_on(command.run(&speaker, output)),
+            Command::Import(command) => command.run(speaker, output),
+            Command::Tui(command) => runtime.block_on(command.run(speaker)),
+            command => runtime.block_on(command.tell(&speaker))?.print(output),
+        }
+    }
+}
+
+impl Command {
+    /// Does what ends with one answer.
+    pub(crate) fn tell(self, speaker: &Speaker) -> Telling<'_> {
+        match self {
+            Self::Register(command) => Box::pin(command.run(speaker)),
+            Self::Rooms(command) => Box::pin(command.run(speaker)),
+            Self::Create(command) => Box::pin(command.run(speaker)),
+            Self::Join(command) => Box::pin(command.run(speaker)),
+            Self::Leave(command) => Box::pin(command.run(speaker)),
+            Self::Members(command) => Box::pin(command.run(speaker)),
+            Self::Invite(command) => Box::pin(command.run(speaker)),
+            Self::Invitations(command) => Box::pin(command.run(speaker)),
+            Self::Withdraw(command) => Box::pin(command.run(speaker)),
+            Self::Remove(command) => Box::pin(command.run(speaker)),
+            Self::Send(command) => Box::pin(command.run(speaker)),
+            Self::Fetch(command) => Box::pin(command.run(speaker)),
+            Self::Show(command) => Box::pin(command.run(speaker)),
+            Self::Reply(command) => Box::pin(command.run(speaker)),
+            Self::React(command) => Box::pin(command.run(speaker)),
+            Self::Edit(command) => Box::pin(command.run(speaker)),
+            Self::Delete(command) => Box::pin(command.run(speaker)),
+            Self::Direct(command) => Box::pin(command.run(speaker)),
+            Self::Report(command) => Box::pin(command.run(speaker)),
+            Self::Role(command) => Box::pin(command.run(speaker)),
+            Self::Mute(command) => Box::pin(command.run(speaker)),
+            Self::Ban(command) => Box::pin(command.run(speaker)),
+            Self::Claim(command) => Box::pin(command.run(speaker)),
+            Self::Notify(command) => Box::pin(command.run(speaker)),
+            Self::Export(command) => Box::pin(command.run(speaker)),
+            Self::History(_) | Self::Tail(_) | Self::Import(_) | Self::Tui(_) => {
+                Box::pin(async { Err(Failure::usage("this shows more than one answer: run it by itself")) })
+            }
+        }
+    }
+}

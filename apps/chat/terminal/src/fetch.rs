@@ -1,0 +1,95 @@
+//! `outvote chat fetch`: the file or picture of a message.
+
+use crate::answers::misfit;
+use crate::reader::Reader;
+use crate::say::MessageArgs;
+use crate::shown;
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::Args;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{Attachment, ChatAnswer, ChatQuestion, Content, MAX_FILE_BYTES};
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_types::{Digest, PublicKey};
+use serde_json::json;
+use std::path::{Path, PathBuf};
+
+/// Names that are tried for a file whose own one is taken here.
+const NAMES_TRIED: u32 = 1000;
+
+/// Keeps the file or picture of a message on this machine.
+///
+/// Its bytes are compared with the digest in the message.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat fetch lobby 12 -o cat.jpg")]
+pub(super) struct Fetch {
+    #[command(flatten)]
+    of: MessageArgs,
+    /// Where to write it; in this folder, under the name that it came with, unless told otherwise.
+    #[arg(short = 'o', long = "to", value_name = "FILE")]
+    to: Option<PathBuf>,
+}
+
+impl Fetch {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room, message } = self.of;
+        let (reader, room) = (speaker.reader().await?, speaker.room(&room).await?);
+        let entry = shown::entry(&reader, &room, message).await?;
+        let Some(Content::File(file)) = Content::read(&entry.content).filter(|_| !entry.hidden) else {
+            return Err(Failure::usage(format!(
+                "message {message} brings no file: `outvote chat history` shows which do"
+            )));
+        };
+        let bytes = bytes_of(&reader, &room, &entry.key, &file).await?;
+        let path = self.to.unwrap_or_else(|| free_name(&file.name));
+        files::replace_public(&path, &bytes)?;
+        let shown = path.display();
+        let value = json!({"path": path.to_string_lossy(), "size": bytes.len(), "file": file.file.to_hex()});
+        Ok(Told::new(
+            value,
+            format!("{} by {} is in {shown}", escape_name(&file.name), escape_name(&entry.author)),
+        ))
+    }
+}
+
+/// The file's bytes, if they are what the message promised.
+pub(super) async fn bytes_of(
+    reader: &Reader,
+    room: &str,
+    author: &PublicKey,
+    file: &Attachment,
+) -> Result<Vec<u8>, Failure> {
+    let (mut bytes, mut from) = (Vec::new(), Some(0));
+    while let Some(next) = from.filter(|_| bytes.len() <= MAX_FILE_BYTES as usize) {
+        let question = ChatQuestion::File { room: room.into(), author: *author, file: file.file, from: next };
+        let (ChatAnswer::File { data, next: after, .. }, _) = reader.ask(&question).await? else {
+            return Err(misfit());
+        };
+        bytes.extend(data);
+        from = after.filter(|after| *after > next);
+    }
+    if Digest::of(&bytes) != file.file {
+        return Err(Failure::failed(format!(
+            "what is stored as {} is not what the message describes: its author sent something else",
+            escape_name(&file.name)
+        )));
+    }
+    Ok(bytes)
+}
+
+/// A path in this folder for a file that a stranger named: nothing in it leads elsewhere, hides, or
+/// takes the place of what is there.
+pub(super) fn free_name(name: &str) -> PathBuf {
+    let is_harmless = |character: char| character.is_alphanumeric() || "._-+ ()".contains(character);
+    let name: String = name.chars().map(|one| if is_harmless(one) { one } else { '_' }).collect();
+    let name = name.trim_start_matches(['.', '-', ' ']).trim_end();
+    let name = if name.is_empty() { "file" } else { name };
+    let path = Path::new(name);
+    let (stem, ending) = match (path.file_stem(), path.extension()) {
+        (Some(stem), Some(ending)) => (stem.to_string_lossy(), format!(".{}", ending.to_string_lossy())),
+        _ => (name.into(), String::new()),
+    };
+    let others = (2..NAMES_TRIED).map(|number| PathBuf::from(format!("{stem}-{number}{ending}")));
+    std::iter::once(path.into()).chain(others).find(|path| !path.exists()).unwrap_or_else(|| path.into())
+}

@@ -1,0 +1,90 @@
+//! Under which name each nick of the logs speaks here, and with which key.
+
+use super::keys::NickKeys;
+use crate::answers::{ask, misfit};
+use outvote::{Client, KeyPair};
+use outvote_chat::import::log_name;
+use outvote_chat::{ChatAnswer, ChatQuestion};
+use outvote_command::failure::Failure;
+use outvote_command::identities::Identities;
+use outvote_types::PublicKey;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use tokio::task::JoinSet;
+
+/// Names that are asked for at once at most.
+const ASKED_AT_ONCE: usize = 64;
+/// Names that are tried for one nick at most.
+const ATTEMPTS_MAX: u32 = 100;
+
+/// The names of the people in the logs.
+#[derive(Default)]
+pub(super) struct Names {
+    /// Of each nick.
+    pub(super) of_nicks: BTreeMap<String, String>,
+    /// Those that are registered already, with a key of this home.
+    pub(super) registered: BTreeSet<String>,
+    /// The keys that people at this terminal registered themselves.
+    pub(super) own: BTreeMap<String, Arc<KeyPair>>,
+}
+
+impl Names {
+    /// Finds a name for each nick: its own if it is free, otherwise `oak (log)`.
+    pub(super) async fn find(
+        client: &Client,
+        identities: &Identities,
+        keys: &NickKeys,
+        nicks: BTreeSet<String>,
+    ) -> Result<Self, Failure> {
+        let mut names = Self::default();
+        let mut given = BTreeSet::new();
+        let mut open: Vec<(String, u32)> = nicks.into_iter().rev().map(|nick| (nick, 0)).collect();
+        while !open.is_empty() {
+            let mut asked = JoinSet::new();
+            for (nick, attempt) in open.split_off(open.len().saturating_sub(ASKED_AT_ONCE)) {
+                let name = if attempt == 0 { nick.clone() } else { log_name(&nick, attempt) };
+                let client = client.clone();
+                asked.spawn(async move { (holder_of(&client, &name).await, name, nick, attempt) });
+            }
+            // In the order of the nicks, so that the same logs give the same names.
+            let mut answers = asked.join_all().await;
+            answers.sort_by(|one, other| one.2.cmp(&other.2));
+            for (holder, name, nick, attempt) in answers {
+                let holder = holder?;
+                let is_holder = |key: &PublicKey| holder.is_none_or(|holder| holder == *key);
+                let own = own_key(identities, &name)?.filter(|key| is_holder(&key.public_key()));
+                let is_free = holder.is_none() || own.is_some() || keys.public_key(&name) == holder;
+                if is_free && given.insert(name.clone()) {
+                    names.own.extend(own.map(|key| (name.clone(), key)));
+                    names.registered.extend(holder.map(|_| name.clone()));
+                    names.of_nicks.insert(nick, name);
+                } else if attempt < ATTEMPTS_MAX {
+                    open.push((nick, attempt + 1));
+                } else {
+                    return Err(Failure::failed(format!(
+                        "there is no free name for `{nick}`: `{name}` is taken, too"
+                    )));
+                }
+            }
+        }
+        Ok(names)
+    }
+}
+
+/// The key that somebody at this terminal has for a name.
+fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, Failure> {
+    if !identities.path(name).exists() {
+        return Ok(None);
+    }
+    Ok(identities.key_if_any(Some(name))?.map(|(_, key)| key))
+}
+
+/// Whose a name is.
+async fn holder_of(client: &Client, name: &str) -> Result<Option<PublicKey>, Failure> {
+    match ask(client, &ChatQuestion::IdentityByName { name: name.into() }).await {
+        Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.key)),
+        Ok(_) => Err(misfit()),
+        Err(failure) if failure.is_rejection() => Ok(None),
+        Err(failure) => Err(failure),
+    }
+}

@@ -1,0 +1,138 @@
+//! What an import is about to do, and what it did.
+
+use super::logs::Logs;
+use super::names::Names;
+use super::run::Outcome;
+use crate::told::counted;
+use outvote_chat::import::ImportPlan;
+use outvote_chat::terminal::escape_name;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Names that a sentence lists at most.
+const NAMES_SHOWN: usize = 10;
+
+/// What an import is about to do.
+#[derive(Default)]
+pub(super) struct Summary {
+    room: String,
+    /// Who opens the room, if there is none.
+    pub(super) owner: Option<String>,
+    messages: u64,
+    nicks: usize,
+    new: u64,
+    events: u64,
+    unread: u64,
+    /// Nicks that somebody else has, with the names that stand for them.
+    renamed: BTreeMap<String, String>,
+    /// Names that are taken for good.
+    new_names: Vec<String>,
+}
+
+impl Summary {
+    /// What the logs hold.
+    pub(super) fn new(room: &str, logs: &Logs) -> Self {
+        let messages = || logs.messages.iter().flatten();
+        Self {
+            room: room.into(),
+            messages: messages().count() as u64,
+            nicks: messages().map(|message| &message.nick).collect::<BTreeSet<_>>().len(),
+            events: logs.events,
+            unread: logs.unread,
+            ..Self::default()
+        }
+    }
+
+    /// What of it is to be sent.
+    pub(super) fn add_plan(&mut self, plan: &ImportPlan, names: &Names) {
+        let renamed = names.of_nicks.iter().filter(|(nick, name)| nick != name);
+        self.renamed = renamed.map(|(nick, name)| (nick.clone(), name.clone())).collect();
+        self.new = plan.messages() as u64;
+        self.new_names = plan.new_nicks().to_vec();
+    }
+
+    /// What is about to happen, in words.
+    pub(super) fn plan(&self) -> String {
+        let room = &self.room;
+        let already = self.messages - self.new;
+        let mut lines = vec![format!(
+            "{} by {}: {} new in {room}, {already} already there",
+            counted(self.messages, "message"),
+            counted(self.nicks as u64, "nick"),
+            self.new
+        )];
+        if self.events + self.unread > 0 {
+            lines.push(format!(
+                "left out: {} that no person says (joins, notices, days), {} that could not be read",
+                counted(self.events, "line"),
+                self.unread
+            ));
+        }
+        if let Some(owner) = &self.owner {
+            lines.push(format!("{room} is a new room; it belongs to {}", escape_name(owner)));
+        }
+        if !self.renamed.is_empty() {
+            let pairs = self
+                .renamed
+                .iter()
+                .map(|(nick, name)| format!("{} is `{}`", escape_name(nick), escape_name(name)));
+            lines
+                .push(format!("names that others have here, and those that stand for them: {}", list(pairs)));
+        }
+        if !self.new_names.is_empty() {
+            let names = self.new_names.iter().map(|name| escape_name(name).into_owned());
+            lines.push(format!("names that are registered now, for good: {}", list(names)));
+        }
+        lines.join("\n")
+    }
+
+    /// Prints the result: of a trial without an outcome.
+    pub(super) fn print(&self, output: Output, run: Option<&Run>) -> Result<(), Failure> {
+        let nothing = Outcome::default();
+        let outcome = run.map_or(&nothing, |run| &run.outcome);
+        let refused: u64 = outcome.refused.values().sum();
+        let already = self.messages - self.new;
+        let result = json!({
+            "messages": self.messages, "committed": already + outcome.posted, "nicks": self.nicks, "rejected": refused,
+            "rejected_by_code": outcome.refused, "skipped_lines": self.unread, "envelopes": outcome.done,
+            "resumed": run.is_some_and(|run| run.resumed), "asked_again": outcome.asked_again,
+            "seconds": run.map_or(0.0, |run| run.seconds), "session": run.and_then(|run| run.session.as_ref()),
+            "dry_run": run.is_none(), "new": self.new, "posted": outcome.posted, "already_there": already, "events": self.events,
+            "renamed": self.renamed, "new_names": self.new_names,
+        });
+        output.print(&result, |_| {
+            let Some(run) = run else {
+                return format!("{}\nnothing was sent: this was a trial", self.plan());
+            };
+            let mut text = format!(
+                "{} posted in {}, {already} already there, {:.1} s",
+                counted(outcome.posted, "message"),
+                self.room,
+                run.seconds
+            );
+            for (code, count) in &outcome.refused {
+                text.push_str(&format!("\n  {count} rejected: {code}"));
+            }
+            text
+        })
+    }
+}
+
+/// An import that has run.
+#[derive(Default)]
+pub(super) struct Run {
+    pub(super) outcome: Outcome,
+    /// The key that ordered it, if there was anything to send.
+    pub(super) session: Option<String>,
+    /// Whether an earlier one had been interrupted.
+    pub(super) resumed: bool,
+    pub(super) seconds: f64,
+}
+
+fn list(items: impl ExactSizeIterator<Item = String>) -> String {
+    let more = items.len().saturating_sub(NAMES_SHOWN);
+    let shown = items.take(NAMES_SHOWN).collect::<Vec<_>>().join(", ");
+    if more == 0 { shown } else { format!("{shown} and {more} more") }
+}

@@ -1,0 +1,95 @@
+//! What stands in the room that is imported into.
+
+use crate::answers::misfit;
+use crate::export::all;
+use crate::reader::Reader;
+use crate::told::counted;
+use outvote_chat::import::Posted;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::view::{Item, MessageItem, Timeline};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+
+/// A room that is there.
+#[derive(Default)]
+pub(super) struct Found {
+    /// Its messages.
+    pub(super) posted: Posted,
+    /// Whether people have to be let in before they speak there.
+    pub(super) is_closed: bool,
+}
+
+/// The nicks would be refused there.
+pub(super) fn is_for_others(room: &str) -> Failure {
+    Failure::usage(format!(
+        "the room {} is for invited people, and each nick has to be let in: ask one of its owners or moderators to import this",
+        escape_name(room)
+    ))
+}
+
+/// The room with its messages; `None` if there is no such room yet. `imports` are the keys with
+/// which imports spoke, and until when.
+pub(super) async fn read(
+    reader: &Reader,
+    room: &str,
+    imports: &BTreeMap<PublicKey, u64>,
+) -> Result<Option<Found>, Failure> {
+    let mark = ReadMark { room: room.into(), next: u64::MAX };
+    let is_closed = match reader.ask(&ChatQuestion::Room { room: room.into() }).await {
+        Ok((ChatAnswer::Room { room }, _)) => room.access == Access::InviteOnly,
+        Ok(_) => return Err(misfit()),
+        Err(failure) if failure.is_rejection() => return Ok(None),
+        Err(failure) => return Err(failure),
+    };
+    if is_closed {
+        let role = match reader.ask(&ChatQuestion::Summary { mark }).await? {
+            (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
+            _ => None,
+        };
+        // The nicks would be refused line by line: better to say so before.
+        if role < Some(Role::Moderator) {
+            return Err(is_for_others(room));
+        }
+    }
+    let mut timeline = Timeline::default();
+    all(reader, room).await?.into_iter().for_each(|entry| timeline.take(entry));
+    let (mut posted, mut forgotten) = (Posted::default(), 0);
+    for item in timeline.items() {
+        let Item::Message(message) = item else { continue };
+        let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
+        let hidden = if message.is_deleted { words_of_hidden(reader, &message).await } else { None };
+        forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
+        // A log has the first text or the present one.
+        for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
+            match message.said_us {
+                Some(said_us) => posted.add_said(&message.author, text, said_us),
+                None => posted.add(&message.author, text, message.time_us, is_import),
+            }
+        }
+    }
+    if forgotten > 0 {
+        let count = counted(forgotten, "deleted message");
+        note(&format!(
+            "{count} of an earlier committee cannot be compared: a log that has one says it again"
+        ));
+    }
+    Ok(Some(Found { posted, is_closed }))
+}
+
+/// What a message said that was taken away, by its receipt: no import brings it back.
+async fn words_of_hidden(reader: &Reader, message: &MessageItem) -> Option<String> {
+    let client = &reader.client;
+    let receipt = client.receipt_at(reader.block(message.sequence)?, message.position).await.ok()?;
+    let verdict = receipt.verify(&client.committee().committee).ok()?;
+    match ChatOperation::decode(&verdict.payload) {
+        Ok(ChatOperation::Post { text, .. }) => Some(text),
+        Ok(ChatOperation::PostContent { content, .. }) => match Content::read(&content) {
+            Some(Content::Text { text, .. }) => Some(text),
+            _ => None,
+        },
+        _ => None,
+    }
+}

@@ -1,0 +1,193 @@
+//! Many envelopes in flight, in the files' order, until each has its outcome.
+
+use indicatif::ProgressBar;
+use outvote::{Client, ClientError, Committed, Finished, KeyPair, Nonce, Submission};
+use outvote_chat::ChatAnswer;
+use outvote_chat::import::Envelope;
+use outvote_client::Ticket;
+use outvote_command::failure::Failure;
+use outvote_command::output::{Output, note};
+use outvote_command::progress::bar;
+use outvote_command::stopping::Stop;
+use outvote_session::SubmitError;
+use outvote_types::{Answer, Domain, ResultKind, Sequence};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The pause before an envelope that was not taken is tried again.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+/// How often one envelope is asked for again before the import gives up; each time is a whole
+/// deadline.
+const ASK_AGAIN_MAX: u32 = 30;
+
+/// The code of a room that is there already.
+pub(super) const ROOM_EXISTS: &str = "room-exists";
+
+/// An import that is ready to run.
+pub(super) struct Import {
+    pub(super) client: Client,
+    pub(super) session: Arc<KeyPair>,
+    pub(super) domain: Domain,
+    /// Nonce `i` is always envelope `i - 1`.
+    pub(super) envelopes: Arc<Vec<Envelope>>,
+    pub(super) keys: Arc<BTreeMap<String, Arc<KeyPair>>>,
+    pub(super) in_flight: usize,
+}
+
+/// What came of a run.
+#[derive(Debug, Default)]
+pub(super) struct Outcome {
+    /// Envelopes whose outcome is known, from the first without a gap.
+    pub(super) done: u64,
+    /// Messages that were posted.
+    pub(super) posted: u64,
+    /// Operations that were refused, by code.
+    pub(super) refused: BTreeMap<String, u64>,
+    /// Outcomes that had to be asked for again after a deadline.
+    pub(super) asked_again: u64,
+    /// The latest block with any of it.
+    pub(super) reached: Sequence,
+}
+
+/// What one envelope came to.
+enum Fate {
+    Done(Committed),
+    /// Every operation was refused, with the first one's code.
+    Refused(Nonce, String),
+    /// It was not taken: another one must be started in its place.
+    NotTaken,
+}
+
+impl Import {
+    pub(super) async fn run(&self, output: Output) -> Result<Outcome, Failure> {
+        // One for all of it: Ctrl-C counts also while it is not waited for.
+        let mut stop = Stop::listen()?;
+        let mut outcome = Outcome::default();
+        let total = self.envelopes.iter().map(|envelope| envelope.operations.len() as u64).sum();
+        let bar = match output {
+            Output::Json => ProgressBar::hidden(),
+            Output::Text => bar(total, "{bar:40} {pos}/{len} {per_sec} {eta} left"),
+        };
+        let mut flying: VecDeque<Submission> = VecDeque::new();
+        let mut to_start = self.envelopes.len();
+        while to_start > 0 || !flying.is_empty() {
+            while to_start > 0 && flying.len() < self.in_flight && !self.waits_for_room(to_start, &flying) {
+                flying.push_back(self.start());
+                to_start -= 1;
+            }
+            let Some(submission) = flying.pop_front() else { break };
+            let fate = tokio::select! {
+                fate = self.settle(submission, &mut outcome) => fate?,
+                () = stop.told() => {
+                    return Err(Failure::failed("stopped; run the same command again to go on"));
+                }
+            };
+            match fate {
+                Fate::NotTaken => {
+                    to_start += 1;
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                    continue;
+                }
+                Fate::Done(committed) => count(&mut outcome, &committed),
+                Fate::Refused(_, code) if code == "already-registered" => {}
+                // A closed room is shown to its members alone. Nothing is said in it.
+                Fate::Refused(_, code) if code == ROOM_EXISTS => {
+                    bar.finish_and_clear();
+                    outcome.refused.insert(code, 1);
+                    return Ok(outcome);
+                }
+                Fate::Refused(nonce, code) => {
+                    *outcome.refused.entry(code).or_default() += self.operations_of(nonce);
+                }
+            }
+            // Outcomes are taken in the order of the nonces, so this is the first without a gap.
+            outcome.done += 1;
+            bar.set_position(self.operations_before(outcome.done));
+        }
+        bar.finish_and_clear();
+        Ok(outcome)
+    }
+
+    /// Whether the next of so many envelopes comes behind the one that opens the room, of which
+    /// nothing was heard yet.
+    fn waits_for_room(&self, to_start: usize, flying: &VecDeque<Submission>) -> bool {
+        let started = self.envelopes.len() - to_start;
+        !flying.is_empty() && self.envelopes[..started].last().is_some_and(Envelope::opens_room)
+    }
+
+    fn operations_before(&self, envelopes: u64) -> u64 {
+        let count = usize::try_from(envelopes).unwrap_or(usize::MAX);
+        self.envelopes.iter().take(count).map(|envelope| envelope.operations.len() as u64).sum()
+    }
+
+    fn operations_of(&self, nonce: Nonce) -> u64 {
+        let index = usize::try_from(nonce.0.saturating_sub(1)).unwrap_or(usize::MAX);
+        self.envelopes.get(index).map_or(0, |envelope| envelope.operations.len() as u64)
+    }
+
+    /// Starts the envelope of whichever nonce comes next.
+    fn start(&self) -> Submission {
+        let (session, domain) = (self.session.public_key(), self.domain);
+        let (envelopes, keys) = (Arc::clone(&self.envelopes), Arc::clone(&self.keys));
+        self.client.start_with(move |nonce| {
+            let index = usize::try_from(nonce.0.saturating_sub(1)).unwrap_or(usize::MAX);
+            let Some(envelope) = envelopes.get(index) else { return Vec::new() };
+            // An empty envelope is refused at once; it cannot come to that, since each nick got its
+            // key before.
+            envelope
+                .sign(&domain, &session, nonce, |nick| keys.get(nick).map(|pair| &**pair))
+                .unwrap_or_default()
+        })
+    }
+
+    /// Follows a submission to its end: a deadline that passed, as while leaders die, is no end.
+    async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, Failure> {
+        let mut finished = submission.finished().await;
+        for _ in 0..ASK_AGAIN_MAX {
+            let ticket = match finished {
+                Ok(Finished { outcome: outvote::Outcome::Committed(committed), .. }) => {
+                    return Ok(Fate::Done(committed));
+                }
+                Ok(Finished { ticket, outcome: outvote::Outcome::Rejected(rejected) }) => {
+                    return refusal(ticket, rejected.code, &rejected.reason);
+                }
+                Ok(Finished { ticket, outcome: outvote::Outcome::Pending }) => ticket,
+                Err(ClientError::Submit(SubmitError::WindowFull | SubmitError::NotReady)) => {
+                    return Ok(Fate::NotTaken);
+                }
+                Err(error) => return Err(error.into()),
+            };
+            outcome.asked_again += 1;
+            note("no outcome yet: asking again (the cluster may be changing its leader)");
+            finished = self.client.ask_again(ticket).await;
+        }
+        Err(Failure::pending("the cluster does not answer; run the same command again later to go on"))
+    }
+}
+
+/// Refused as a whole: by the application, which used up its nonce, or before it counted.
+fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, Failure> {
+    match code.as_str() {
+        "nonce-reused" | "too-far" | "invalid" => {
+            Err(Failure::failed(format!("envelope {} was refused ({code}): {reason}", ticket.nonce.0)))
+        }
+        _ => Ok(Fate::Refused(ticket.nonce, code)),
+    }
+}
+
+fn count(outcome: &mut Outcome, committed: &Committed) {
+    outcome.reached = outcome.reached.max(committed.sequence);
+    for result in &committed.results {
+        match (&result.answer, result.kind) {
+            // A message that stands, or a name.
+            (answer @ Answer::Done(_), ResultKind::Applied) => {
+                let is_post = matches!(ChatAnswer::parse(answer), Ok(ChatAnswer::Posted { .. }));
+                outcome.posted += u64::from(is_post);
+            }
+            (Answer::Refused { code, .. }, _) if code == "already-registered" => {}
+            (Answer::Refused { code, .. }, _) => *outcome.refused.entry(code.clone()).or_default() += 1,
+            (Answer::Done(_), _) => *outcome.refused.entry("not-applied".into()).or_default() += 1,
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! The session that orders an import, kept on disk until all of it is through.
+//!
+//! What an interrupted import had sent may still be agreed on later. Before a room is read again,
+//! the numbers of its session are used up: then nothing of it can come any more.
+
+use outvote::{Client, ClientError, KeyPair, Operation, Outcome};
+use outvote_chat::ChatQuestion;
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_types::Blob;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Requests of one session that may wait for an earlier one at most (`HOLD` of the protocol).
+const HELD_MAX: usize = 64;
+/// How often the outcome of one of them is asked for.
+const ASK_MAX: u32 = 10;
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Saved {
+    session_secret: String,
+    session_key: String,
+}
+
+/// The file with the session of an import that has not ended.
+pub(super) struct Unfinished {
+    path: PathBuf,
+    session: Option<Arc<KeyPair>>,
+}
+
+impl Unfinished {
+    /// Reads the file; no file is no such import.
+    pub(super) fn load(path: &Path) -> Result<Self, Failure> {
+        let session = files::read_secret(path)?.map(|text| {
+            let saved = serde_json::from_str(&text).map_err(|error| error.to_string());
+            saved.and_then(|saved: Saved| pair_of(&saved).ok_or_else(|| "its key is damaged".into())).map_err(|what: String| {
+                Failure::usage(format!(
+                    "{} is no record of an import: {what}; put it back from a copy. Without it, messages of an import that was \
+                     interrupted a moment ago could be posted twice",
+                    path.display()
+                ))
+            })
+        });
+        Ok(Self { path: path.into(), session: session.transpose()?.map(Arc::new) })
+    }
+
+    /// Whether an import was interrupted.
+    pub(super) const fn is_there(&self) -> bool {
+        self.session.is_some()
+    }
+
+    /// Waits until nothing of the interrupted import can come any more.
+    pub(super) async fn settle(&mut self, client: &Client, room: &str) -> Result<(), Failure> {
+        let Some(session) = self.session.clone() else { return Ok(()) };
+        let old = client.open(session, None).await?;
+        // A question changes nothing, and uses up a number.
+        let payload = Blob::new(ChatQuestion::Head { room: room.into() }.encode());
+        let question: Vec<_> =
+            payload.map(|payload| Operation { author: None, query: true, payload }).into_iter().collect();
+        for _ in 0..HELD_MAX {
+            let mut finished = old.start(question.clone()).finished().await?;
+            for _ in 0..ASK_MAX {
+                if finished.outcome != Outcome::Pending {
+                    break;
+                }
+                finished = old.ask_again(finished.ticket).await?;
+            }
+            if finished.outcome == Outcome::Pending {
+                return Err(ClientError::Deadline.into());
+            }
+        }
+        old.close();
+        self.end()
+    }
+
+    /// A new session, on disk before anything is sent with it.
+    pub(super) fn begin(&mut self) -> Result<Arc<KeyPair>, Failure> {
+        let pair =
+            KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+        let saved =
+            Saved { session_secret: hex::encode(&pair.seed()[..]), session_key: pair.public_key().to_hex() };
+        let text = serde_json::to_string(&saved).map_err(Failure::failed)?;
+        files::replace(&self.path, text.as_bytes())?;
+        let pair = Arc::new(pair);
+        self.session = Some(Arc::clone(&pair));
+        Ok(pair)
+    }
+
+    /// Every outcome is known.
+    pub(super) fn end(&mut self) -> Result<(), Failure> {
+        self.session = None;
+        std::fs::remove_file(&self.path).map_err(|error| files::cannot("remove", &self.path, &error))
+    }
+}
+
+/// The pair, if its public half fits.
+fn pair_of(saved: &Saved) -> Option<KeyPair> {
+    let mut seed = [0; 32];
+    hex::decode_to_slice(&saved.session_secret, &mut seed).ok()?;
+    let pair = KeyPair::from_seed(seed);
+    (pair.public_key().to_hex() == saved.session_key).then_some(pair)
+}

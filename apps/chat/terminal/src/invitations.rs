@@ -1,0 +1,184 @@
+//! Who is let into an invite-only room: somebody by name, or whoever has a link.
+
+use crate::answers::misfit;
+use crate::roles::duration;
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::{Args, value_parser};
+use outvote::KeyPair;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{
+    ChatAnswer, ChatOperation, ChatQuestion, Invitation, MAX_GUESTS, Opens, TicketState, TicketView,
+};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::{now_us, span};
+use outvote_types::{Digest, PublicKey, WallTime};
+use serde_json::json;
+use std::time::Duration;
+
+/// Lets somebody into an invite-only room, or makes a link that does.
+///
+/// Without a name it makes a link, which lets so many people in.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat invite plans ben\n         \
+    outvote chat invite plans --people 5 --for 7d --label 'For the hut'")]
+pub(super) struct Invite {
+    /// Which room.
+    room: String,
+    /// Whom: a registered name, or a public key in hexadecimal.
+    #[arg(value_name = "NAME|KEY")]
+    person: Option<String>,
+    /// For how many people a link is.
+    #[arg(long, value_name = "COUNT", default_value_t = 5, conflicts_with = "person",
+        value_parser = value_parser!(u16).range(1..=i64::from(MAX_GUESTS)))]
+    people: u16,
+    /// For how long it works: a number with m, h or d.
+    #[arg(long = "for", value_name = "TIME", default_value = "7d", conflicts_with = "person", value_parser = duration)]
+    time: Duration,
+    /// What it is for. Those who look after the room see it.
+    #[arg(long, value_name = "TEXT", default_value = "", conflicts_with = "person")]
+    label: String,
+    /// Where your friends reach the chat's page.
+    #[arg(long, value_name = "URL", conflicts_with = "person")]
+    page: Option<String>,
+}
+
+/// Lists the invitation links to a room.
+///
+/// Each stands there with its key, who came by it, and how long it still works. Moderators see all
+/// of them, others their own.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat invitations plans")]
+pub(super) struct Invitations {
+    /// Which room.
+    room: String,
+}
+
+/// Ends an invitation link.
+///
+/// Who came by it stays.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat withdraw https://chat.example.org/#0123...")]
+pub(super) struct Withdraw {
+    /// The link, or its key as `outvote chat invitations` lists it.
+    #[arg(value_name = "LINK|KEY")]
+    invitation: String,
+}
+
+impl Invite {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let Some(person) = &self.person else { return self.make_link(speaker).await };
+        let (member, room) = (speaker.key_of(person).await?, speaker.room(&self.room).await?);
+        let words = format!("{} may enter {}", escape_name(person), escape_name(&room));
+        speaker.tell(&ChatOperation::Invite { room, member }, words).await
+    }
+
+    async fn make_link(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let file = speaker.folder.committee()?;
+        let own = file.http.iter().find(|page| !page.is_empty()).map(|page| format!("http://{page}"));
+        let page = self.page.or(own).ok_or_else(|| {
+            Failure::usage("no replica here has a page: say --page URL, where your friends reach one")
+        })?;
+        let ticket =
+            KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+        let (room, key) = (speaker.room(&self.room).await?, ticket.public_key());
+        let until = Duration::from_micros(now_us()) + self.time;
+        let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
+        let opens = Opens::room(room.clone(), self.people);
+        let inviter = speaker.sender()?.key();
+        let invitation = Invitation { cluster: file.committee.cluster_id(), ticket, inviter };
+        let link = format!("{}/#{invitation}", page.trim_end_matches('/'));
+        let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
+        let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
+        let words = format!("{link}\nlets {people} into {}, for {left}", escape_name(&room));
+        let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
+        match speaker.tell(&operation, words).await {
+            // It is sent later, and the link's secret stands nowhere else.
+            Err(failure) if failure.is_pending() => {
+                let words = format!("{link}\nworks once that is agreed on");
+                Ok(Told { failure: Some(failure), ..Told::new(json!({"link": link}), words) })
+            }
+            told => {
+                let mut told = told?;
+                told.value["link"] = link.into();
+                Ok(told)
+            }
+        }
+    }
+}
+
+impl Invitations {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let room = speaker.room(&self.room).await?;
+        let question = ChatQuestion::Tickets { room };
+        let (ChatAnswer::Tickets { tickets }, _) = speaker.reader().await?.ask(&question).await? else {
+            return Err(misfit());
+        };
+        let mut lines: Vec<String> = tickets.iter().map(line).collect();
+        if lines.is_empty() {
+            lines.push(
+                "no invitation links that are shown to you: `outvote chat invite ROOM` makes one".into(),
+            );
+        }
+        Ok(Told::new(json!({"invitations": tickets}), lines.join("\n")))
+    }
+}
+
+fn line(ticket: &TicketView) -> String {
+    let label: &str = if ticket.label.is_empty() { "Link" } else { &ticket.label };
+    let names: Vec<_> = ticket.came.iter().map(|guest| escape_name(&guest.name)).collect();
+    let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
+    let state = match ticket.state {
+        TicketState::Open => format!("works for {} more", span(ticket.until_us.saturating_sub(now_us()))),
+        over => over.in_words().into(),
+    };
+    let (key, by) = (ticket.key.to_hex(), escape_name(&ticket.by.name));
+    let (label, came) = (escape_name(label), ticket.came.len());
+    format!("{label}, by {by}: {came} of {} came{names}, {state}  {key}", ticket.uses)
+}
+
+impl Withdraw {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let of_link = || Invitation::parse(&self.invitation).map(|invitation| invitation.ticket.public_key());
+        let key = PublicKey::from_hex(&self.invitation).or_else(of_link).ok_or_else(|| {
+            Failure::usage(
+                "that is neither a whole invitation link nor the key of one: `outvote chat invitations ROOM` lists them",
+            )
+        })?;
+        speaker.tell(&ChatOperation::Revoke { key }, "the link lets nobody in any more".into()).await
+    }
+}
+
+/// The invitation that a text is, if it is a link and not the name of a room.
+pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
+    let is_link = text.contains("://") || text.len() > outvote_chat::MAX_NAME_BYTES && !text.starts_with('@');
+    let whole = || {
+        Failure::usage(
+            "this invitation link is not whole: copy all of it, or ask whoever sent it for a new one",
+        )
+    };
+    is_link.then(|| Invitation::parse(text).ok_or_else(whole))
+}
+
+/// Comes in by a link.
+pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<Told, Failure> {
+    let folder = &speaker.folder;
+    let mut known = vec![folder.committee()?.committee.cluster_id()];
+    known.extend(folder.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
+    if !known.contains(&invitation.cluster) {
+        return Err(Failure::usage(format!(
+            "this invitation is for another chat than the one of {}: name the right folder with --home",
+            folder.path().display()
+        )));
+    }
+    let operation = ChatOperation::RedeemTicket {
+        name: speaker.sender()?.name().into(),
+        encryption_key: [0; 32],
+        previous: Digest::ZERO,
+    };
+    let (answer, sequence) = speaker.act_by(Some(&invitation.ticket), &operation).await?;
+    let ChatAnswer::TicketRedeemed { room, .. } = &answer else { return Err(misfit()) };
+    let mut told = Told::of(&answer, format!("you are in {}", escape_name(room)))?;
+    told.value["sequence"] = folder.origin().number_of(sequence).0.into();
+    Ok(told)
+}

@@ -1,0 +1,36 @@
+//! `outvote chat`: the group chat from a terminal.
+//!
+//! `commands` lists them, and most other files are one of them. `speaker` is who talks and over
+//! which links, `reader` asks under that name, and `told` is what a command answers. `typed` takes
+//! the same commands from the line that is written in `tui`.
+
+mod answers;
+mod commands;
+mod export;
+mod fetch;
+mod file;
+mod history;
+mod import;
+mod invitations;
+mod members;
+mod notify;
+mod reader;
+mod register;
+mod report;
+mod roles;
+mod room_notes;
+mod rooms;
+mod say;
+mod send;
+mod show;
+mod shown;
+mod speaker;
+mod tail;
+mod text;
+mod told;
+mod transcript;
+mod tui;
+mod typed;
+mod waited;
+
+pub use commands::Chat;

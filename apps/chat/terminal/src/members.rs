@@ -1,0 +1,127 @@
+//! Who is in a room, and who puts them out.
+
+use crate::answers::{ask, misfit};
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::Args;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::view::People;
+use outvote_chat::{
+    BannedPerson, ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MemberView, PersonInRoom, Role,
+};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::{now_us, span};
+use serde_json::json;
+
+/// Lists who is in a room, and who is banned from it.
+///
+/// Each stands there with the key. In a public room others may write, too.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat members lobby")]
+pub(super) struct Members {
+    /// Which room.
+    room: String,
+}
+
+/// Puts somebody out of a room that you look after.
+///
+/// They may come back if it is public: `outvote chat ban` keeps them out.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat remove plans ben")]
+pub(super) struct Remove {
+    #[command(flatten)]
+    somebody: PersonArgs,
+}
+
+/// Somebody in a room.
+#[derive(Debug, Args)]
+pub(super) struct PersonArgs {
+    /// Which room.
+    pub(super) room: String,
+    /// Whom: a registered name, or a public key in hexadecimal.
+    #[arg(value_name = "NAME|KEY")]
+    pub(super) person: String,
+}
+
+impl Members {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let room = speaker.room(&self.room).await?;
+        let (people, banned) = people(speaker, &room).await?;
+        let mut known = People::default();
+        people.iter().for_each(|one| known.note(one.key, &one.name));
+        banned.iter().for_each(|one| known.note(one.key, &one.name));
+        let mut lines: Vec<String> = people.iter().map(|one| line(one, &known)).collect();
+        if lines.is_empty() {
+            lines.push("there is no member yet".into());
+        }
+        lines.extend(banned.iter().map(|one| {
+            let left = span(one.until_us.saturating_sub(now_us()));
+            format!("{}, banned for {left} more  {}", known.shown(&one.key, &one.name), one.key.to_hex())
+        }));
+        Ok(Told::new(json!({"members": people, "banned": banned}), lines.join("\n")))
+    }
+}
+
+fn line(one: &PersonInRoom, known: &People) -> String {
+    let role = match one.role {
+        Role::Member => "",
+        Role::Moderator => ", moderator",
+        Role::Owner => ", owner",
+    };
+    let muted = match one.muted_until_us.saturating_sub(now_us()) {
+        0 => String::new(),
+        left => format!(", may not write for {} more", span(left)),
+    };
+    format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
+}
+
+/// Everybody in a room by key, and who is banned from it.
+pub(super) async fn people(
+    speaker: &Speaker,
+    room: &str,
+) -> Result<(Vec<PersonInRoom>, Vec<BannedPerson>), Failure> {
+    let reader = speaker.reader().await?;
+    let (mut found, mut out, mut after) = (Vec::new(), Vec::new(), None);
+    loop {
+        let question = ChatQuestion::People { room: room.into(), after, limit: MAX_PAGE };
+        after = match reader.ask(&question).await {
+            Ok((ChatAnswer::People { people, banned, next }, _)) => {
+                found.extend(people);
+                out.extend(banned);
+                next
+            }
+            // The first rules know no roles.
+            Err(failure) if failure.is_rejection() && !reader.has_second_rules().await? => {
+                let (room, reader) = (room.into(), reader.key());
+                let question = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
+                let (ChatAnswer::Members { members, next }, _) =
+                    ask(speaker.client().await?, &question).await?
+                else {
+                    return Err(misfit());
+                };
+                found.extend(members.into_iter().map(without_role));
+                next
+            }
+            answered => {
+                answered?;
+                return Err(misfit());
+            }
+        };
+        if after.is_none() {
+            return Ok((found, out));
+        }
+    }
+}
+
+fn without_role(MemberView { key, name, since_us }: MemberView) -> PersonInRoom {
+    PersonInRoom { key, name, role: Role::Member, since_us, muted_until_us: 0 }
+}
+
+impl Remove {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let PersonArgs { room, person } = self.somebody;
+        let (member, room) = (speaker.key_of(&person).await?, speaker.room(&room).await?);
+        let words = format!("{} is out of {}", escape_name(&person), escape_name(&room));
+        speaker.tell(&ChatOperation::Remove { room, member }, words).await
+    }
+}

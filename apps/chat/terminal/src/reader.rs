@@ -1,0 +1,131 @@
+//! Reads the chat under somebody's name: what is for members takes a member's signature.
+
+use crate::answers::{ask, misfit, parse};
+use outvote::{Answered, Client, KeyPair};
+use outvote_chat::{ChatAnswer, ChatError, ChatQuestion, Content, EntryView, MessageView};
+use outvote_command::failure::Failure;
+use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// How often a question is asked whose answer replicas could not agree on at once.
+const TRIES: usize = 20;
+/// How long to wait in between.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Somebody who reads, with a key or without.
+#[derive(Clone)]
+pub(super) struct Reader {
+    pub(super) client: Client,
+    keys: Option<Arc<KeyPair>>,
+    clients: Domain,
+    origin: Origin,
+}
+
+impl Reader {
+    pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
+        let clients = Domain::clients(&client.committee().committee.cluster_id());
+        Self { client, keys, clients, origin }
+    }
+
+    /// The block of this committee to which an entry's number belongs; none if an earlier committee
+    /// ordered it.
+    pub(super) const fn block(&self, number: u64) -> Option<Sequence> {
+        self.origin.block(Sequence(number))
+    }
+
+    pub(super) fn key(&self) -> Option<PublicKey> {
+        self.keys.as_ref().map(|keys| keys.public_key())
+    }
+
+    /// Asks a question; `f + 1` replicas gave the answer alike.
+    pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Failure> {
+        let Some(keys) = &self.keys else { return ask(&self.client, question).await };
+        let mut asked = wall();
+        for _ in 0..TRIES {
+            let signed = question.signed(&**keys, &self.clients, asked);
+            let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
+            let code = match ChatAnswer::parse(&answer) {
+                Err(ChatError::Refused { code, .. }) => code,
+                _ => return Ok((parse(&answer)?, sequence)),
+            };
+            match code.as_str() {
+                "ask-again" => tokio::time::sleep(PAUSE).await,
+                // This machine's clock is behind: the chat's own time does.
+                "question-outdated" => asked = self.time().await?,
+                // The first rules take a reader at their word.
+                "bad-operation" => break,
+                _ => return Ok((parse(&answer)?, sequence)),
+            }
+        }
+        ask(&self.client, question).await
+    }
+
+    async fn time(&self) -> Result<WallTime, Failure> {
+        match ask(&self.client, &ChatQuestion::Rules {}).await? {
+            (ChatAnswer::Rules { time_us, .. }, _) => Ok(WallTime(time_us)),
+            _ => Err(misfit()),
+        }
+    }
+
+    /// Which rules the chat has: until all members of a cluster are upgraded it has older ones. The
+    /// first ones do not know the question.
+    pub(super) async fn rules(&self) -> Result<u16, Failure> {
+        let answered = self.client.query(ChatQuestion::Rules {}.encode()).await?;
+        Ok(match ChatAnswer::parse(&answered.answer) {
+            Ok(ChatAnswer::Rules { version, .. }) => version,
+            _ => 1,
+        })
+    }
+
+    pub(super) async fn has_second_rules(&self) -> Result<bool, Failure> {
+        Ok(self.rules().await? > 1)
+    }
+
+    /// A page of entries, with `before` and `after` as in the question, the index that the next one
+    /// will get, and how far the state had come.
+    pub(super) async fn entries(
+        &self,
+        room: &str,
+        (before, after): (Option<u64>, Option<u64>),
+        limit: u32,
+    ) -> Result<(Vec<EntryView>, u64, Sequence), Failure> {
+        let question = ChatQuestion::Entries { room: room.into(), before, after, limit };
+        match self.ask(&question).await {
+            Ok((ChatAnswer::Entries { entries, next_index }, sequence)) => {
+                return Ok((entries, next_index, sequence));
+            }
+            Ok(_) => return Err(misfit()),
+            // The first rules do not know the question.
+            Err(failure) if failure.is_rejection() && !self.has_second_rules().await? => {}
+            Err(failure) => return Err(failure),
+        }
+        let question = ChatQuestion::History { room: room.into(), before, after, limit, reader: self.key() };
+        match ask(&self.client, &question).await? {
+            (ChatAnswer::History { messages, next_index }, sequence) => {
+                Ok((messages.into_iter().map(as_entry).collect(), next_index, sequence))
+            }
+            _ => Err(misfit()),
+        }
+    }
+}
+
+/// What the first rules know is plain texts.
+fn as_entry(message: MessageView) -> EntryView {
+    EntryView {
+        index: message.index,
+        sequence: message.sequence,
+        position: message.position,
+        author: message.author,
+        key: message.key,
+        time_us: message.time_us,
+        notify: Vec::new(),
+        content: Content::text(message.text).encode(),
+        hidden: message.deleted,
+    }
+}
+
+fn wall() -> WallTime {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    WallTime(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
+}

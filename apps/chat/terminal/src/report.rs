@@ -1,0 +1,78 @@
+//! `outvote chat report`: shows a message to those who look after its room.
+//!
+//! They read it in their direct rooms with the reporter. Nobody else sees it, and replicas need no
+//! rule for it.
+
+use crate::answers::misfit;
+use crate::say::{MessageArgs, open_direct};
+use crate::speaker::Speaker;
+use crate::told::Told;
+use crate::{shown, text};
+use clap::Args;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::view::Timeline;
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, PersonName, ReadMark, Reported};
+use outvote_command::failure::Failure;
+use outvote_types::{Blob, BoundedVec};
+use serde_json::json;
+
+/// Characters of the reported text that the report repeats.
+const QUOTED: usize = 200;
+
+/// Shows a message to those who look after its room.
+///
+/// They read it in their direct rooms with you.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat report lobby 12 'sells watches'")]
+pub(super) struct Report {
+    #[command(flatten)]
+    about: MessageArgs,
+    /// What is wrong with it.
+    text: Option<String>,
+}
+
+impl Report {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room: typed, message: index } = self.about;
+        let why = self.text.as_deref().map(text::read).transpose()?;
+        let (reader, room) = (speaker.reader().await?, speaker.room(&typed).await?);
+        let mut timeline = Timeline::default();
+        timeline.take(shown::message(&reader, &room, index).await?);
+        let Some(message) = shown::messages(&timeline, &room, 1).pop() else { return Err(misfit()) };
+        let staff = staff(speaker, &room).await?;
+        if staff.is_empty() {
+            return Err(Failure::usage(format!(
+                "nobody else looks after {}: there is no owner and no moderator but you",
+                escape_name(&typed)
+            )));
+        }
+        let said: String = message.in_words().chars().take(QUOTED).collect();
+        let author = escape_name(&message.author);
+        let mut words =
+            format!("reports message {index} of {}, by {author}: \"{said}\"", escape_name(&typed));
+        if let Some(why) = why {
+            words.push_str(&format!("\n{why}"));
+        }
+        let content = Reported { room, index }.content(words);
+        for person in &staff {
+            let room = open_direct(speaker, person.key).await?;
+            let content =
+                Blob::new(content.clone()).ok_or_else(|| Failure::usage("say it in fewer words"))?;
+            let notify = BoundedVec::truncated(vec![person.key]);
+            speaker.act(&ChatOperation::PostContent { room, notify, content }).await?;
+        }
+        let names: Vec<_> = staff.iter().map(|person| escape_name(&person.name)).collect();
+        let words = format!("{} can see your report, in the direct room with you", names.join(" and "));
+        Ok(Told::new(json!({"told": staff}), words))
+    }
+}
+
+/// The owners and moderators of a room, but for the speaker.
+async fn staff(speaker: &Speaker, room: &str) -> Result<Vec<PersonName>, Failure> {
+    let (reader, me) = (speaker.reader().await?, speaker.sender()?.key());
+    let mark = ReadMark { room: room.into(), next: u64::MAX };
+    let (ChatAnswer::Summary { summary }, _) = reader.ask(&ChatQuestion::Summary { mark }).await? else {
+        return Err(misfit());
+    };
+    Ok(summary.moderators.into_iter().chain(summary.owners).filter(|person| person.key != me).collect())
+}

@@ -1,0 +1,136 @@
+//! Who may do what in a room, and who may not for a time.
+
+use crate::members::PersonArgs;
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::{Args, ValueEnum};
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{ChatOperation, Restriction};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::now_us;
+use outvote_types::WallTime;
+use std::time::Duration;
+
+/// Makes somebody an owner, a moderator or a member of a room.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat role plans ben moderator\n\
+    Moderators invite, delete, mute, remove and ban. Owners do that with moderators, too, and give roles. A room can have several owners.")]
+pub(super) struct Role {
+    #[command(flatten)]
+    somebody: PersonArgs,
+    /// What they are from now on.
+    role: Rank,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Rank {
+    Member,
+    Moderator,
+    Owner,
+}
+
+/// Keeps somebody from writing in a room for a time.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat mute plans ben --for 2h")]
+pub(super) struct Mute {
+    #[command(flatten)]
+    limit: Limit,
+}
+
+/// Puts somebody out of a room, and keeps them out for a time.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat ban plans ben --for 7d")]
+pub(super) struct Ban {
+    #[command(flatten)]
+    limit: Limit,
+}
+
+#[derive(Debug, Args)]
+struct Limit {
+    #[command(flatten)]
+    somebody: PersonArgs,
+    /// For how long: a number with m, h or d.
+    #[arg(long = "for", value_name = "TIME", default_value = "1d", value_parser = duration)]
+    time: Duration,
+    /// Ends it now.
+    #[arg(long)]
+    off: bool,
+}
+
+/// Asks for a room whose owners are gone.
+///
+/// They did nothing for 30 days. The member with the best right who asks within a week gets it.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat claim plans")]
+pub(super) struct Claim {
+    /// Which room.
+    room: String,
+}
+
+pub(super) fn duration(text: &str) -> Result<Duration, String> {
+    let bad = || format!("`{text}` is no time: take a number with m, h or d, such as 30m, 2h or 7d");
+    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(bad)?;
+    let seconds = match unit {
+        "m" => 60,
+        "h" => 3600,
+        "d" => 24 * 3600,
+        _ => return Err(bad()),
+    };
+    let number: u64 = number.parse().map_err(|_| bad())?;
+    let seconds = number.checked_mul(seconds).filter(|seconds| (1..=3_200_000_000).contains(seconds));
+    seconds.map(Duration::from_secs).ok_or_else(bad)
+}
+
+impl Role {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let PersonArgs { room, person: name } = self.somebody;
+        let (role, word) = match self.role {
+            Rank::Member => (outvote_chat::Role::Member, "a member"),
+            Rank::Moderator => (outvote_chat::Role::Moderator, "a moderator"),
+            Rank::Owner => (outvote_chat::Role::Owner, "an owner"),
+        };
+        let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
+        let (person, room) = (speaker.key_of(&name).await?, speaker.room(&room).await?);
+        speaker.tell(&ChatOperation::SetRole { room, person, role }, words).await
+    }
+}
+
+impl Limit {
+    async fn run(self, what: Restriction, speaker: &Speaker) -> Result<Told, Failure> {
+        let PersonArgs { room, person: name } = self.somebody;
+        let until = Duration::from_micros(now_us()) + self.time;
+        let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
+        let (who, place) = (escape_name(&name), escape_name(&room));
+        let words = match (what, self.off) {
+            (Restriction::Mute, false) => format!("{who} may only read in {place} for now"),
+            (Restriction::Mute, true) => format!("{who} may write in {place} again"),
+            (Restriction::Ban, false) => format!("{who} is banned from {place} for now"),
+            (Restriction::Ban, true) => format!("{who} may come back to {place}"),
+        };
+        let (person, room) = (speaker.key_of(&name).await?, speaker.room(&room).await?);
+        speaker.tell(&ChatOperation::Restrict { room, person, what, until: WallTime(until) }, words).await
+    }
+}
+
+impl Mute {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        self.limit.run(Restriction::Mute, speaker).await
+    }
+}
+
+impl Ban {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        self.limit.run(Restriction::Ban, speaker).await
+    }
+}
+
+impl Claim {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let words = format!(
+            "you asked for {}: ask again in a week, and it belongs to the member with the best right who asked",
+            escape_name(&self.room)
+        );
+        let room = speaker.room(&self.room).await?;
+        speaker.tell(&ChatOperation::ClaimRoom { room }, words).await
+    }
+}

@@ -1,0 +1,241 @@
+//! `outvote chat rooms`, and what opens rooms, enters them and leaves them.
+
+use crate::answers::misfit;
+use crate::invitations;
+use crate::reader::Reader;
+use crate::speaker::Speaker;
+use crate::told::{Told, counted};
+use clap::Args;
+use outvote_chat::terminal::{escape, escape_name};
+use outvote_chat::view::{People, RoomList};
+use outvote_chat::{
+    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_MARKS, MAX_PAGE, ReadMark, RoomSummary,
+    RoomView,
+};
+use outvote_command::failure::Failure;
+use outvote_types::BoundedVec;
+use serde_json::{Value, json};
+
+/// Characters of a room's latest message that are listed at most.
+const LATEST_CHARACTERS: usize = 40;
+
+/// Lists the rooms, that with the latest message first.
+///
+/// These are the public ones, the invite-only ones you are in, and your direct ones.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat rooms")]
+pub(super) struct Rooms {}
+
+/// Opens a room.
+///
+/// If it is open already and yours, nothing is left to do.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat create plans --invite-only")]
+pub(super) struct Create {
+    /// Its name.
+    room: String,
+    /// Only whom you invite may read and write there. It is no secret from the machines: the
+    /// operator of each replica can read it.
+    #[arg(long)]
+    invite_only: bool,
+}
+
+/// Enters a public room's list of members, or a closed room by a link.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Example: outvote chat join lobby\n         outvote chat join 'https://chat.example.org/#0123...'"
+)]
+pub(super) struct Join {
+    /// Which room, or the whole link.
+    room: String,
+}
+
+/// Leaves a room.
+///
+/// The last owner makes somebody else one first (`outvote chat role`).
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat leave lobby")]
+pub(super) struct Leave {
+    /// Which room.
+    room: String,
+}
+
+impl Rooms {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (reader, marks) = (speaker.reader().await?, speaker.read_marks()?);
+        let (listed, own) = (listed(&reader).await?, own(&reader, &marks).await?);
+        let value = json!({"rooms": in_json(&listed, &own)?});
+        let mut rooms = RoomList::new(reader.key().unwrap_or_default(), marks);
+        rooms.replace(joined(listed, own));
+        Ok(Told::new(value, in_words(&rooms.rooms())))
+    }
+}
+
+/// All rooms that this reader may see, each as the reader finds it in a list.
+pub(super) async fn all(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
+    Ok(joined(listed(reader).await?, own(reader, marks).await?))
+}
+
+/// The rooms that have a name, by name.
+async fn listed(reader: &Reader) -> Result<Vec<RoomView>, Failure> {
+    let (mut found, mut after) = (Vec::new(), None);
+    loop {
+        let question = ChatQuestion::Rooms { as_key: reader.key(), after, limit: MAX_PAGE };
+        let (ChatAnswer::Rooms { rooms, next }, _) = reader.ask(&question).await? else {
+            return Err(misfit());
+        };
+        found.extend(rooms);
+        if next.is_none() {
+            return Ok(found);
+        }
+        after = next;
+    }
+}
+
+/// The rooms that the reader is in, with what was not read there; none under the first rules.
+async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
+    if reader.key().is_none() {
+        return Ok(Vec::new());
+    }
+    let rooms = counted_from(reader, marks).await?;
+    let is_new = |room: &&RoomSummary| marks.iter().all(|mark| mark.room != room.room);
+    let new: Vec<ReadMark> =
+        rooms.iter().filter(is_new).map(|room| ReadMark { room: room.room.clone(), next: 0 }).collect();
+    // Who reads here for the first time has nothing to catch up with.
+    if marks.is_empty() || new.is_empty() {
+        return Ok(rooms);
+    }
+    counted_from(reader, &[&new, marks].concat()).await
+}
+
+/// The reader's rooms. What stands behind these marks was not read.
+async fn counted_from(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
+    let seen = BoundedVec::truncated(marks.iter().take(MAX_MARKS).cloned().collect());
+    match reader.ask(&ChatQuestion::MyRooms { seen, limit: MAX_PAGE }).await {
+        Ok((ChatAnswer::MyRooms { rooms, .. }, _)) => Ok(rooms),
+        Ok(_) => Err(misfit()),
+        Err(failure) if failure.is_rejection() => Ok(Vec::new()),
+        Err(failure) => Err(failure),
+    }
+}
+
+fn joined(listed: Vec<RoomView>, mut own: Vec<RoomSummary>) -> Vec<RoomSummary> {
+    let others = listed.into_iter().filter(|view| own.iter().all(|room| room.room != view.room));
+    let others: Vec<RoomSummary> = others.map(Into::into).collect();
+    own.extend(others);
+    own
+}
+
+/// Rooms by name, with the fields that they always had, then the direct ones.
+fn in_json(listed: &[RoomView], own: &[RoomSummary]) -> Result<Vec<Value>, Failure> {
+    let mut rooms = Vec::new();
+    for view in listed {
+        let mut room = serde_json::to_value(view).map_err(Failure::failed)?;
+        if let (Some(own), Some(fields)) =
+            (own.iter().find(|own| own.room == view.room), room.as_object_mut())
+            && let Value::Object(more) = serde_json::to_value(own).map_err(Failure::failed)?
+        {
+            fields.extend(more);
+        }
+        rooms.push(room);
+    }
+    let direct = own.iter().filter(|room| room.direct.is_some());
+    rooms.extend(direct.map(serde_json::to_value).collect::<Result<Vec<_>, _>>().map_err(Failure::failed)?);
+    Ok(rooms)
+}
+
+/// What people call a room: a direct one is `@` and the other one's name. Strangers may call one of
+/// theirs so.
+pub(super) fn title(room: &RoomSummary, people: &People) -> String {
+    match &room.direct {
+        Some(person) => format!("@{}", people.shown(&person.key, &person.name)),
+        None if room.room.starts_with('@') => format!("{} (room)", escape_name(&room.room)),
+        None => escape_name(&room.room).into_owned(),
+    }
+}
+
+fn in_words(rooms: &[&RoomSummary]) -> String {
+    if rooms.is_empty() {
+        return "no rooms yet: `outvote chat create ROOM` opens one".into();
+    }
+    let mut people = People::default();
+    rooms.iter().for_each(|room| people.note_room(room));
+    let mut lines: Vec<String> = rooms.iter().map(|room| line(room, &people)).collect();
+    if let [lobby] = rooms
+        && lobby.members == 0
+    {
+        lines.push("this one is there from the beginning; `outvote chat create ROOM` opens another".into());
+    }
+    lines.join("\n")
+}
+
+fn line(room: &RoomSummary, people: &People) -> String {
+    let new = match (room.unread, room.mentions) {
+        (0, _) => String::new(),
+        (unread, 0) => format!("{unread} new, "),
+        (unread, mentions) => format!("{unread} new, {mentions} to you, "),
+    };
+    let (title, latest) = (title(room, people), latest(room, people));
+    if room.direct.is_some() {
+        return format!("{title}  ({new}direct){latest}");
+    }
+    let access = if room.access == Access::InviteOnly { "invite-only" } else { "public" };
+    let owners: Vec<_> = room.owners.iter().map(|owner| people.shown(&owner.key, &owner.name)).collect();
+    let owner = if owners.is_empty() { "nobody yet".into() } else { owners.join(" and ") };
+    format!("{title}  ({new}{access}, {}, owner {owner}){latest}", counted(room.members, "member"))
+}
+
+/// The beginning of the latest message, and who wrote it.
+fn latest(room: &RoomSummary, people: &People) -> String {
+    let Some(entry) = &room.latest else { return String::new() };
+    let text = Content::as_text(&entry.content);
+    let line = text.lines().next().unwrap_or_default();
+    let shown: String = line.chars().take(LATEST_CHARACTERS).collect();
+    let rest = if shown.len() < text.len() { "..." } else { "" };
+    format!("  {}: {}{rest}", people.shown(&entry.key, &entry.author), escape(&shown))
+}
+
+impl Create {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let access = if self.invite_only { Access::InviteOnly } else { Access::Public };
+        let room = speaker.room_called(&self.room).await?;
+        let operation = ChatOperation::CreateRoom { room: room.clone(), access };
+        let opened = speaker.tell(&operation, format!("the room {} is open", escape_name(&room))).await;
+        // A person who says it again wants the room, and has it.
+        if opened.as_ref().is_err_and(Failure::is_rejection)
+            && is_done(speaker, &room, access).await.unwrap_or(false)
+        {
+            let words = format!("the room {} is open already, and yours", escape_name(&room));
+            return Ok(Told::new(json!({"kind": "room-created", "room": room}), words));
+        }
+        opened
+    }
+}
+
+/// Whether there is such a room, and it is the speaker's.
+async fn is_done(speaker: &Speaker, room: &str, access: Access) -> Result<bool, Failure> {
+    let reader = speaker.reader().await?;
+    let (ChatAnswer::Room { room }, _) = reader.ask(&ChatQuestion::Room { room: room.into() }).await? else {
+        return Err(misfit());
+    };
+    Ok(room.access == access && reader.key() == Some(room.owner))
+}
+
+impl Join {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        if let Some(invitation) = invitations::read(&self.room) {
+            return invitations::redeem(speaker, invitation?).await;
+        }
+        let room = speaker.room(&self.room).await?;
+        let words = format!("you are in {}", escape_name(&room));
+        speaker.tell(&ChatOperation::Join { room }, words).await
+    }
+}
+
+impl Leave {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let room = speaker.room(&self.room).await?;
+        let words = format!("you left {}", escape_name(&room));
+        speaker.tell(&ChatOperation::Leave { room }, words).await
+    }
+}

@@ -1,0 +1,231 @@
+//! What can be said besides a plain message: answers, signs, another text, nothing any more.
+
+use crate::answers::misfit;
+use crate::speaker::Speaker;
+use crate::told::Told;
+use crate::{shown, text};
+use clap::Args;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::view::MAX_SYMBOL_BYTES;
+use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView};
+use outvote_command::failure::{Failure, USAGE};
+use outvote_types::{Blob, BoundedVec};
+use serde_json::json;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Earlier messages that `chat direct` shows.
+const DIRECT_SHOWN: u64 = 20;
+
+/// A message that stands in a room.
+#[derive(Debug, Args)]
+pub(super) struct MessageArgs {
+    /// Where: a room, or @NAME for your direct room with somebody.
+    pub(super) room: String,
+    /// Which message: its number, as `chat history` shows it.
+    #[arg(value_parser = number)]
+    pub(super) message: u64,
+}
+
+/// The number of a message, as it is shown: `#12`, or `12`.
+fn number(text: &str) -> Result<u64, String> {
+    let number = text.strip_prefix('#').unwrap_or(text).parse();
+    number.map_err(|_| "a message is named by its number, as `outvote chat history ROOM` shows it".into())
+}
+
+/// What clients show as a sign.
+fn sign(text: &str) -> Result<String, String> {
+    let is_sign = (1..=MAX_SYMBOL_BYTES).contains(&text.len()) && !text.contains(char::is_whitespace);
+    let sign = is_sign.then(|| text.into());
+    sign.ok_or_else(|| "a sign is one picture or a short word; `outvote chat reply` says more".into())
+}
+
+/// Answers a message.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat reply lobby 12 'so do I'")]
+pub(super) struct Reply {
+    #[command(flatten)]
+    to: MessageArgs,
+    /// What.
+    text: String,
+}
+
+/// Puts a sign under a message, or takes it away.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat react lobby 12 👍")]
+pub(super) struct React {
+    #[command(flatten)]
+    to: MessageArgs,
+    /// Which sign.
+    #[arg(value_parser = sign)]
+    sign: String,
+    /// Takes it away again.
+    #[arg(long)]
+    off: bool,
+}
+
+/// Gives a message of yours another text, within a day.
+///
+/// The first one can still be seen (`outvote chat show`).
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat edit lobby 12 'good evening'")]
+pub(super) struct Edit {
+    #[command(flatten)]
+    old: MessageArgs,
+    /// Its text from now on.
+    text: String,
+}
+
+/// Deletes a message of yours, or anybody's where you are a moderator.
+///
+/// Copies that others made stay theirs.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat delete lobby 12")]
+pub(super) struct Delete {
+    #[command(flatten)]
+    old: MessageArgs,
+}
+
+/// Talks to somebody alone.
+///
+/// It opens your direct room with them, and says something there or shows what was said. With
+/// yourself it is a notebook.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat direct ben 'lunch?'\n\
+    All other commands know the same room as @ben.")]
+pub(super) struct Direct {
+    /// With whom.
+    #[arg(value_name = "NAME")]
+    person: String,
+    /// What to say; without it the latest messages are shown.
+    text: Option<String>,
+}
+
+/// How long it is looked for whom a text names, or which message it is about. Without an answer it
+/// is said all the same.
+const NAMING_PATIENCE: Duration = Duration::from_secs(6);
+
+/// Posts this content in a room, and gives the answer.
+pub(super) async fn post(speaker: &Speaker, room: &str, content: &Content) -> Result<ChatAnswer, Failure> {
+    Ok(speaker.act(&posting(speaker, room.into(), content).await?).await?.0)
+}
+
+/// What posts this content. Those whom it names as @NAME hear of it.
+pub(super) async fn posting(
+    speaker: &Speaker,
+    room: String,
+    content: &Content,
+) -> Result<ChatOperation, Failure> {
+    let text = match content {
+        Content::Text { text, .. } | Content::Edit { text, .. } => text,
+        Content::File(file) => &file.text,
+        _ => "",
+    };
+    let named = timeout(NAMING_PATIENCE, speaker.named_in(text)).await.unwrap_or_else(|_| Ok(Vec::new()));
+    let notify = BoundedVec::truncated(named.unwrap_or_default());
+    let content =
+        Blob::new(content.encode()).ok_or_else(|| Failure::usage("this is too long: send it in parts"))?;
+    Ok(ChatOperation::PostContent { room, notify, content })
+}
+
+/// What says a plain text: also to a chat of the first rules, which know no mentions.
+pub(super) async fn saying(speaker: &Speaker, room: String, text: String) -> ChatOperation {
+    let posting = posting(speaker, room.clone(), &Content::text(text.clone())).await;
+    let names_somebody =
+        matches!(&posting, Ok(ChatOperation::PostContent { notify, .. }) if !notify.is_empty());
+    match posting {
+        Ok(posting) if names_somebody && speaker.has_second_rules().await => posting,
+        _ => ChatOperation::Post { room, text },
+    }
+}
+
+/// The message about which something is to be said, if the replicas can tell: what is said while
+/// none is reached is kept all the same.
+async fn subject(speaker: &Speaker, room: &str, index: u64) -> Result<Option<EntryView>, Failure> {
+    let looking = async { shown::message(&speaker.reader().await?, room, index).await };
+    match timeout(NAMING_PATIENCE, looking).await {
+        Ok(Ok(message)) => Ok(Some(message)),
+        Ok(Err(failure)) if failure.is_rejection() || failure.code() == USAGE => Err(failure),
+        _ => Ok(None),
+    }
+}
+
+impl Reply {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room: typed, message } = self.to;
+        let (room, text) = (speaker.room(&typed).await?, text::read(&self.text)?);
+        let answered = subject(speaker, &room, message).await?;
+        let content = Content::Text { text, reply: Some(message), said: None };
+        let answer = post(speaker, &room, &content).await?;
+        let whom = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
+        let whom = whom.unwrap_or_default();
+        Told::of(&answer, format!("agreed: your answer{whom} stands in {}", escape_name(&typed)))
+    }
+}
+
+impl React {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room, message: index } = self.to;
+        let room = speaker.room(&room).await?;
+        subject(speaker, &room, index).await?;
+        let content = Content::Reaction { index, symbol: self.sign, is_on: !self.off };
+        let answer = post(speaker, &room, &content).await?;
+        let what = if self.off { "your sign is gone from" } else { "your sign stands under" };
+        Told::of(&answer, format!("agreed: {what} message {index}"))
+    }
+}
+
+impl Edit {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room, message: index } = self.old;
+        let (room, text) = (speaker.room(&room).await?, text::read(&self.text)?);
+        // Clients pass over an edit of somebody else's message: it would stand for nothing.
+        if let Some(entry) = subject(speaker, &room, index).await?
+            && entry.key != speaker.sender()?.key()
+        {
+            let whose = escape_name(&entry.author).into_owned();
+            return Err(Failure::usage(format!("message {index} is {whose}'s: only its author can edit it")));
+        }
+        let answer = post(speaker, &room, &Content::Edit { index, text }).await?;
+        Told::of(&answer, format!("agreed: message {index} has its new text"))
+    }
+}
+
+impl Delete {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room, message: index } = self.old;
+        let room = speaker.room(&room).await?;
+        let (answer, _) = speaker.act(&ChatOperation::HideMessage { room, index }).await?;
+        Told::of(&answer, format!("agreed: message {index} is deleted"))
+    }
+}
+
+/// Opens the speaker's direct room with somebody, if it is not open, and gives its name.
+pub(super) async fn open_direct(
+    speaker: &Speaker,
+    person: outvote_types::PublicKey,
+) -> Result<String, Failure> {
+    match speaker.act(&ChatOperation::OpenDirect { person }).await?.0 {
+        ChatAnswer::DirectOpened { room, .. } => Ok(room),
+        _ => Err(misfit()),
+    }
+}
+
+impl Direct {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let text = self.text.as_deref().map(text::read).transpose()?;
+        let room = open_direct(speaker, speaker.key_of(&self.person).await?).await?;
+        if let Some(text) = text {
+            let answer = post(speaker, &room, &Content::text(text)).await?;
+            return Told::of(&answer, format!("agreed: {} can read it", escape_name(&self.person)));
+        }
+        let timeline = shown::latest(&speaker.reader().await?, &room, None, DIRECT_SHOWN).await?.0;
+        let messages = shown::messages(&timeline, &room, DIRECT_SHOWN);
+        let words = if messages.is_empty() {
+            format!("nothing was said yet: `outvote chat direct {} TEXT`", self.person)
+        } else {
+            shown::in_words(&messages)
+        };
+        Ok(Told::new(json!({"room": room, "messages": messages}), words))
+    }
+}

@@ -1,0 +1,125 @@
+//! `outvote chat send`: one message, with a file and a receipt if wanted.
+
+use crate::answers::{misfit, parse};
+use crate::speaker::Speaker;
+use crate::told::Told;
+use crate::{file, say, text, waited};
+use clap::Args;
+use outvote::Outcome;
+use outvote_chat::ChatAnswer;
+use outvote_chat::terminal::escape_name;
+use outvote_command::connection::settled;
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::output::note;
+use serde_json::json;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// Says something in a room, or sends a file or picture.
+///
+/// Who is named as @NAME hears of it. Without a room, it sends what still waits for an agreement.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat send lobby 'good morning' --receipt morning.json\n         \
+    outvote chat send @ben 'our cat' --file cat.jpg\n         \
+    make 2>&1 | tail | outvote chat send builds -")]
+pub(super) struct Send {
+    /// Where: a room, or @NAME for your direct room with somebody.
+    room: Option<String>,
+    /// What: any text in quotes, also one that begins with a dash. `-` takes it from standard
+    /// input.
+    text: Option<String>,
+    /// What somebody wrote behind it, who forgot the quotes.
+    #[arg(hide = true)]
+    more: Vec<String>,
+    /// Sends this file or picture, of 1 MiB at most; the text goes with it.
+    #[arg(long, value_name = "PATH")]
+    file: Option<PathBuf>,
+    /// Keeps the receipt in this file: a proof for anybody that the message stands where it stands.
+    #[arg(long, value_name = "FILE")]
+    receipt: Option<PathBuf>,
+}
+
+impl Send {
+    pub(super) async fn run(mut self, speaker: &Speaker) -> Result<Told, Failure> {
+        let Some(typed) = self.room.take() else { return push(speaker).await };
+        let text = self.text()?;
+        let sender = speaker.sender()?;
+        let room = speaker.room_to_write(&typed).await?;
+        let operation = match &self.file {
+            Some(path) => file::store(speaker, &room, path, text).await?,
+            None => say::saying(speaker, room.clone(), text).await,
+        };
+        let said = sender.say(operation.encode()).await;
+        if let (Err(failure), Some(file)) = (&said, &self.receipt)
+            && failure.is_pending()
+        {
+            note(&format!(
+                "no receipt is in {} yet: what sends the message says how to get it",
+                file.display()
+            ));
+        }
+        let (ticket, committed) = settled(said?)?;
+        let answer = parse(committed.answer().ok_or_else(misfit)?)?;
+        let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
+            return Err(misfit());
+        };
+        // A direct room is named after the other one.
+        let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
+        let mut words = format!("agreed: message {index} of {shown} (block {sequence})");
+        if let Some(file) = &self.receipt {
+            // Replicas hand out what closed rooms say to few.
+            let said = vec![operation.encode()];
+            let kept = match sender.links().await?.receipt_knowing(ticket, 0, said).await {
+                Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
+                Err(error) => Err(error.into()),
+            };
+            // A person who takes it for a message that was not sent says it twice.
+            kept.map_err(|why| {
+                Failure::failed(format!(
+                    "the message stands, and only its receipt is missing: {why}. \
+                     `outvote receipt get {sequence} {position} -o FILE` fetches it"
+                ))
+            })?;
+            words.push_str(&format!("; the receipt is in {}", file.display()));
+        }
+        Told::of(&answer, words)
+    }
+
+    /// What is to be said; with a file that may be nothing.
+    fn text(&mut self) -> Result<String, Failure> {
+        match (self.text.take(), self.more.is_empty()) {
+            (Some(text), true) => text::read(&text),
+            (None, _) if self.file.is_some() => Ok(String::new()),
+            (None, _) => Err(Failure::usage(
+                "what is to be said? Give the text behind the room, in quotes, or `-` to take it from standard input",
+            )),
+            (Some(_), false) => Err(Failure::usage(
+                "the text is more than one word, so it needs quotes: outvote chat send ROOM 'all of it'",
+            )),
+        }
+    }
+}
+
+/// Sends what waits, and says what came of it.
+async fn push(speaker: &Speaker) -> Result<Told, Failure> {
+    let heard: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
+    let hears = Arc::clone(&heard);
+    let hearer = move |operation: &[u8], outcome: Option<&Outcome>| {
+        let is_rejected = matches!(outcome, Some(Outcome::Rejected(_)));
+        let mut heard = hears.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.push((is_rejected, waited::in_words(operation, outcome)));
+    };
+    let pushed = speaker.sender_telling(Box::new(hearer))?.push().await;
+    let heard = std::mem::take(&mut *heard.lock().unwrap_or_else(PoisonError::into_inner));
+    let (rejected, lines): (Vec<bool>, Vec<String>) = heard.into_iter().unzip();
+    if lines.is_empty() && pushed.is_ok() {
+        return Err(Failure::usage(
+            "nothing waits to be sent. To say something, name the room and the text: outvote chat send ROOM 'TEXT'",
+        ));
+    }
+    let words = lines.join("\n");
+    let refusal = || Failure::rejected("some of it was rejected, and is not sent again");
+    let failure = pushed.err().or_else(|| rejected.contains(&true).then(refusal));
+    Ok(Told { failure, ..Told::new(json!({"sent": lines}), words) })
+}

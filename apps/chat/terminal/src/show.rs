@@ -1,0 +1,103 @@
+//! `outvote chat show`: all that there is about one message.
+
+use crate::answers::{ask, misfit};
+use crate::reader::Reader;
+use crate::say::MessageArgs;
+use crate::shown::{self, Shown};
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::Args;
+use outvote_chat::import::LogTime;
+use outvote_chat::terminal::{escape_lines, escape_name};
+use outvote_chat::view::{Item, People, Timeline};
+use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE};
+use outvote_command::failure::Failure;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+
+/// Before the further lines of a text.
+const INDENT: usize = 2;
+
+/// Shows all about a message: its first text, who put signs under it, its receipt.
+///
+/// Also what it answers, and whom it names.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat show lobby 12")]
+pub(super) struct Show {
+    #[command(flatten)]
+    what: MessageArgs,
+}
+
+impl Show {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let MessageArgs { room, message: index } = self.what;
+        let (reader, room) = (speaker.reader().await?, speaker.room(&room).await?);
+        let entry = shown::message(&reader, &room, index).await?;
+        let (mut timeline, mut names, mut after) = (Timeline::default(), BTreeMap::new(), index);
+        names.insert(entry.key, entry.author.clone());
+        timeline.take(entry);
+        // What is said about it may stand anywhere behind it.
+        loop {
+            let (entries, ..) = reader.entries(&room, (None, Some(after)), MAX_PAGE).await?;
+            let Some(last) = entries.last() else { break };
+            after = last.index;
+            for entry in entries {
+                names.insert(entry.key, entry.author.clone());
+                timeline.take(entry);
+            }
+        }
+        let Some(message) = timeline.item(index).and_then(|item| Shown::of(&room, item)) else {
+            return Err(misfit());
+        };
+        for key in &message.notify {
+            if !names.contains_key(key)
+                && let (ChatAnswer::Identity { identity }, _) =
+                    ask(speaker.client().await?, &ChatQuestion::Identity { key: *key }).await?
+            {
+                names.insert(*key, identity.name);
+            }
+        }
+        let words = in_words(&message, &names, answered(&reader, &room, &message).await);
+        Ok(Told::new(serde_json::to_value(&message).map_err(Failure::failed)?, words))
+    }
+}
+
+/// The message that this one answers, if it is there.
+async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String> {
+    let index = message.reply?;
+    let mut timeline = Timeline::default();
+    timeline.take(shown::entry(reader, room, index).await.ok()?);
+    match timeline.item(index)? {
+        Item::Message(answered) => Some(answered.quoted()),
+        Item::Change(_) => None,
+    }
+}
+
+fn in_words(message: &Shown, names: &BTreeMap<PublicKey, String>, answered: Option<String>) -> String {
+    let mut people = People::default();
+    names.iter().for_each(|(key, name)| people.note(*key, name));
+    let called = |keys: &[PublicKey]| {
+        let names = keys.iter().filter_map(|key| Some(people.shown(key, names.get(key)?)));
+        names.collect::<Vec<_>>().join(", ")
+    };
+    let text = |text: &str| escape_lines(text, INDENT);
+    let said = LogTime::of_agreed(message.time_us);
+    let mut lines = vec![
+        format!("#{} by {}, {said} UTC", message.index, people.shown(&message.key, &message.author)),
+        format!("  {}", text(&message.said())),
+    ];
+    lines.extend(answered.map(|answered| format!("answers {answered}")));
+    lines.extend(message.first_text.as_ref().map(|first| format!("said at first: {}", text(first))));
+    let reactions = message.reactions.iter();
+    lines.extend(reactions.map(|one| format!("{} by {}", text(&one.symbol), called(&one.keys))));
+    if !message.notify.is_empty() {
+        lines.push(format!("names {}", called(&message.notify)));
+    }
+    if let Some(file) = &message.file {
+        let media = escape_name(&file.media);
+        lines.push(format!("{} bytes, {media}: `outvote chat fetch` keeps the file", file.size));
+    }
+    let (sequence, position) = (message.sequence, message.position);
+    lines.push(format!("its receipt: `outvote receipt get {sequence} {position} -o FILE`"));
+    lines.join("\n")
+}

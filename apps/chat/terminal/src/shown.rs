@@ -1,0 +1,119 @@
+//! Messages as this terminal shows them, by the chat's own timeline.
+
+use crate::reader::Reader;
+use crate::transcript::Transcript;
+use outvote_chat::view::{Item, MessageItem, Timeline};
+use outvote_chat::{Content, EntryView, MAX_PAGE};
+use outvote_command::failure::Failure;
+use outvote_types::Sequence;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::ops::Deref;
+
+/// A message with all that was said about it. Its JSON has the fields that `chat history` always
+/// had, and more.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct Shown {
+    room: String,
+    edited: bool,
+    deleted: bool,
+    #[serde(flatten)]
+    message: MessageItem,
+}
+
+impl Deref for Shown {
+    type Target = MessageItem;
+    fn deref(&self) -> &MessageItem {
+        &self.message
+    }
+}
+
+impl Shown {
+    pub(super) fn of(room: &str, item: Item) -> Option<Self> {
+        let Item::Message(message) = item else { return None };
+        let (edited, deleted) = (message.is_edited, message.is_deleted);
+        Some(Self { room: room.into(), edited, deleted, message: *message })
+    }
+}
+
+/// Messages as a transcript.
+pub(super) fn in_words(messages: &[Shown]) -> String {
+    let mut transcript = Transcript::default();
+    messages.iter().map(|message| transcript.tell_message(message)).collect::<Vec<_>>().join("\n")
+}
+
+/// The latest `limit` messages below `before` with what was said about them, over as many pages as
+/// it takes; the index behind the last entry, and how far the state had come when the first page
+/// was had.
+pub(super) async fn latest(
+    reader: &Reader,
+    room: &str,
+    mut before: Option<u64>,
+    limit: u64,
+) -> Result<(Timeline, u64, Sequence), Failure> {
+    let (mut timeline, mut newest, mut found) = (Timeline::default(), None, 0);
+    loop {
+        let (entries, next_index, sequence) = reader.entries(room, (before, None), MAX_PAGE).await?;
+        let newest = *newest.get_or_insert((next_index, sequence));
+        let first = entries.first().map(|entry| entry.index);
+        found += entries.iter().filter(|entry| entry.is_message()).count() as u64;
+        entries.into_iter().for_each(|entry| timeline.take(entry));
+        match first {
+            Some(first) if first > 0 && found < limit => before = Some(first),
+            _ => return Ok((timeline, newest.0, newest.1)),
+        }
+    }
+}
+
+/// One entry of a room.
+pub(super) async fn entry(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
+    let around = (Some(index.saturating_add(1)), index.checked_sub(1));
+    let found = reader.entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
+    found.ok_or_else(|| Failure::rejected(format!("the room has no message {index}")))
+}
+
+/// A message that can be spoken about: replicas order what is said about any number.
+pub(super) async fn message(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
+    let entry = entry(reader, room, index).await?;
+    if entry.hidden {
+        return Err(Failure::rejected(format!("message {index} was deleted")));
+    }
+    if !entry.is_message() {
+        return Err(Failure::usage(format!("{index} is no message, but something about one")));
+    }
+    Ok(entry)
+}
+
+/// Takes new entries, and gives the lines that they are or about which they say something, each as
+/// it is now.
+pub(super) fn changed(timeline: &mut Timeline, entries: Vec<EntryView>) -> Vec<Item> {
+    let about = |entry: &EntryView| match Content::read(&entry.content) {
+        Some(Content::Edit { index, .. } | Content::Reaction { index, .. } | Content::Hidden { index }) => {
+            index
+        }
+        _ => entry.index,
+    };
+    let changed: BTreeSet<u64> = entries.iter().map(about).collect();
+    entries.into_iter().for_each(|entry| timeline.take(entry));
+    changed.into_iter().filter_map(|index| timeline.item(index)).collect()
+}
+
+/// The lines of a timeline from the first of so many latest messages on.
+pub(super) fn lines(timeline: &Timeline, limit: u64) -> Vec<Item> {
+    let mut left = limit;
+    let is_wanted = |item: &Item| {
+        let is_within = left > 0;
+        left -= u64::from(is_within && matches!(item, Item::Message(_)));
+        is_within
+    };
+    let mut lines: Vec<Item> = timeline.items().rev().take_while(is_wanted).collect();
+    lines.reverse();
+    lines
+}
+
+/// The latest messages of a timeline, by index, so many at most.
+pub(super) fn messages(timeline: &Timeline, room: &str, limit: u64) -> Vec<Shown> {
+    let mut messages: Vec<Shown> = timeline.items().filter_map(|item| Shown::of(room, item)).collect();
+    let surplus = messages.len().saturating_sub(usize::try_from(limit).unwrap_or(usize::MAX));
+    messages.split_off(surplus)
+}

@@ -1,0 +1,98 @@
+//! `outvote chat tail`: what is said in a room as it comes.
+
+use crate::shown::{self, Shown};
+use crate::speaker::Speaker;
+use crate::transcript::Transcript;
+use clap::Args;
+use outvote_chat::MAX_PAGE;
+use outvote_chat::view::Item;
+use outvote_command::failure::Failure;
+use outvote_command::output::{self, Output};
+use outvote_command::stopping::Stop;
+use std::io::ErrorKind;
+use std::time::Duration;
+
+/// How often the room is looked at.
+const LOOK_EVERY: Duration = Duration::from_millis(300);
+/// Earlier entries that are known at most: a reaction to an older one is not shown.
+const KNOWN_MAX: usize = 10_000;
+/// How long a cluster that does not answer is given before it is asked again.
+const AWAY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Shows what is said in a room as it comes, until Ctrl-C.
+///
+/// In JSON each message is an object on a line of its own.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat tail lobby")]
+pub(super) struct Tail {
+    /// Which room, or @NAME for your direct room with somebody.
+    room: String,
+    /// So many earlier messages first.
+    #[arg(long, default_value_t = 10)]
+    limit: u64,
+}
+
+impl Tail {
+    pub(super) async fn run(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
+        let reader = speaker.reader().await?;
+        let room = speaker.room(&self.room).await?;
+        let (mut timeline, mut next, _) = shown::latest(&reader, &room, None, self.limit.max(1)).await?;
+        let mut transcript = Transcript::default();
+        for item in shown::lines(&timeline, self.limit) {
+            if !show(output, &room, item, &mut transcript)? {
+                return Ok(());
+            }
+        }
+        // One for all of it: Ctrl-C counts also while messages are being written.
+        let mut stop = Stop::listen()?;
+        let mut is_away = false;
+        loop {
+            let found = tokio::select! {
+                found = reader.entries(&room, (None, Some(next.wrapping_sub(1))), MAX_PAGE) => found,
+                () = stop.told() => return Ok(()),
+            };
+            match found {
+                Ok((entries, ..)) if entries.is_empty() => is_away = false,
+                Ok((entries, ..)) => {
+                    is_away = false;
+                    next = entries.last().map_or(next, |entry| entry.index + 1);
+                    for item in shown::changed(&mut timeline, entries) {
+                        if !show(output, &room, item, &mut transcript)? {
+                            return Ok(());
+                        }
+                    }
+                    timeline.keep_latest(KNOWN_MAX);
+                }
+                // The room's owner put us out, or the room is none: waiting would not help.
+                Err(failure) if failure.is_rejection() => return Err(failure),
+                Err(failure) => {
+                    if !is_away {
+                        output::note(&format!("{failure}; trying again"));
+                    }
+                    is_away = true;
+                }
+            }
+            let pause = if is_away { AWAY_PAUSE } else { LOOK_EVERY };
+            tokio::select! {
+                () = tokio::time::sleep(pause) => {}
+                () = stop.told() => return Ok(()),
+            }
+        }
+    }
+}
+
+/// Prints a line of the room, in JSON messages alone; says whether anybody still reads.
+fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, Failure> {
+    let text = match output {
+        Output::Text => transcript.tell(&item),
+        Output::Json => match Shown::of(room, item) {
+            Some(message) => output::json(&message)?,
+            None => return Ok(true),
+        },
+    };
+    match output::try_line(&text) {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
+        Err(error) => Err(Failure::failed(error)),
+    }
+}

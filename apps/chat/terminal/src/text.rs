@@ -1,0 +1,52 @@
+//! The text of a message, from an argument or from standard input.
+
+use outvote_chat::MAX_TEXT_BYTES;
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use std::io::{self, IsTerminal as _, Read as _};
+
+/// Stands for standard input.
+const STDIN: &str = "-";
+/// So much of it is read at most: it may have no end.
+const INPUT_MAX: u64 = 1 << 20;
+
+/// What is to be said: this argument, or what comes on standard input. Lines end with a line feed
+/// alone, wherever they were written.
+pub(super) fn read(argument: &str) -> Result<String, Failure> {
+    let text = if argument == STDIN { from_stdin()? } else { argument.into() };
+    let text = text.replace("\r\n", "\n");
+    if text.len() > MAX_TEXT_BYTES { Err(too_long(&text.len().to_string())) } else { Ok(text) }
+}
+
+fn too_long(bytes: &str) -> Failure {
+    Failure::usage(format!(
+        "the text has {bytes} bytes and at most {MAX_TEXT_BYTES} are taken: send it in parts"
+    ))
+}
+
+/// All that comes, but for the line feeds at the end.
+fn from_stdin() -> Result<String, Failure> {
+    let input = io::stdin();
+    if input.is_terminal() {
+        note("write your message; Ctrl-D at the beginning of a line sends it");
+    }
+    let mut bytes = Vec::new();
+    input
+        .take(INPUT_MAX)
+        .read_to_end(&mut bytes)
+        .map_err(|error| Failure::failed(format!("cannot read standard input: {error}")))?;
+    if bytes.len() as u64 == INPUT_MAX {
+        return Err(too_long(&format!("{INPUT_MAX} or more")));
+    }
+    let text = String::from_utf8(bytes).map_err(|error| {
+        let at = error.utf8_error().valid_up_to();
+        Failure::usage(format!(
+            "standard input is no text in UTF-8 from byte {at} on, so nothing was sent: convert it first, as with `iconv`"
+        ))
+    })?;
+    let text = text.trim_end_matches(['\r', '\n']);
+    if text.is_empty() {
+        return Err(Failure::usage("nothing came on standard input, so nothing was sent"));
+    }
+    Ok(text.into())
+}

@@ -1,0 +1,35 @@
+//! What a command answers.
+
+use outvote_chat::ChatAnswer;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use serde_json::Value;
+
+/// An answer: for programs, and in words for people.
+pub(super) struct Told {
+    pub(super) value: Value,
+    pub(super) words: String,
+    /// What else went wrong, although there is this to tell.
+    pub(super) failure: Option<Failure>,
+}
+
+impl Told {
+    pub(super) fn new(value: Value, words: impl Into<String>) -> Self {
+        Self { value, words: words.into(), failure: None }
+    }
+
+    /// What the cluster answered, and what that means.
+    pub(super) fn of(answer: &ChatAnswer, words: impl Into<String>) -> Result<Self, Failure> {
+        Ok(Self::new(serde_json::to_value(answer).map_err(Failure::failed)?, words))
+    }
+
+    pub(super) fn print(self, output: Output) -> Result<(), Failure> {
+        output.print(&self.value, |_| self.words)?;
+        self.failure.map_or(Ok(()), Err)
+    }
+}
+
+/// So many things, such as `1 message` or `2 messages`.
+pub(super) fn counted(count: u64, thing: &str) -> String {
+    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+}

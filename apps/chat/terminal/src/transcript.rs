@@ -1,0 +1,147 @@
+//! Messages in words.
+
+use outvote_chat::import::{LogTime, agreed_heading, log_heading, read_stamp};
+use outvote_chat::terminal::{escape, escape_lines, escape_name};
+use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
+use outvote_command::output::note;
+use outvote_command::time_words::{DAY_US, is_to_come};
+use outvote_types::WallTime;
+use std::collections::BTreeMap;
+use std::io::{IsTerminal as _, stdout};
+
+/// Microseconds of a minute.
+const MINUTE_US: u64 = 60_000_000;
+
+/// Messages whose beginning is kept for their answers at most.
+const QUOTES_MAX: usize = 1000;
+
+/// Messages in words, with a line where a new day begins. `chat import` reads it back.
+#[derive(Debug)]
+pub(super) struct Transcript {
+    heading: Option<String>,
+    /// Whether a date that lies ahead was explained.
+    is_explained: bool,
+    /// Whether each message shows its number: people need it to answer, files have one form.
+    is_numbered: bool,
+    /// Who is there, for people who read it at a terminal.
+    people: People,
+    /// What is shown of each message where it is answered, at a terminal.
+    quotes: BTreeMap<u64, String>,
+}
+
+impl Default for Transcript {
+    fn default() -> Self {
+        let is_numbered = stdout().is_terminal();
+        Self {
+            heading: None,
+            is_explained: false,
+            is_numbered,
+            people: People::default(),
+            quotes: BTreeMap::new(),
+        }
+    }
+}
+
+impl Transcript {
+    /// As it stands in a file, also where a terminal is by.
+    pub(super) fn for_a_file() -> Self {
+        Self { is_numbered: false, ..Self::default() }
+    }
+
+    /// The next lines.
+    pub(super) fn tell_all(&mut self, items: &[Item]) -> String {
+        items.iter().for_each(|item| self.meet(item));
+        items.iter().map(|item| self.tell(item)).collect::<Vec<_>>().join("\n")
+    }
+
+    fn meet(&mut self, item: &Item) {
+        match item {
+            Item::Message(message) => self.people.note(message.key, &message.author),
+            Item::Change(change) => self.people.note(change.person, &change.name),
+        }
+    }
+
+    /// The next line: what somebody said, or what changed for somebody.
+    pub(super) fn tell(&mut self, item: &Item) -> String {
+        self.meet(item);
+        // Files have the names as they are: `chat import` reads them.
+        let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
+        match named.as_ref().unwrap_or(item) {
+            Item::Message(message) => self.tell_message(message),
+            Item::Change(change) => {
+                format!("{} ({})", clock(change.time_us), escape(&change_in_words(change)))
+            }
+        }
+    }
+
+    /// The next message, with nothing in it that could move the cursor.
+    pub(super) fn tell_message(&mut self, message: &MessageItem) -> String {
+        if is_to_come(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
+            // Beside the transcript, which has one form.
+            note("the dates run ahead of the clocks: `outvote status` says why");
+        }
+        // What was said elsewhere stands below a line of its own, with the time that its log had.
+        let words = self.words(message);
+        let (heading, time, text) = match (message.said_us, read_stamp(&words)) {
+            (Some(said_us), _) => {
+                let time = LogTime::of_agreed(said_us);
+                (log_heading(time.day), time, &*words)
+            }
+            (None, Some((time, text))) => (log_heading(time.day), time, text),
+            (None, None) => (day_line(day(message.time_us)), LogTime::of_agreed(message.time_us), &*words),
+        };
+        // In a name this would pass for the end of a shorter one, and what follows for its owner's
+        // words.
+        let author = escape_name(&message.author).replace(": ", "\\u{3a} ");
+        let number = if self.is_numbered { format!("#{} ", message.index) } else { String::new() };
+        let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
+        let indent = head.chars().count();
+        let text = head + &escape_lines(text, indent);
+        if self.heading.as_ref() == Some(&heading) {
+            return text;
+        }
+        format!("{}\n{text}", self.heading.insert(heading))
+    }
+
+    /// What was said, for people with what it answers.
+    fn words(&mut self, message: &MessageItem) -> String {
+        if !self.is_numbered {
+            return message.in_words();
+        }
+        let answered = message.reply.and_then(|index| self.quotes.get(&index));
+        let words = match answered {
+            Some(quote) => {
+                let alone = MessageItem { reply: None, ..message.clone() };
+                format!("{} (to {quote})", alone.in_words())
+            }
+            None => message.in_words(),
+        };
+        self.quotes.insert(message.index, message.quoted());
+        while self.quotes.len() > QUOTES_MAX {
+            self.quotes.pop_first();
+        }
+        words
+    }
+}
+
+/// What changed for somebody, in a sentence.
+pub(super) fn change_in_words(change: &ChangeItem) -> String {
+    let what = change.change.in_words(&change.name, WallTime(change.until_us));
+    if change.person == change.key { what } else { format!("{what} (by {})", change.author) }
+}
+
+/// The day, in UTC, counted from the Unix epoch.
+pub(super) fn day(time_us: u64) -> u64 {
+    time_us / DAY_US
+}
+
+/// The line above the messages of a day, such as `--- 2026-12-19 (UTC) ---`.
+pub(super) fn day_line(day: u64) -> String {
+    LogTime::of_agreed(day.saturating_mul(DAY_US)).day.map_or_else(String::new, agreed_heading)
+}
+
+/// The time of day, UTC, as `HH:MM`.
+pub(super) fn clock(time_us: u64) -> String {
+    let minutes = time_us % DAY_US / MINUTE_US;
+    format!("{:02}:{:02}", minutes / 60, minutes % 60)
+}

@@ -1,0 +1,175 @@
+//! `outvote chat tui`: the chat on the whole terminal.
+//!
+//! `state` is what is known, `keyboard` changes it and what is written (`input`), `view` draws it
+//! in `rows`, `notices` tells what came while nobody looks, `work` talks to the cluster meanwhile.
+
+mod input;
+mod keyboard;
+mod notices;
+mod rows;
+mod state;
+mod view;
+mod work;
+
+use crate::speaker::Speaker;
+use clap::Args;
+use keyboard::Wish;
+use notices::Notices;
+use outvote_chat::view::Outgoing;
+use outvote_command::failure::Failure;
+use outvote_command::output::{line, note, take_notes};
+use outvote_command::stopping::Stop;
+use ratatui::crossterm::event::{self, DisableBracketedPaste, EnableBracketedPaste, Event};
+use ratatui::crossterm::execute;
+use state::State;
+use std::io::{IsTerminal as _, stdout};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+use work::{Update, Worker};
+
+/// How long the keyboard's thread waits before it looks whether the command is over.
+const KEYBOARD_POLL: Duration = Duration::from_millis(200);
+/// How long what was sent last is waited for before the command ends.
+const FAREWELL_MAX: Duration = Duration::from_secs(2);
+/// Keys and updates that wait for the screen at most.
+const QUEUE: usize = 256;
+
+/// The chat on the whole terminal: rooms, messages as they come, the replicas.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat tui --as ada\n\
+    Tab changes the room, PageUp and PageDown scroll, Enter sends, Alt-Enter begins a new line, Esc leaves.\n\
+    What the other commands do is typed behind a slash, as in /reply 12 so do I. /help lists them.")]
+pub(super) struct Tui {
+    /// The room to begin with; that with the latest message unless told otherwise.
+    #[arg(long)]
+    room: Option<String>,
+    /// Rings the terminal's bell when you are told of a message (`outvote chat notify` says of
+    /// which).
+    #[arg(long)]
+    bell: bool,
+}
+
+impl Tui {
+    pub(super) async fn run(self, speaker: Speaker) -> Result<(), Failure> {
+        if !std::io::stdout().is_terminal() || !std::io::stdin().is_terminal() {
+            return Err(Failure::usage(
+                "`chat tui` needs a terminal; in scripts use `chat send`, `history` and `tail`",
+            ));
+        }
+        let (updates, news) = mpsc::channel(QUEUE);
+        let speaker = Arc::new(speaker);
+        let sender = speaker.sender_telling(work::hearer(&updates))?;
+        let reader = speaker.reader().await?;
+        let room = match &self.room {
+            Some(room) => Some(speaker.room(room).await?),
+            None => None,
+        };
+        let mut state = State::new(sender.name().into(), sender.key(), speaker.read_marks()?, room.clone());
+        let worker =
+            Worker::start(Arc::clone(&speaker), (Arc::clone(&sender), reader), room, updates.clone());
+        // Before the terminal is taken: a command that is told to end gives it back.
+        let stop = Stop::listen()?;
+        let mut terminal = ratatui::try_init().map_err(Failure::failed)?;
+        let marks = PasteMarks::begin();
+        let notices = Notices::begin(self.bell);
+        take_notes(Some(Box::new(move |words| {
+            // A screen that is so far behind has more to show than this.
+            let _ = updates.try_send(Update::note(words));
+        })));
+        let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop).await;
+        take_notes(None);
+        drop(marks);
+        ratatui::restore();
+        if let Some(link) = &state.link {
+            line(link)?;
+        }
+        if state.outbox.messages().iter().any(Outgoing::is_open) {
+            note(&format!("what you sent last is not agreed on yet. {}", sender.promise()));
+        }
+        speaker.keep_read_marks(&state.rooms.marks())?;
+        ended
+    }
+}
+
+/// The terminal marks what is pasted until this is dropped: its lines are no keys, and send
+/// nothing.
+struct PasteMarks;
+
+impl PasteMarks {
+    fn begin() -> Self {
+        // A terminal that does not know this goes on as it was.
+        let _ = execute!(stdout(), EnableBracketedPaste);
+        Self
+    }
+}
+
+impl Drop for PasteMarks {
+    fn drop(&mut self) {
+        let _ = execute!(stdout(), DisableBracketedPaste);
+    }
+}
+
+/// Draws after whatever happened, until somebody leaves.
+async fn live(
+    terminal: &mut ratatui::DefaultTerminal,
+    state: &mut State,
+    (worker, mut notices): (&Worker, Notices),
+    mut news: mpsc::Receiver<Update>,
+    mut stop: Stop,
+) -> Result<(), Failure> {
+    let mut keys = listen();
+    loop {
+        terminal.draw(|frame| view::draw(frame, state)).map_err(Failure::failed)?;
+        notices.tell(state, &worker.speaker);
+        worker.note_read(state.rooms.marks());
+        if let (Some(before), Some(room)) = (state.wanted_before(), &state.room) {
+            worker.look_back(room.clone(), before);
+        }
+        tokio::select! {
+            event = keys.recv() => {
+                let Some(event) = event else { break };
+                match keyboard::on_event(state, &event) {
+                    Some(Wish::Leave) => break,
+                    Some(Wish::Look(room)) => worker.look(room),
+                    Some(Wish::Create(room)) => worker.create(room),
+                    Some(Wish::Do(line)) => worker.carry_out(line, state.room.clone(), state.title()),
+                    Some(Wish::Send { id, room, text }) => worker.send(id, room, text),
+                    None => {}
+                }
+            }
+            Some(update) = news.recv() => {
+                if let Some(room) = state.learn(update) {
+                    worker.look(room);
+                }
+            }
+            () = stop.told() => break,
+        }
+    }
+    // The links end with the command, and with them whatever has not left yet.
+    let end = Instant::now() + FAREWELL_MAX;
+    while state.outbox.messages().iter().any(Outgoing::is_sending)
+        && let Ok(Some(update)) = timeout_at(end, news.recv()).await
+    {
+        state.learn(update);
+    }
+    Ok(())
+}
+
+/// Reads the keyboard on a thread of its own: a terminal's input cannot be awaited everywhere.
+fn listen() -> mpsc::Receiver<Event> {
+    let (sender, keys) = mpsc::channel(QUEUE);
+    std::thread::spawn(move || {
+        while !sender.is_closed() {
+            let is_there = event::poll(KEYBOARD_POLL).unwrap_or(false);
+            if is_there {
+                let Ok(event) = event::read() else { return };
+                if sender.blocking_send(event).is_err() {
+                    return;
+                }
+            }
+        }
+    });
+    keys
+}

@@ -1,0 +1,310 @@
+//! Drawing. What strangers wrote is escaped: nothing in it reaches the terminal as a command.
+
+use super::input::Input;
+use super::rows::rows as rows_of;
+use super::state::State;
+use crate::rooms;
+use crate::transcript::{change_in_words, clock, day, day_line};
+use outvote_chat::import::LogTime;
+use outvote_chat::terminal::{escape, escape_name};
+use outvote_chat::view::{Item, MessageItem, Outgoing, Sending};
+use outvote_command::cluster_report;
+use outvote_command::time_words::is_to_come;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::style::{Color, Modifier, Style};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, Paragraph, Wrap};
+use serde_json::Value;
+
+/// Columns of the lists on the left and on the right.
+const ROOMS_WIDTH: u16 = 20;
+const REPLICAS_WIDTH: u16 = 34;
+/// A terminal narrower than this shows no replicas, and one still narrower the messages alone.
+const WITH_REPLICAS: u16 = 90;
+const WITH_ROOMS: u16 = 70;
+/// Lines of the message that is being written which are shown at most.
+const INPUT_LINES_MAX: usize = 6;
+const TAB_COLUMNS: usize = 8;
+const CURSOR: char = '\u{258f}';
+/// Before each further line of a message, so that none passes for the beginning of another one.
+const INDENT: &str = "           ";
+const GREY: Style = Style::new().fg(Color::DarkGray);
+/// What names the reader.
+const TO_ME: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
+
+/// Draws everything, and notes in the state how far one can scroll.
+pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
+    let lines = state.input.text().split('\n').count().min(INPUT_LINES_MAX);
+    let input = Constraint::Length(u16::try_from(lines + 2).unwrap_or(u16::MAX));
+    let [body, input] = Layout::vertical([Constraint::Min(3), input]).areas(frame.area());
+    let width_from = |least: u16, width: u16| Constraint::Length(if body.width < least { 0 } else { width });
+    let columns =
+        [width_from(WITH_ROOMS, ROOMS_WIDTH), Constraint::Min(0), width_from(WITH_REPLICAS, REPLICAS_WIDTH)];
+    let [left, middle, right] = Layout::horizontal(columns).areas(body);
+    rooms(frame, left, state);
+    messages(frame, middle, state);
+    replicas(frame, right, state);
+    let title = if state.has_no_room() {
+        " the first room's name (Enter opens it, Esc leaves) ".to_string()
+    } else {
+        format!(
+            " {} says (Enter sends, /help lists more, Tab changes the room, Esc leaves) ",
+            escape_name(&state.me)
+        )
+    };
+    let (columns, rows) = (input.width.saturating_sub(3), input.height.saturating_sub(2).max(1));
+    let written = written(&state.input, columns.into(), rows.into());
+    frame.render_widget(Paragraph::new(written).block(Block::bordered().title(title)), input);
+}
+
+/// What is being written, as far as there is room for it: the cursor is always in sight.
+fn written(input: &Input, columns: usize, rows: usize) -> String {
+    let (before, behind) = input.around();
+    let at = before.matches('\n').count();
+    let shown = format!("{before}{CURSOR}{behind}");
+    let lines: Vec<&str> = shown.split('\n').collect();
+    let lines = lines.iter().skip(at.min(lines.len().saturating_sub(rows))).take(rows);
+    let line = |line: &&str| match line.split_once(CURSOR) {
+        // Of a long line the part before the cursor is what is being written.
+        Some((before, behind)) => {
+            format!("{}{CURSOR}{}", end_of(&one_line(before), columns), one_line(behind))
+        }
+        None => one_line(line),
+    };
+    lines.map(line).collect::<Vec<_>>().join("\n")
+}
+
+/// The end of a text that fits into so many columns, of which some characters take two.
+fn end_of(text: &str, columns: usize) -> &str {
+    let mut taken = 0;
+    let fits = |(_, character): &(usize, char)| {
+        taken += Span::raw(character.to_string()).width();
+        taken <= columns
+    };
+    let start = text.char_indices().rev().take_while(fits).last().map_or(text.len(), |(at, _)| at);
+    &text[start..]
+}
+
+/// The text, or as much of it as fits into so many columns.
+fn beginning_of(text: &str, columns: usize) -> String {
+    if Span::raw(text).width() <= columns {
+        return text.into();
+    }
+    let mut shown = String::new();
+    for character in text.chars() {
+        if Span::raw(&*shown).width() + Span::raw(character.to_string()).width() >= columns {
+            break;
+        }
+        shown.push(character);
+    }
+    shown + "…"
+}
+
+fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
+    let rooms = state.rooms.rooms();
+    let [columns, rows] = [area.width, area.height].map(|side| usize::from(side.saturating_sub(2)));
+    // The room that is shown is in sight, however many there are.
+    let here = rooms.iter().position(|room| Some(&room.room) == state.room.as_ref()).unwrap_or(0);
+    let lines = rooms.iter().skip((here + 1).saturating_sub(rows)).map(|room| {
+        let is_here = Some(&room.room) == state.room.as_ref();
+        let style = if is_here { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
+        let title = rooms::title(room, &state.people);
+        let (count, style) = match (room.unread, room.mentions) {
+            (0, _) => (String::new(), style),
+            (unread, 0) => (format!(" ({unread})"), style),
+            (unread, _) => (format!(" ({unread} @)"), style.patch(TO_ME)),
+        };
+        Line::styled(format!("{}{count}", beginning_of(&title, columns.saturating_sub(count.len()))), style)
+    });
+    let lines: Vec<Line<'_>> = lines.collect();
+    let shown = if lines.is_empty() { vec![Line::raw("no rooms yet")] } else { lines };
+    frame.render_widget(Paragraph::new(shown).block(Block::bordered().title(" rooms ")), area);
+}
+
+fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
+    let (width, height) =
+        (usize::from(area.width.saturating_sub(2)), usize::from(area.height.saturating_sub(2)));
+    let next = state.next();
+    let drawn = std::mem::replace(&mut state.drawn, next);
+    if state.back > 0 {
+        // What came since moves nothing that is being read.
+        let came = rows_back(state, width).take_while(|(index, _)| *index >= drawn);
+        let more: usize = came.map(|(_, rows)| rows.len()).sum();
+        state.back += more;
+    }
+    state.page = height.saturating_sub(1).max(1);
+    let here = state.room.iter().flat_map(|room| state.outbox.of_room(room).rev());
+    let below = std::iter::once((remarks(state), 0)).chain(here.map(|one| (outgoing(one), INDENT.len())));
+    let below = below.map(|(lines, indent)| in_rows(&lines, width, indent));
+    let all = below.chain(rows_back(state, width).map(|(_, rows)| rows));
+    // From the newest back until the area is full: what cannot be seen is not laid out, however
+    // much of it there is.
+    let mut all = all.flat_map(|rows| rows.into_iter().rev());
+    let mut shown: Vec<Line<'_>> = all.by_ref().take(height + state.back).collect();
+    // Earlier ones are brought before somebody turns to their page.
+    let is_near_first = all.take(state.page).count() < state.page;
+    let back = state.back.min(shown.len().saturating_sub(height));
+    shown.drain(..back);
+    shown.truncate(height);
+    shown.reverse();
+    (state.back, state.is_near_first) = (back, is_near_first);
+    let title = match state.title() {
+        Some(room) if back > 0 => format!(" {room}, further back (PageDown returns) "),
+        Some(room) => format!(" {room} "),
+        None => " no room ".to_string(),
+    };
+    frame.render_widget(Paragraph::new(shown).block(Block::bordered().title(title)), area);
+}
+
+fn in_rows(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>> {
+    lines.iter().flat_map(|line| rows_of(line, width, indent)).collect()
+}
+
+/// The rows of a room from the last one back, each item's with its index, and below that of its day
+/// where it is the first of one.
+fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line<'static>>)> + '_ {
+    let mut items = state.timeline.items().rev().peekable();
+    std::iter::from_fn(move || {
+        let item = state.people.name_in(items.next()?);
+        let today = day(time_of(&item));
+        let mut lines = match &item {
+            Item::Message(message) => message_lines(message, state),
+            Item::Change(change) => {
+                let words = format!("{INDENT}{} {}", clock(change.time_us), escape(&change_in_words(change)));
+                vec![Line::styled(words, GREY)]
+            }
+        };
+        if items.peek().is_none_or(|earlier| day(time_of(earlier)) != today) {
+            let is_ahead = is_to_come(time_of(&item));
+            let remark = if is_ahead { " ahead of the clocks: see `outvote status`" } else { "" };
+            lines.insert(0, Line::styled(day_line(today) + remark, GREY));
+        }
+        Some((item.index(), in_rows(&lines, width, INDENT.len())))
+    })
+}
+
+fn time_of(item: &Item) -> u64 {
+    match item {
+        Item::Message(message) => message.time_us,
+        Item::Change(change) => change.time_us,
+    }
+}
+
+/// The lines of a message, below that which it answers.
+fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
+    // What it answers is shown, and need not be said.
+    let answered = message.reply.and_then(|index| state.timeline.item(index));
+    let answered = answered.map(|item| state.people.name_in(item));
+    let reply = message.reply.filter(|_| answered.is_none());
+    let mut lines = text(&MessageItem { reply, ..message.clone() }.in_words());
+    if let Some(first) = lines.first_mut() {
+        // In the place of the indent.
+        let number = format!("#{}", message.index);
+        first.spans[0] = Span::styled(format!("{number:>5} {}", clock(message.time_us)), GREY);
+        let author = format!(" {} ", escape_name(&message.author));
+        let is_to_me = message.notify.contains(&state.key);
+        let style = if is_to_me { TO_ME } else { Style::new().fg(Color::Cyan) };
+        first.spans.insert(1, Span::styled(author, style));
+    }
+    if let Some(last) = lines.last_mut() {
+        if let Some(said_us) = message.said_us {
+            last.push_span(Span::styled(format!(" (said {})", LogTime::of_agreed(said_us)), GREY));
+        }
+        if let Some(file) = &message.file {
+            let size = file.size.div_ceil(1000);
+            last.push_span(Span::styled(format!(" {size} KB: /save {} keeps it", message.index), GREY));
+        }
+    }
+    if let Some(Item::Message(answered)) = answered {
+        lines.insert(0, Line::styled(format!("{INDENT} to {}", answered.quoted()), GREY));
+    }
+    lines
+}
+
+/// The lines of a text, each behind the indent.
+fn text(text: &str) -> Vec<Line<'static>> {
+    let line = |line| Line::from(vec![Span::raw(INDENT), Span::raw(one_line(line))]);
+    text.split('\n').map(|text| text.strip_suffix('\r').unwrap_or(text)).map(line).collect()
+}
+
+/// A line of a text, with blanks for its tabs, up to the columns where terminals go on after one.
+fn one_line(line: &str) -> String {
+    let mut parts = line.split('\t').map(escape);
+    let mut shown = parts.next().unwrap_or_default().into_owned();
+    for part in parts {
+        let columns = TAB_COLUMNS - Span::raw(&*shown).width() % TAB_COLUMNS;
+        shown.push_str(&" ".repeat(columns));
+        shown.push_str(&part);
+    }
+    shown
+}
+
+fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
+    let (word, colour) = match &outgoing.sending {
+        Sending::Sending => ("sending".to_string(), Color::Yellow),
+        Sending::Waiting => ("pending: no agreement yet; it is kept and sent on".to_string(), Color::Magenta),
+        Sending::Refused { reason } => (format!("rejected: {}", escape(reason)), Color::Red),
+        Sending::Agreed { .. } => ("agreed".to_string(), Color::Green),
+    };
+    let mut lines = text(&outgoing.text);
+    if let Some(last) = lines.last_mut() {
+        last.push_span(Span::styled(format!(" [{word}]"), Style::new().fg(colour)));
+    }
+    lines
+}
+
+/// What is to be said besides the messages.
+fn remarks(state: &State) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    if state.has_no_room() {
+        lines.push(Line::raw("no rooms yet: type a name for one and press Enter"));
+    }
+    let red = Style::new().fg(Color::Red);
+    lines.extend(state.trouble.iter().map(|trouble| Line::styled(escape(trouble).into_owned(), red)));
+    if let Some(notice) = &state.notice {
+        let style = if notice.is_bad { red } else { Style::new().fg(Color::Green) };
+        lines.extend(notice.words.lines().map(|line| Line::styled(escape(line).into_owned(), style)));
+    }
+    lines
+}
+
+fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
+    let list = |field: &str| state.status[field].as_array().cloned().unwrap_or_default();
+    let replicas = list("replicas");
+    let top = cluster_report::furthest(&state.status, "committed");
+    let mut lines: Vec<Line<'_>> = replicas.iter().map(|entry| replica(entry, top)).collect();
+    for evidence in list("evidence") {
+        let rule = evidence["rule"].as_str().unwrap_or_default();
+        let words = format!("caught: replica {}, {rule} (view {})", evidence["accused"], evidence["view"]);
+        lines.push(Line::styled(words, Style::new().fg(Color::Red)));
+    }
+    let text = Paragraph::new(lines).wrap(Wrap { trim: false });
+    frame.render_widget(text.block(Block::bordered().title(" replicas ")), area);
+}
+
+fn replica(entry: &Value, top: u64) -> Line<'static> {
+    let is_reachable = entry["reachable"] == true;
+    let behaviour = entry["behaviour"].as_str().unwrap_or_default().to_string();
+    let who = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
+    let who = who.trim_end();
+    let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
+    let mut words = match (is_reachable, entry["leader"] == true) {
+        (false, _) => format!("{who} away"),
+        (true, true) => format!("{who} leads view {}", entry["view"]),
+        (true, false) => format!("{who} view {}", entry["view"]),
+    };
+    if is_reachable && lag > 0 {
+        words.push_str(&format!(", {lag} behind"));
+    }
+    let is_liar = !behaviour.is_empty() && behaviour != "honest";
+    if is_liar {
+        words.push_str(&format!(", {behaviour}"));
+    }
+    let colour = match (is_reachable, is_liar) {
+        (false, _) => Color::DarkGray,
+        (true, true) => Color::Red,
+        (true, false) => Color::Green,
+    };
+    Line::styled(words, Style::new().fg(colour))
+}

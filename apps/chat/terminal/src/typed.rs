@@ -1,0 +1,129 @@
+//! Commands of the chat as they are typed behind a `/` in `tui`: the same ones, without the room
+//! that is shown there.
+
+use crate::commands::Command;
+use clap::{FromArgMatches as _, Subcommand as _};
+use outvote_chat::terminal::escape;
+use outvote_command::text_arguments::words_before_text;
+
+/// Sends a file: `send` with an option, which has no place in a line that ends with a text.
+const FILE: &str = "file";
+const FILE_USAGE: &str = "/file PATH [TEXT]";
+/// Other words for some commands.
+const ALSO: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
+/// What has no place in a line, or is there on the screen already.
+const ELSEWHERE: [&str; 6] = ["register", "history", "tail", "import", "tui", "help"];
+/// What is about a room that is not shown yet.
+const ABOUT_OTHER_ROOMS: [&str; 2] = ["create", "join"];
+
+/// A command that was typed where a room is shown.
+pub(super) struct Typed {
+    pub(super) command: Command,
+    /// Whether the room that it answers with is the one to be shown from now on.
+    pub(super) is_entering: bool,
+}
+
+/// Reads what stands behind the `/`.
+///
+/// # Errors
+/// A sentence that says how the command is typed, or which ones there are.
+pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
+    let (typed, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+    let name = meant(typed);
+    let grammar = Command::augment_subcommands(clap::Command::new("/").no_binary_name(true));
+    let known = grammar.find_subcommand(name).filter(|_| !ELSEWHERE.contains(&name));
+    let Some(known) = known else { return Err(explain(&grammar, typed, rest.trim())) };
+
+    let (is_here, is_file) = (takes_room(known), typed == FILE);
+    let before_text = words_before_text(name);
+    // A text is everything behind what stands before it, whatever is in it.
+    let single =
+        before_text.map_or(usize::MAX, |before| before - usize::from(is_here) + usize::from(is_file));
+    let mut arguments = split(rest, single).into_iter();
+    let mut words = vec![name.to_string()];
+    if is_file {
+        words.push(format!("--file={}", arguments.next().ok_or("which file? /file PATH [TEXT]")?));
+    }
+    words.extend(before_text.map(|_| "--".into()));
+    if is_here {
+        words.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
+    }
+    words.extend(arguments);
+    let wrong = |_| tell(known);
+    let matches = grammar.clone().try_get_matches_from(words).map_err(wrong)?;
+    let command = Command::from_arg_matches(&matches).map_err(wrong)?;
+    Ok(Typed { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
+}
+
+/// The command that a word stands for.
+fn meant(typed: &str) -> &str {
+    ALSO.iter().find(|(word, _)| *word == typed).map_or(typed, |(_, name)| *name)
+}
+
+fn takes_room(command: &clap::Command) -> bool {
+    let first = command.get_positionals().next();
+    first.is_some_and(|first| first.get_id() == "room") && !ABOUT_OTHER_ROOMS.contains(&command.get_name())
+}
+
+/// So many words, of which those with blanks are in quotes, and then the rest as it is.
+fn split(rest: &str, words: usize) -> Vec<String> {
+    let (mut found, mut rest) = (Vec::new(), rest.trim_start());
+    while !rest.is_empty() {
+        let quoted = rest.strip_prefix(['\'', '"']).and_then(|text| text.split_once(&rest[..1]));
+        let (word, behind) = match quoted.or_else(|| rest.split_once(char::is_whitespace)) {
+            Some(parts) if found.len() < words => parts,
+            _ => (rest, ""),
+        };
+        found.push(word.into());
+        rest = behind.trim_start();
+    }
+    found
+}
+
+/// How a command is typed here, such as `/reply MESSAGE TEXT`.
+fn usage(command: &clap::Command) -> String {
+    let mut usage = format!("/{}", command.get_name());
+    let arguments = command.get_positionals().skip(usize::from(takes_room(command)));
+    for argument in arguments.filter(|argument| !argument.is_hide_set()) {
+        let name = argument.get_value_names().and_then(|names| names.first()).map(ToString::to_string);
+        let name = name.unwrap_or_else(|| argument.get_id().to_string()).to_uppercase();
+        usage.push_str(&if argument.is_required_set() { format!(" {name}") } else { format!(" [{name}]") });
+    }
+    usage
+}
+
+/// How a command is typed, what it does, and its options.
+fn tell(command: &clap::Command) -> String {
+    let about = |help: Option<&clap::builder::StyledStr>| help.map(ToString::to_string).unwrap_or_default();
+    let mut told = format!("{}: {}", usage(command), about(command.get_about()));
+    // Behind a text there is no place for options.
+    let has_options = words_before_text(command.get_name()).is_none();
+    let options = command.get_arguments().filter(|argument| argument.get_long().is_some() && has_options);
+    for option in options {
+        let takes_value = option.get_action().takes_values();
+        let value = option.get_value_names().and_then(|names| names.first()).filter(|_| takes_value);
+        let value = value.map(|name| format!(" {name}")).unwrap_or_default();
+        let name = option.get_long().unwrap_or_default();
+        told.push_str(&format!("\n  --{name}{value}: {}", about(option.get_help())));
+    }
+    told
+}
+
+/// One command, or which ones there are.
+fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
+    let head = match typed {
+        "" | "help" | "?" => match about.trim_start_matches('/') {
+            FILE => return format!("{FILE_USAGE}: Sends a file or picture, of 1 MiB at most"),
+            about => match grammar.find_subcommand(meant(about)) {
+                Some(command) => return tell(command),
+                None => "MESSAGE is the number before a message, and /help COMMAND says more:".into(),
+            },
+        },
+        other => format!("there is no /{}, but", escape(other)),
+    };
+    let commands = grammar.get_subcommands().filter(|command| !ELSEWHERE.contains(&command.get_name()));
+    let usages = std::iter::once(FILE_USAGE.into()).chain(commands.map(usage));
+    // No line ends within one.
+    let usages: Vec<String> = usages.map(|usage| usage.replace(' ', "\u{a0}")).collect();
+    format!("{head}\n{}", usages.join("   "))
+}

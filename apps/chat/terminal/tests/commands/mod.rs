@@ -1,0 +1,12 @@
+//! `outvote chat`, run as people run it. These tests need the `outvote` binary, so they are a part
+//! of the test program of `crates/cli`: `cargo test -p outvote-cli --test commands chat::`.
+
+mod import;
+mod import_logs;
+mod invitations;
+mod rooms;
+mod sending;
+mod tail;
+mod talking;
+mod texts;
+mod tui;

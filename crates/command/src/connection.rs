@@ -1,0 +1,103 @@
+//! How a command talks to the cluster: through the ordinary client, which trusts no single replica.
+
+use crate::failure::Failure;
+use crate::home_folder::HomeFolder;
+use crate::seen;
+use outvote::{Client, ClientError, Committed, Finished, SessionKey};
+use outvote_client::{Outcome, Ticket, Tunables};
+use std::io::ErrorKind;
+use std::net::{SocketAddr, TcpStream};
+use tokio::runtime::{Builder, Runtime};
+
+/// A runtime for one command.
+pub fn runtime() -> Result<Runtime, Failure> {
+    Builder::new_current_thread().enable_all().build().map_err(Failure::failed)
+}
+
+/// A runtime with a thread for each processor, for commands that drive many clients.
+pub fn wide_runtime() -> Result<Runtime, Failure> {
+    tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(Failure::failed)
+}
+
+/// A client of the place's cluster; with a key, its session is ready.
+pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<Client, Failure> {
+    let file = folder.committee()?;
+    let demo = file.committee.demo.then(|| file.addresses.clone());
+    let seen = seen::load(folder, &file);
+    let builder = Client::builder(file).tunables(tunables()?).seen(seen);
+    let builder = match signer {
+        Some(signer) => builder.identity(signer),
+        None => builder,
+    };
+    match builder.connect().await {
+        // What is wrong with each of them would be a long way to say so.
+        Err(ClientError::TooFewReachable { reached: 0, .. })
+            if demo.is_some_and(|all| are_deserted(&all)) =>
+        {
+            Err(Failure::failed(STOPPED_DEMO))
+        }
+        done => Ok(done?),
+    }
+}
+
+const STOPPED_DEMO: &str = "no replica can be reached, since none runs: start the demo again (`outvote demo`, with the same --home if you named one)";
+
+/// Why no replica of this place was reached so far.
+pub fn out_of_reach(folder: &HomeFolder) -> String {
+    match folder.committee() {
+        Ok(file) if file.committee.demo && are_deserted(&file.addresses) => STOPPED_DEMO.into(),
+        _ => "no replica can be reached (`outvote doctor` says what is wrong)".into(),
+    }
+}
+
+fn are_deserted(addresses: &[String]) -> bool {
+    addresses.iter().all(|address| is_deserted(address))
+}
+
+/// Whether this is an address of this machine alone, and nothing listens there.
+fn is_deserted(address: &str) -> bool {
+    let is_refused = |address: SocketAddr| {
+        address.ip().is_loopback()
+            && TcpStream::connect(address).is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+    };
+    address.parse().is_ok_and(is_refused)
+}
+
+/// The defaults, with a seed of this process's own, so that clients refused together do not return
+/// together.
+pub fn tunables() -> Result<Tunables, Failure> {
+    let mut seed = [0; 8];
+    getrandom::fill(&mut seed).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+    Ok(Tunables { seed: u64::from_le_bytes(seed), ..Tunables::default() })
+}
+
+/// A submission that has ended. A rejection and a missed deadline are failures with their own exit
+/// codes.
+pub fn settled(Finished { ticket, outcome }: Finished) -> Result<(Ticket, Committed), Failure> {
+    match outcome {
+        Outcome::Committed(committed) => Ok((ticket, committed)),
+        Outcome::Rejected(rejected) => Err(refused(&rejected.code, &rejected.reason)),
+        Outcome::Pending => Err(Failure::pending(
+            "still pending: the cluster did not decide before the deadline and may still do so. Look (`outvote chat history`, \
+             `outvote status`) before you try again",
+        )),
+    }
+}
+
+/// The words for a refusal that all honest replicas give.
+pub fn refused(code: &str, reason: &str) -> Failure {
+    Failure::rejected(format!("rejected ({code}): {reason}"))
+}
+
+impl From<ClientError> for Failure {
+    fn from(error: ClientError) -> Self {
+        match error {
+            ClientError::Deadline => Self::pending(error),
+            ClientError::Submit(_) | ClientError::QuestionTooLong | ClientError::Committee(_) => {
+                Self::usage(error)
+            }
+            ClientError::Refused { .. } => Self::rejected(error),
+            other => Self::failed(other),
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Writing small files whole or not at all, and reading them within a bound.
+
+use crate::failure::Failure;
+use outvote_crypto::shell::shell_word;
+use outvote_node::atomic_file;
+use outvote_node::text_file::{self, Unread};
+use rustix::process::geteuid;
+use std::fs::{self, DirBuilder, File};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::Path;
+
+/// Bytes of a configuration at most, as for the replica that reads it.
+pub const CONFIG_BYTES_MAX: u64 = 1 << 20;
+/// Bytes of a file with secrets at most: keys for a million nicks.
+pub const SECRETS_BYTES_MAX: u64 = 256 << 20;
+
+/// Makes a folder that only its owner can enter.
+pub fn create_private_folder(path: &Path) -> Result<(), Failure> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| cannot("create", path, &error))
+}
+
+/// Replaces a file's content, readable by its owner alone: draft, sync, rename, sync.
+pub fn replace(path: &Path, content: &[u8]) -> Result<(), Failure> {
+    put(path, content, 0o600)
+}
+
+/// As [`replace`], for what others may read.
+pub fn replace_public(path: &Path, content: &[u8]) -> Result<(), Failure> {
+    put(path, content, 0o644)
+}
+
+fn put(path: &Path, content: &[u8], mode: u32) -> Result<(), Failure> {
+    atomic_file::replace(path, content, mode).map_err(|error| cannot("write", path, &error))
+}
+
+/// Whether there is such a file. A user who may not look is told that, and not that there is none.
+pub fn is_there(path: &Path) -> Result<bool, Failure> {
+    match fs::metadata(path) {
+        Ok(found) => Ok(found.is_file()),
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Err(closed(path)),
+        Err(_) => Ok(false),
+    }
+}
+
+/// What somebody is told who may not look at a file: nothing need be missing there, or wrong.
+pub fn closed(path: &Path) -> Failure {
+    let us = geteuid().as_raw();
+    // The last place on the way there that shows itself is the one that lets this user go no
+    // further.
+    let shown = path.ancestors().find_map(|place| Some((place, fs::metadata(place).ok()?.uid())));
+    let what = shown.map_or_else(
+        || path.display().to_string(),
+        |(place, owner)| format!("{}, which belongs to user {owner},", place.display()),
+    );
+    Failure::usage(format!(
+        "{what} is closed to user {us}: run this as its owner (`sudo -u`), make this user its owner (`chown`), or name another folder \
+         with --home"
+    ))
+}
+
+fn unread(path: &Path, error: &io::Error) -> Failure {
+    Failure::usage(format!("cannot read {}: {error}: check the path", path.display()))
+}
+
+/// The text of a file of at most this many bytes.
+pub fn read(path: &Path, bytes_max: u64) -> Result<String, Failure> {
+    text_file::read(path, bytes_max).map_err(|error| match error {
+        Unread::System(error) => unread(path, &error),
+        unfit => Failure::usage(format!("cannot use {}: {unfit}; is it the right file?", path.display())),
+    })
+}
+
+/// The text of a file that ought to be a proof. Bytes that no proof has are no proof, and no wrong
+/// usage.
+pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {
+    // Where an editor saved it in UTF-16, each character takes two bytes.
+    text_file::read(path, 2 * bytes_max as u64 + 2).map_err(|error| match error {
+        Unread::System(error) => unread(path, &error),
+        unfit => Failure::failed(format!("{} is no proof: {unfit}; is it the right file?", path.display())),
+    })
+}
+
+/// The text of a file with secrets, or `None` if there is none. One that others can read is
+/// refused, as any key file.
+pub fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
+    let shown = path.display();
+    let file = match File::open(path) {
+        Ok(file) => file,
+        // Anything else is no reason to begin anew: that would write over what is there.
+        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+            return Ok(None);
+        }
+        Err(error) => return Err(unread(path, &error)),
+    };
+    // The open file is judged, not the path: it cannot be exchanged in between.
+    let metadata = file.metadata().map_err(|error| unread(path, &error))?;
+    if !metadata.is_file() {
+        return Err(Failure::usage(format!(
+            "{shown} ought to be a file with secret keys and is none: move it away"
+        )));
+    }
+    let mode = metadata.mode();
+    if mode & 0o077 != 0 {
+        let mode = mode & 0o7777;
+        return Err(Failure::usage(format!(
+            "{shown} holds secret keys and its mode is {mode:04o}, so others may read it: run `chmod 600 {}`",
+            shell_word(path)
+        )));
+    }
+    text_file::read_open(file, SECRETS_BYTES_MAX).map(Some).map_err(|error| match error {
+        Unread::System(error) => unread(path, &error),
+        unfit => Failure::usage(format!(
+            "{shown} is damaged: {unfit}; put it back from a copy. Without it, the keys in it are lost"
+        )),
+    })
+}
+
+/// The failure for a file that cannot be written, opened or the like.
+pub fn cannot(doing: &str, path: &Path, error: &io::Error) -> Failure {
+    let path = path.display();
+    Failure::failed(format!(
+        "cannot {doing} {path}: {error}: check that the folder exists, its permissions and the free space"
+    ))
+}

@@ -1,0 +1,69 @@
+//! Dates and spans of time, as people read them.
+
+use outvote_chat::import::LogTime;
+use outvote_node::clocks::costs_the_vote;
+use serde_json::Value;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+/// Microseconds of a second.
+const SECOND_US: u64 = 1_000_000;
+/// Microseconds of a day.
+pub const DAY_US: u64 = 86_400 * SECOND_US;
+
+/// This machine's clock, microseconds since 1970.
+pub fn now_us() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+}
+
+/// Whether a message was given a time that is still to come: the replicas' clocks were wrong once.
+pub fn is_to_come(time_us: u64) -> bool {
+    time_us > now_us().saturating_add(60 * SECOND_US)
+}
+
+/// How long something lasts, in the unit that suits it.
+pub fn span(us: u64) -> String {
+    let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);
+    let seconds = us.saturating_add(SECOND_US / 2) / SECOND_US;
+    match seconds {
+        0..10 => format!("{}.{} s", tenths / 10, tenths % 10),
+        10..180 => format!("{seconds} s"),
+        180..10_800 => format!("{} minutes", seconds / 60),
+        10_800..172_800 => format!("{} hours", seconds / 3_600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// How a replica's wrong clock stands beside the others', by its entry in a report, and what that
+/// does to its votes (W2).
+pub fn wrong_clock(replica: &Value) -> String {
+    let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
+    let (side, consequence) = match (ahead_us < 0, costs_the_vote(ahead_us)) {
+        (true, _) => ("behind", "this replica votes for none of their blocks: a vote less"),
+        (false, true) => {
+            ("ahead of", "this replica votes for none of their blocks, nor they for its own: a vote less")
+        }
+        (false, false) => ("ahead of", "they vote for none of its blocks, and it cannot lead"),
+    };
+    format!("{} {side} the others', so {consequence}", span(ahead_us.unsigned_abs()))
+}
+
+/// All clocks of a report of which no majority agrees, such as `replica 0 +3.0 s, replica 1 0.0 s`.
+pub fn clocks_apart(report: &Value) -> String {
+    let replicas = report["replicas"].as_array().into_iter().flatten();
+    let clocks = replicas.filter_map(|replica| {
+        let ahead_us = replica["clock_ahead_us"].as_i64()?;
+        let sign = ["", "+", "-"][usize::from(ahead_us > 0) + 2 * usize::from(ahead_us < 0)];
+        Some(format!("replica {} {sign}{}", replica["id"], span(ahead_us.unsigned_abs())))
+    });
+    clocks.collect::<Vec<_>>().join(", ")
+}
+
+/// What is wrong with the dates of new messages, if anything.
+pub fn wrong_date(report: &Value) -> Option<String> {
+    let day = LogTime::of_agreed(report["dated_us"].as_u64()?).day?;
+    Some(format!(
+        "new messages are dated {day} (UTC), because the replicas' clocks once showed that: the agreed time never goes back, and \
+         stands still until the clocks get there"
+    ))
+}
