@@ -75,8 +75,9 @@ pub(crate) fn about_readyz() -> Route {
 pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str, ApiError> {
     let report = health.handle.report();
     let (here, away): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
-    let Some(me) = report.replicas.get(usize::from(report.me)) else {
-        return Err(ApiError::unavailable("not started", "try again in a second"));
+    // The replica's own entry is filled in by its first report, once its log is read back.
+    let Some(me) = report.replicas.get(usize::from(report.me)).filter(|me| me.reachable) else {
+        return Err(ApiError::unavailable("this replica is starting", "try again in a second"));
     };
     if here.len() < report.quorum {
         let away: Vec<String> = away.iter().map(|replica| replica.id.to_string()).collect();
@@ -87,7 +88,9 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
             report.quorum,
             away.join(" and ")
         );
-        return Err(ApiError::unavailable(message, "start the others, or see `outvote doctor`"));
+        let cure = "start the others, or see `outvote doctor`; if this replica's address has changed, the others \
+             must enter it in their config/committee.toml and restart";
+        return Err(ApiError::unavailable(message, cure));
     }
     if me.repairing {
         return Err(ApiError::unavailable("this replica repairs its state", "ask another replica meanwhile"));
