@@ -223,8 +223,17 @@ fn others() -> Vec<Case> {
     cases
 }
 
+/// The edges, and signatures that are drawn from them and bent, with the reference's verdict: so
+/// the page meets forgeries that nobody thought of, too.
 fn all() -> Vec<Case> {
-    [pairs(), twelve(), others()].concat()
+    let mut cases = [pairs(), twelve(), others()].concat();
+    let (mut dice, edges) = (Dice(2), cases.iter().map(|(_, check, _)| check.clone()).collect::<Vec<_>>());
+    cases.extend((0..300).map(|number| {
+        let check = drawn(&mut dice, &edges);
+        let valid = reference(&check);
+        (format!("drawn {number}"), check, valid)
+    }));
+    cases
 }
 
 fn written(cases: &[Case]) -> String {
