@@ -56,6 +56,8 @@ struct Peer {
     current: [Option<(u64, oneshot::Sender<()>)>; 2],
     connects: u64,
     last_error: Option<String>,
+    /// The log's last word on this member is that there is no link.
+    is_said_down: bool,
 }
 
 impl Peer {
@@ -156,6 +158,10 @@ impl Shared {
         slot.outboxes[class as usize].set_connected(true);
         if peer.is_up() {
             peer.last_error = None;
+            // Only after "no link", so a liar that comes and goes fills no log.
+            if std::mem::take(&mut peer.is_said_down) {
+                tracing::info!(peer = %id, "the link is back");
+            }
             // Told under the lock, so that ups and downs arrive in their order.
             self.sink.on_link(LinkEvent::Up(id));
         }
@@ -263,6 +269,7 @@ impl Shared {
         // Each new reason is said once, not at every attempt.
         if self.failures.count(Instant::now(), &Reason::Member(id, text.clone())) {
             tracing::warn!(peer = %id, "no link: {text}");
+            peer.is_said_down = true;
         }
         peer.last_error = Some(text);
     }

@@ -97,7 +97,7 @@ impl CoreThread {
         let CoreParts { outlets, report, recorder, disk, clock } = parts;
         report.show_proofs(&recovered.records);
         let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
-        let reachability = Reachability::new(committee.members.len());
+        let reachability = Reachability::new(me, committee.members.len());
         let config = Config { committee, me, tunables };
         let (replica, first) =
             Replica::recover(config, recovered, Arc::clone(scheme), clock.now(), Clock::wall());
@@ -149,7 +149,9 @@ impl CoreThread {
             if has_news || now.since(reported_at) >= REPORT_EVERY_US {
                 reported_at = now;
                 self.look_at_disk();
-                self.reachability.look(now);
+                for (peer, presence) in self.reachability.look(now) {
+                    operator_log::tell_of_member(peer, presence);
+                }
                 self.renew_report();
             }
             if has_news {

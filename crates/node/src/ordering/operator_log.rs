@@ -1,6 +1,21 @@
 //! What the replica notes, in words for its operator.
 
+use super::reachability::Presence;
 use outvote_replica::Note;
+use outvote_types::ReplicaId;
+
+/// Writes to this process's log that a member has left, or is back.
+pub(crate) fn tell_of_member(peer: ReplicaId, presence: Presence) {
+    match presence {
+        Presence::Unlinked => {
+            tracing::warn!(%peer, "a member is away: it has stopped, or cannot be reached; see `outvote doctor`");
+        }
+        Presence::Silent => {
+            tracing::warn!(%peer, "a member is away: its link stands, but nothing comes; its machine may hang");
+        }
+        Presence::Back => tracing::info!(%peer, "the member is back"),
+    }
+}
 
 /// Writes a note to this process's log.
 pub(crate) fn tell(note: &Note) {

@@ -6,7 +6,7 @@
 mod reachability;
 
 use outvote_types::{Instant, ReplicaId};
-use reachability::Reachability;
+use reachability::{Presence, Reachability};
 
 const IDLE: ReplicaId = ReplicaId(1);
 const FROZEN: ReplicaId = ReplicaId(2);
@@ -15,7 +15,7 @@ const SECOND_US: u64 = 1_000_000;
 
 /// Both have a link, and the clock stands at a minute.
 fn linked() -> (Reachability, Instant) {
-    let (mut members, now) = (Reachability::new(4), Instant(60 * SECOND_US));
+    let (mut members, now) = (Reachability::new(ReplicaId(0), 4), Instant(60 * SECOND_US));
     members.look(now);
     members.on_link(IDLE, true);
     members.on_link(FROZEN, true);
@@ -60,4 +60,30 @@ fn whoever_was_stopped_itself_takes_nobody_for_silent() {
     members.on_word(IDLE);
     pass(&mut members, now, 9);
     assert!(members.reaches(IDLE) && !members.reaches(FROZEN));
+}
+
+#[test]
+fn each_absence_is_told_once_and_so_is_its_end_but_a_link_that_flaps_is_not() {
+    let (mut members, start) = linked();
+    let mut told = Vec::new();
+    for second in 1..=60 {
+        // Its link is down at every other look.
+        members.on_link(IDLE, second % 2 == 0);
+        match second {
+            20 => members.on_link(UNLINKED, true),
+            25 => members.on_link(UNLINKED, false),
+            55 => members.on_word(FROZEN),
+            _ => {}
+        }
+        let news = members.look(start.plus(second * SECOND_US));
+        told.extend(news.into_iter().map(|(peer, presence)| (second, peer, presence)));
+    }
+    let expected = [
+        (2, UNLINKED, Presence::Unlinked),
+        (12, FROZEN, Presence::Silent),
+        (20, UNLINKED, Presence::Back),
+        (27, UNLINKED, Presence::Unlinked),
+        (55, FROZEN, Presence::Back),
+    ];
+    assert_eq!(told, expected);
 }
