@@ -29,7 +29,7 @@ pub enum TransportError {
     },
     /// Nobody answers.
     #[error(
-        "cannot reach {address}: {source}; is the node running, and does a firewall let its port through?"
+        "cannot reach {address}: {source}; is the node running, is this still its address, and does a firewall let its port through?"
     )]
     Unreachable {
         /// Where.

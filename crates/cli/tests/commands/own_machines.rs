@@ -165,6 +165,71 @@ fn a_member_with_another_committee_file_is_called_that_and_not_behind_a_firewall
     }
 }
 
+/// Ada dials Ben and Cy is dialled by him: both must hear of it.
+#[test]
+fn a_member_that_leaves_and_comes_back_leaves_a_line_each_time_in_every_log() {
+    let stage = Stage::new();
+    agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
+    let [ada, ben, cy, _dee] = PEOPLE.map(|name| Running::start(&stage, name));
+    all_reach_each_other(&stage, "ada");
+    // The members started one after the other, which may have left such lines too.
+    let ends_with = |replica: &Running, last: &str, other: &str| {
+        until(&format!("the log's last word on Ben is {last:?}"), PATIENCE, || {
+            let said = replica.said();
+            let mut lines = said.lines().filter(|line| line.contains("peer=1"));
+            lines.rfind(|line| line.contains(last) || line.contains(other))?.contains(last).then_some(())
+        });
+    };
+    let (away, back) = ("a member is away", "the member is back");
+    ben.stop();
+    ends_with(&ada, away, back);
+    ends_with(&cy, away, back);
+    ada.says(&["WARN", "no link", "peer=1"]);
+    let _ben = Running::start(&stage, "ben");
+    ends_with(&ada, back, away);
+    ends_with(&cy, back, away);
+    ends_with(&ada, "the link is back", "no link");
+}
+
+/// The steps of the manual, and what the doctor says half-way.
+#[test]
+fn a_member_with_a_new_port_is_not_just_blamed_on_a_firewall() {
+    let (stage, port) = (Stage::new(), free_ports());
+    agree_on_a_committee(&stage, &public_parts(&stage, port));
+    let [ada, ben, cy, dee] = PEOPLE.map(|name| Running::start(&stage, name));
+    all_reach_each_other(&stage, "ada");
+    let [old, new] = [port + 103, free_ports() + 103].map(|port| format!("127.0.0.1:{port}"));
+    let restart = |name: &str, replica: Running| {
+        replica.stop();
+        for file in ["config/committee.toml", "config/config.toml"] {
+            let path = stage.path(name).join(file);
+            fs::write(&path, fs::read_to_string(&path).unwrap().replace(&old, &new)).unwrap();
+        }
+        Running::start(&stage, name)
+    };
+    let doctor_says = |words: &[&str]| {
+        until(&format!("the doctor says {words:?}"), PATIENCE, || {
+            let said = stage.run(&["doctor", "--home", "ada", "--output", "json"]).out;
+            words.iter().all(|words| said.contains(words)).then_some(())
+        });
+    };
+    let _dee = restart("dee", dee);
+    ada.says(&["no link", "peer=3", "is this still its address"]);
+    doctor_says(&[&format!("it does not answer at {old}"), "if its address has changed"]);
+    let _ben = restart("ben", ben);
+    // The doctor suspects no firewall on its own machine. So Ada's file spells the old address in a
+    // way that it takes for another machine's.
+    let (path, far) =
+        (stage.path("ada/config/committee.toml"), old.replace("127.0.0.1", "[::ffff:127.0.0.1]"));
+    let file = fs::read_to_string(&path).unwrap();
+    fs::write(&path, file.replace(&old, &far)).unwrap();
+    doctor_says(&[&format!("no link to {far}, though replica 1 has"), "or its address has changed"]);
+    fs::write(&path, file).unwrap();
+    let _others = [restart("cy", cy), restart("ada", ada)];
+    all_reach_each_other(&stage, "ada");
+    done(&stage, &["chat", "register", "dee", "--home", "dee"]);
+}
+
 /// Each of them answers, so that nobody is missed.
 #[test]
 fn two_of_four_that_only_follow_are_one_too_many_and_operators_are_told() {

@@ -119,6 +119,10 @@ fn quorum(report: &Value, home: &Path) -> Finding {
     Finding::ill("quorum", shortage, cure)
 }
 
+/// What each member does when another one has moved.
+const NEW_ADDRESS: &str =
+    "enter the new one in the committee file here, and restart the replica if one runs here";
+
 /// Why a replica is none of those here.
 fn absent(about: String, replica: &Value) -> Finding {
     let [address, other] =
@@ -131,13 +135,11 @@ fn absent(about: String, replica: &Value) -> Finding {
                 "this machine has no link to {address}, though replica {} has",
                 reached_by.join(" and ")
             );
-            return Finding::ill(
-                about,
-                found,
-                "see whether a firewall stands between the two; the cluster itself does not suffer",
-            );
+            let cure =
+                format!("a firewall stands between the two, or its address has changed: then {NEW_ADDRESS}");
+            return Finding::ill(about, found, cure);
         }
-        let cure = format!("start it, see its log, or check that {address} is its address");
+        let cure = format!("start it, or see its log; if its address has changed, {NEW_ADDRESS}");
         return Finding::ill(about, format!("it does not answer at {address}"), cure);
     }
     Finding::ill(
