@@ -1,3 +1,5 @@
+// First of all: other modules read the browser's storage as they are loaded.
+import './lib/storage.ts';
 import { mount } from 'svelte';
 import App from './App.svelte';
 import './styles/tokens.css';

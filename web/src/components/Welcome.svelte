@@ -8,6 +8,7 @@
   import { getChat } from '../state/context.ts';
   import type { Sending } from '../state/sending.svelte.ts';
   import { nameFromBefore } from '../state/traitor.ts';
+  import KeepingHint from './KeepingHint.svelte';
   import Mark from './Mark.svelte';
 
   const chat = getChat();
@@ -134,6 +135,7 @@
       {/if}
     </p>
   {/if}
+  <KeepingHint />
   <form onsubmit={submit}>
     <input
       class="field"
@@ -179,7 +181,5 @@
     <small>
       This address is not protected, so your browser keeps no safe key for it. Open the page over https, or on the machine itself.
     </small>
-  {:else if !chat.key.isLasting}
-    <small>This window keeps nothing: with it your name is gone. Open the page in an ordinary window to keep it.</small>
   {/if}
 </main>

@@ -10,34 +10,47 @@ export const STORES = ['keys', 'sessions', 'outbox'] as const;
 export type StoreName = (typeof STORES)[number];
 
 /** What the page does with a store. */
-export type Table = Pick<IDBObjectStore, 'get' | 'put' | 'delete' | 'getAll'>;
+export type Table = Pick<IDBObjectStore, 'get' | 'count' | 'put' | 'delete' | 'getAll'>;
 type Wait = <T>(asked: IDBRequest<T>) => Promise<T>;
 
-let opened: Promise<IDBDatabase | null> | null = null;
+/** The connection; `null` before the first one, and after the browser has closed it. */
+let connection: Promise<IDBDatabase> | null = null;
+/** Whether this browser has a database for the page. The first look decides for the whole visit. */
+let hasDatabase: Promise<boolean> | null = null;
 
-function open(): Promise<IDBDatabase | null> {
-  opened ??= new Promise((resolve) => {
-    try {
-      const asked = indexedDB.open(NAME, VERSION);
-      asked.onupgradeneeded = () => {
-        for (const store of STORES) {
-          if (!asked.result.objectStoreNames.contains(store)) {
-            asked.result.createObjectStore(store);
-          }
-        }
-      };
-      asked.onsuccess = () => resolve(asked.result);
-      asked.onerror = () => resolve(null);
-    } catch {
-      resolve(null);
+async function open(): Promise<IDBDatabase> {
+  const asked = indexedDB.open(NAME, VERSION);
+  asked.onupgradeneeded = () => {
+    STORES.filter((name) => !asked.result.objectStoreNames.contains(name)).forEach((name) =>
+      asked.result.createObjectStore(name),
+    );
+  };
+  const database = await result(asked);
+  // Whoever clears the page's data would wait for this connection.
+  database.onversionchange = () => database.close();
+  return database;
+}
+
+/**
+ * Phones close the database while they sleep, and often tell nobody. So whatever fails is tried
+ * once more, on a new connection. A transaction that failed has changed nothing.
+ */
+async function connected<T>(use: (database: IDBDatabase) => T | Promise<T>): Promise<T> {
+  const first = (connection ??= open());
+  try {
+    return await use(await first);
+  } catch {
+    if (connection === first) {
+      first.then((database) => database.close()).catch(() => undefined);
+      connection = open();
     }
-  });
-  return opened;
+    return use(await connection);
+  }
 }
 
 /** Whether what is written here outlives the page. */
-export async function isLasting(): Promise<boolean> {
-  return (await open()) !== null;
+export function isLasting(): Promise<boolean> {
+  return (hasDatabase ??= connected(() => true).catch(() => false));
 }
 
 function result<T>(asked: IDBRequest<T>): Promise<T> {
@@ -53,6 +66,9 @@ class MemoryTable {
 
   get(key: IDBValidKey) {
     return { result: this.#rows.get(JSON.stringify(key))?.value };
+  }
+  count(key: IDBValidKey) {
+    return { result: Number(this.#rows.has(JSON.stringify(key))) };
   }
   put(value: unknown, key: IDBValidKey) {
     this.#rows.set(JSON.stringify(key), { key, value });
@@ -72,27 +88,39 @@ const memory = new Map<StoreName, Table>(STORES.map((name) => [name, new MemoryT
 
 /**
  * Runs `body` in one transaction, which other tabs wait for. The body may await nothing but this
- * transaction's own requests, or the browser closes it.
+ * transaction's own requests, or the browser closes it. It may be run twice.
  */
 export async function transact<T>(
   stores: StoreName[],
   mode: IDBTransactionMode,
   body: (store: (name: StoreName) => Table, wait: Wait) => Promise<T>,
 ): Promise<T> {
-  const database = await open();
-  if (database === null) {
+  if (!(await isLasting())) {
     const table = (name: StoreName) => memory.get(name) as Table;
     const done = latest.then(() => body(table, (asked) => Promise.resolve(asked.result)));
     latest = done.catch(() => undefined);
     return done;
   }
-  const transaction = database.transaction(stores, mode);
-  const done = new Promise<void>((resolve, reject) => {
-    transaction.oncomplete = () => resolve();
-    transaction.onabort = () => reject(transaction.error ?? new Error('the browser could not keep the data'));
-    transaction.onerror = () => undefined; // An abort follows, with the same error.
+  return connected(async (database) => {
+    const transaction = database.transaction(stores, mode);
+    const done = new Promise<void>((resolve, reject) => {
+      transaction.oncomplete = () => resolve();
+      transaction.onabort = () => reject(transaction.error ?? new Error('the browser could not keep the data'));
+    });
+    try {
+      const [value] = await Promise.all([body((name) => transaction.objectStore(name), result), done]);
+      return value;
+    } catch (error) {
+      undo(transaction);
+      throw error;
+    }
   });
-  const value = await body((name) => transaction.objectStore(name), result);
-  await done;
-  return value;
+}
+
+function undo(transaction: IDBTransaction): void {
+  try {
+    transaction.abort();
+  } catch {
+    // The browser has undone it already.
+  }
 }

@@ -5,8 +5,8 @@
 
 import { COMMITTEE, type Store } from './pinned-committee.ts';
 import { areEqual, fromHex, toHex } from './bytes.ts';
-import { transact } from './database.ts';
 import type { Json } from './json.ts';
+import { carryKeys } from './keys.ts';
 import { field } from './replicas.ts';
 import { decodeCommittee } from './verify/committee.ts';
 import { leads, leadsFromCluster } from './verify/handover.ts';
@@ -46,12 +46,7 @@ export async function followHandover(cluster: Json, store: Store): Promise<void>
  * ones.
  */
 async function carry(from: string, to: string): Promise<void> {
-  await transact(['keys'], 'readwrite', async (store, wait) => {
-    const [key, known] = [await wait<unknown>(store('keys').get(from)), await wait<unknown>(store('keys').get(to))];
-    if (key !== undefined && known === undefined) {
-      await wait(store('keys').put(key, to));
-    }
-  });
+  await carryKeys(from, to);
   for (const name of Object.keys(localStorage).filter((name) => name.includes(from))) {
     localStorage.setItem(name.replace(from, to), localStorage.getItem(name) ?? '');
   }

@@ -1,11 +1,12 @@
 /**
  * The visitor's own Ed25519 key, one per cluster. Where the browser knows Ed25519 and keeps such
  * keys, it is a WebCrypto key that no script can read out; elsewhere it is a secret in this page's
- * own database.
+ * own database. No key is ever written over: one that cannot be read today may be read tomorrow.
  */
 
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
+import { toHex } from './bytes.ts';
 import { isLasting, transact } from './database.ts';
 import type { Signer } from './request.ts';
 import { isValid } from './verify/ed25519.ts';
@@ -32,50 +33,61 @@ async function sign(stored: StoredKey, bytes: Uint8Array): Promise<Uint8Array> {
     : ed25519.sign(bytes, stored.secret);
 }
 
-function read(cluster: string): Promise<StoredKey | undefined> {
-  return transact(['keys'], 'readonly', (store, wait) => wait<StoredKey | undefined>(store('keys').get(cluster)));
-}
+/** A cluster's keys in the order in which they were made. The first that can be used counts. */
+const placesOf = (cluster: string) => [cluster, ...[2, 3, 4, 5].map((number) => `${cluster}/${number}`)];
 
-/**
- * Whether a key that was read back can be used: some browsers lose a part of what they were given.
- */
-async function isWhole(stored: StoredKey | undefined): Promise<boolean> {
+/** The key at this place. Some browsers lose a part of what they were given, or hide it a while. */
+async function read(place: string): Promise<StoredKey | 'none' | 'unreadable'> {
   const test = Uint8Array.of(1);
   try {
-    return stored !== undefined && (await isValid(stored.publicKey, test, await sign(stored, test)));
+    const stored = await transact(['keys'], 'readonly', async (store, wait) =>
+      (await wait(store('keys').count(place))) === 0 ? 'none' : wait<StoredKey>(store('keys').get(place)),
+    );
+    return stored === 'none' || (await isValid(stored.publicKey, test, await sign(stored, test))) ? stored : 'unreadable';
   } catch {
-    return false;
+    return 'unreadable';
   }
 }
 
+/** Writes a key where none is. Another tab may have been faster: the first key stays. */
+function writeOnce(place: string, key: unknown): Promise<void> {
+  return transact(['keys'], 'readwrite', async (store, wait) => {
+    if ((await wait(store('keys').count(place))) === 0) {
+      await wait(store('keys').put(key, place));
+    }
+  });
+}
+
 /**
- * Writes a new key down and reads it back: no name is taken with one that would be gone tomorrow.
+ * Keeps a new key, if this browser gives such a key back: no name is taken with one that would be
+ * gone tomorrow. That is tried at a place of its own, since the real one is written only once.
  */
-async function keep(cluster: string, make: () => StoredKey | Promise<StoredKey>): Promise<StoredKey | null> {
+async function keep(place: string, make: () => StoredKey | Promise<StoredKey>): Promise<StoredKey | null> {
   try {
-    const broken = await read(cluster).catch(() => undefined);
     const fresh = await make();
-    // Another tab may have been faster: the first key stays.
-    await transact(['keys'], 'readwrite', async (store, wait) => {
-      const earlier = await wait<StoredKey | undefined>(store('keys').get(cluster));
-      if (earlier === undefined || broken !== undefined) {
-        await wait(store('keys').put(fresh, cluster));
-      }
-    });
-    const stored = await read(cluster);
-    return stored !== undefined && (await isWhole(stored)) ? stored : null;
+    const trial = `trial/${toHex(fresh.publicKey)}`;
+    await writeOnce(trial, fresh);
+    const isKept = typeof (await read(trial)) === 'object';
+    await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').delete(trial)));
+    if (!isKept) {
+      return null;
+    }
+    await writeOnce(place, fresh);
+    const stored = await read(place);
+    return typeof stored === 'object' ? stored : null;
   } catch {
     return null;
   }
 }
 
-async function load(cluster: string): Promise<{ stored: StoredKey; isNew: boolean }> {
-  const known = await read(cluster).catch(() => undefined);
-  if (known !== undefined && (await isWhole(known))) {
-    return { stored: known, isNew: false };
+/** The chat goes on under another cluster's name, and its visitor with the same keys. */
+export async function carryKeys(from: string, to: string): Promise<void> {
+  for (const place of placesOf(from)) {
+    const key = await transact(['keys'], 'readonly', (store, wait) => wait<unknown>(store('keys').get(place)));
+    if (key !== undefined) {
+      await writeOnce(place.replace(from, to), key);
+    }
   }
-  const stored = (await keep(cluster, generateProtected)) ?? (await keep(cluster, generateSecret)) ?? generateSecret();
-  return { stored, isNew: true };
 }
 
 export type OwnKey = Signer & {
@@ -85,15 +97,29 @@ export type OwnKey = Signer & {
   isLasting: boolean;
   /** Whether it was made at this visit, so that nothing was signed with it before. */
   isNew: boolean;
+  /** Whether it stands in for an earlier key, which the browser has and cannot read now. */
+  isStandIn: boolean;
 };
 
 export async function ownKey(cluster: string): Promise<OwnKey> {
-  const { stored, isNew } = await load(cluster);
-  return {
+  const own = (stored: StoredKey, about: Pick<OwnKey, 'isLasting' | 'isNew' | 'isStandIn'>): OwnKey => ({
+    ...about,
     publicKey: stored.publicKey,
     isExtractable: stored.kind === 'secret',
-    isLasting: await isLasting(),
-    isNew,
     sign: (bytes) => sign(stored, bytes),
-  };
+  });
+  let isStandIn = false;
+  for (const place of placesOf(cluster)) {
+    const known = await read(place);
+    if (known === 'unreadable') {
+      isStandIn = true;
+      continue;
+    }
+    const stored = known === 'none' ? ((await keep(place, generateProtected)) ?? (await keep(place, generateSecret))) : known;
+    if (stored === null) {
+      break;
+    }
+    return own(stored, { isLasting: await isLasting(), isNew: known === 'none', isStandIn });
+  }
+  return own(generateSecret(), { isLasting: false, isNew: true, isStandIn });
 }

@@ -116,6 +116,14 @@ test('who comes back to an earlier demonstration is who they were there', async 
 
 test('a window that keeps nothing says so, and the chat works while it is open', async ({ page }) => {
   await page.addInitScript(() => {
+    for (const name of ['localStorage', 'sessionStorage']) {
+      Object.defineProperty(window, name, {
+        configurable: true,
+        get: () => {
+          throw new DOMException('Access is denied for this document.', 'SecurityError');
+        },
+      });
+    }
     IDBFactory.prototype.open = () => {
       throw new DOMException(
         'A mutation operation was attempted on a database that did not allow mutations.',
@@ -128,4 +136,46 @@ test('a window that keeps nothing says so, and the chat works while it is open',
   await register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
+});
+
+test('a key that cannot be read today is kept, and gives its name back tomorrow', async ({ page }) => {
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  // Safari has this while it cannot reach the key with which it wraps the others.
+  await page.addInitScript(() => {
+    if (location.search === '?locked') {
+      SubtleCrypto.prototype.sign = () => Promise.reject(new DOMException('locked', 'OperationError'));
+    }
+  });
+  await page.goto(`${gateways.url(0)}/?locked`);
+  await expect(page.locator('.hint')).toContainText('this browser cannot read your key now');
+  await register(page, 'meanwhile');
+  await page.goto(`${gateways.url(0)}/#lobby`);
+  await expect(page.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
+  await post(page, 'still me');
+});
+
+test('a database that the browser closed in its sleep is opened again', async ({ page }) => {
+  await page.addInitScript(() => {
+    const { transaction } = IDBDatabase.prototype;
+    IDBDatabase.prototype.transaction = function (...about) {
+      addEventListener('sleep', () => this.close());
+      return transaction.apply(this, about);
+    };
+  });
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  for (const text of ['good night', 'good morning']) {
+    await page.evaluate(() => dispatchEvent(new Event('sleep')));
+    await post(page, text);
+  }
+});
+
+test('Safari is told of the home screen, whose icon opens the address with which it was added', async ({ browser }) => {
+  const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
+  const page = await (await browser.newContext({ userAgent })).newPage();
+  await openPage(page, `${gateways.url(0)}/#attic`);
+  await expect(page.locator('.hint')).toContainText('Safari forgets your name if you stay away for a week.');
+  const { errors, manifest } = await (await page.context().newCDPSession(page)).send('Page.getAppManifest');
+  expect([errors, manifest.display, manifest.startUrl]).toEqual([[], 'kStandalone', page.url()]);
 });

@@ -68,7 +68,7 @@ function decodeRequest(bytes: Uint8Array, cluster: TestCluster): Entry {
 export function policy(origins: string): string {
   return (
     `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' ${origins}; ` +
-    "frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; " +
+    "manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; " +
     'trusted-types svelte-trusted-html'
   );
 }

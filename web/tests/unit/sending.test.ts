@@ -32,6 +32,7 @@ async function browser(seed: number) {
     publicKey: ed25519.getPublicKey(secret),
     isExtractable: true,
     isLasting: true,
+    isStandIn: false,
     isNew: false,
     sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
   };
