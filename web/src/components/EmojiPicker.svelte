@@ -1,9 +1,13 @@
 <script lang="ts">
-  import { EMOJI } from '../lib/emoji.ts';
+  import { EMOJI, emojiIn, wordFor } from '../lib/emoji.ts';
 
   let { onpick }: { onpick: (symbol: string) => void } = $props();
   let wanted = $state('');
-  let found = $derived(EMOJI.filter(({ word }) => word.toLowerCase().includes(wanted.trim().toLowerCase())));
+  /** Any other one comes from the keyboard. */
+  let typed = $derived(emojiIn(wanted).map((symbol) => ({ symbol, word: wordFor(symbol) })));
+  let found = $derived(
+    typed.length > 0 ? typed : EMOJI.filter(({ word }) => word.toLowerCase().includes(wanted.trim().toLowerCase())),
+  );
 </script>
 
 <div class="grow">
@@ -12,7 +16,7 @@
     {#each found as { symbol, word } (symbol)}
       <button type="button" aria-label={word} title={word} onclick={() => onpick(symbol)}>{symbol}</button>
     {:else}
-      <span class="t13 dim">Nothing with this word.</span>
+      <span class="t13 dim">Nothing with this word. Type or paste any emoji.</span>
     {/each}
   </div>
 </div>

@@ -1,5 +1,7 @@
 <script lang="ts">
+  import { shownLink } from '../lib/chat/links.ts';
   import { blocks } from '../lib/chat/markup.ts';
+  import { AT } from '../lib/chat/mentions.ts';
   import { beginning } from '../lib/chat/text.ts';
   import { copy } from '../lib/copy.ts';
   import { getChat } from '../state/context.ts';
@@ -10,8 +12,8 @@
   let { text, isStop = true, children }: { text: string; isStop?: boolean; children?: import('svelte').Snippet } = $props();
   let isWhole = $state(false);
   let first = $derived(beginning(text));
-  let names = $derived(new Set(text.includes('@') ? chat.people.all.map(({ name }) => name) : []));
-  let parts = $derived(blocks(isWhole ? text : first, names));
+  let names = $derived(new Set(AT.test(text) ? chat.people.all.map(({ name }) => name) : []));
+  let parts = $derived(blocks(text, names, isWhole ? text.length : first.length));
   let copied = $state(-1);
   let tabindex = $derived(isStop ? 0 : -1);
 
@@ -48,7 +50,7 @@
               target="_blank"
               rel="noopener noreferrer nofollow"
             >
-              {piece.text}
+              {shownLink(piece.text)}
             </a>{:else if piece.kind === 'code'}<code>{piece.text}</code>{:else if piece.kind === 'mention'}<span class="at">
               {piece.text}
             </span>{:else}{piece.text}{/if}{/each}

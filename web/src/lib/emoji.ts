@@ -18,6 +18,22 @@ export const EMOJI: readonly { symbol: string; word: string }[] = WORDS.join('|'
 /** Those that stand first. */
 export const FAVOURITES = EMOJI.slice(0, 5);
 
+/** Keyboards write ❤ with and without a sign that nobody sees, which asks for colour. */
+export function bareEmoji(symbol: string): string {
+  return symbol.replace(/[\ufe0e\ufe0f]/g, '');
+}
+
+export function isSameEmoji(a: string, b: string): boolean {
+  return bareEmoji(a) === bareEmoji(b);
+}
+
+/** The emoji in a text that was typed or pasted, each whole: a family is one, and so is a flag. */
+export function emojiIn(text: string): string[] {
+  const part = String.raw`\p{Extended_Pictographic}[\p{Emoji_Modifier}\ufe0f\u{e0020}-\u{e007f}]*`;
+  const whole = new RegExp(String.raw`\p{Regional_Indicator}{2}|[#*0-9]\ufe0f?\u20e3|${part}(?:\u200d${part})*`, 'gu');
+  return [...new Set(text.match(whole))];
+}
+
 export function wordFor(symbol: string): string {
-  return EMOJI.find((one) => one.symbol === symbol)?.word ?? symbol;
+  return EMOJI.find((one) => isSameEmoji(one.symbol, symbol))?.word ?? symbol;
 }

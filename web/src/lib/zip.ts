@@ -18,14 +18,15 @@ function crc32(bytes: Uint8Array): number {
   return (value ^ 0xffffffff) >>> 0;
 }
 
-/** Little-endian fields of two and four bytes. */
-function fields(...parts: readonly (readonly [bytes: 2 | 4, value: number])[]): Uint8Array {
+/** Little-endian fields of two, four and eight bytes. */
+function fields(...parts: readonly (readonly [bytes: 2 | 4 | 8, value: number])[]): Uint8Array {
   const view = new DataView(new ArrayBuffer(parts.reduce((sum, [bytes]) => sum + bytes, 0)));
   let at = 0;
   for (const [bytes, value] of parts) {
     if (bytes === 2) {
       view.setUint16(at, value, true);
     } else {
+      // No value needs more: the upper half of eight bytes stays zero.
       view.setUint32(at, value, true);
     }
     at += bytes;
@@ -38,11 +39,26 @@ const FLAGS = 0x0800;
 /** The first day that the format knows: archives of the same content are the same. */
 const FIRST_DAY = 0x21;
 
-export function zip(files: readonly { name: string; text: string }[]): Uint8Array[] {
+/** The plain end of an archive counts entries in two bytes. A room may have more receipts. */
+const MOST_PLAIN_ENTRIES = 0xffff;
+
+/** The end of an archive, behind a directory of this length that begins at this place. */
+function end(entries: number, length: number, at: number): Uint8Array[] {
+  const counted = Math.min(entries, MOST_PLAIN_ENTRIES);
+  const plain = fields([4, 0x06054b50], [4, 0], [2, counted], [2, counted], [4, length], [4, at], [2, 0]);
+  const wide = fields([4, 0x06064b50], [8, 44], [2, 45], [2, 45], [8, 0], [8, entries], [8, entries], [8, length], [8, at]);
+  const locator = fields([4, 0x07064b50], [4, 0], [8, at + length], [4, 1]);
+  return entries < MOST_PLAIN_ENTRIES ? [plain] : [wide, locator, plain];
+}
+
+export type ZipEntry = { name: string; content: string | Uint8Array };
+
+/** The archive in parts. Throws with a sentence if it would be too large for this format. */
+export function zip(files: readonly ZipEntry[]): Uint8Array[] {
   const [parts, directory]: [Uint8Array[], Uint8Array[]] = [[], []];
   let at = 0;
-  for (const { name, text } of files) {
-    const [called, bytes] = [utf8(name), utf8(text)];
+  for (const { name, content } of files) {
+    const [called, bytes] = [utf8(name), typeof content === 'string' ? utf8(content) : content];
     const about = [
       [2, 20],
       [2, FLAGS],
@@ -61,6 +77,8 @@ export function zip(files: readonly { name: string; text: string }[]): Uint8Arra
     at += head.length + called.length + bytes.length;
   }
   const length = directory.reduce((sum, part) => sum + part.length, 0);
-  const end = fields([4, 0x06054b50], [2, 0], [2, 0], [2, files.length], [2, files.length], [4, length], [4, at], [2, 0]);
-  return [...parts, ...directory, end];
+  if (at + length >= 2 ** 32) {
+    throw new Error('the room has more than 4 GB: save it with `outvote chat export`');
+  }
+  return [...parts, ...directory, ...end(files.length, length, at)];
 }

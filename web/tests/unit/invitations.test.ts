@@ -49,6 +49,19 @@ test('a link that was pasted leads where it does in an address', () => {
   assert.deepEqual(pasted.map(placeIn), [text, text, 'Thursday climbing', null, null, null]);
 });
 
+test('an invitation works as mail programs and messengers pass it on', () => {
+  const { text } = vectors.link;
+  const link = `https://chat.example.org/#${text}`;
+  const broken = (by: string) => link.replace(/.{60}/g, (line) => line + by);
+  const tails = ['.', ').', '%3E', '%E2%80%9D', '?utm_source=mail', '&fbclid=x#_=_', '/', ' see you'].map((tail) => link + tail);
+  const wrapped = `https://check.example.org/?url=${encodeURIComponent(link)}&data=05%7C`;
+  const encoded = [link.replace('#', '%23'), link.replace('#', '%2523'), wrapped, `Come along: ${link}`];
+  for (const passed of [...tails, ...encoded, ...['\r\n', '\n> ', '=\r\n', '%20', '\u200b', '%C2%AD'].map(broken)]) {
+    assert.deepEqual(readInvitation(passed), { cluster, seed }, passed);
+    assert.equal(placeIn(passed), text, passed);
+  }
+});
+
 test('who looks for people tells nobody a link that was pasted', async () => {
   const asked: string[] = [];
   const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (url) => {

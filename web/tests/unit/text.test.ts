@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { beginning, excerpt, splitLinks } from '../../src/lib/chat/text.ts';
+import { shownLink, splitLinks } from '../../src/lib/chat/links.ts';
+import { beginning, excerpt } from '../../src/lib/chat/text.ts';
+import { EMOJI, emojiIn, wordFor } from '../../src/lib/emoji.ts';
 import { dayName, shortTime } from '../../src/lib/times.ts';
 import { payloads } from '../support/payloads.ts';
 
@@ -10,6 +12,70 @@ test('addresses become links, without the sentence around them', () => {
   assert.deepEqual(splitLinks('see https://x.org/a_(b).'), ['see ', 'https://x.org/a_(b)', '.']);
   assert.deepEqual(links('(http://x.org/?a=b&c#d), then HTTPS://Y.ORG/!'), ['http://x.org/?a=b&c#d', 'HTTPS://Y.ORG/']);
   assert.deepEqual(links('https://x.org/\u202egro.y'), ['https://x.org/'], 'nothing unseen is part of a link');
+});
+
+test('a link ends where a reader would end it, in every script and inside marks', () => {
+  const link = 'https://example.org/plan';
+  for (const around of [
+    '见 %。明天见（九点）',
+    '见%明天见',
+    '「%」を見て',
+    '%를 봐',
+    '%، ثم',
+    '%।',
+    '„%“',
+    '«%»',
+    '%…',
+    '%👍',
+    '**%**',
+    '_see %_',
+    '~~%~~',
+    '[plan](%)',
+    '[%]',
+    "'%'",
+    '||%||',
+    '<%>',
+  ]) {
+    assert.deepEqual(links(around.replace('%', link)), [link], around);
+  }
+  assert.deepEqual(links(`[${link}](${link})`), [link, link]);
+  for (const path of [
+    'wiki/北京',
+    'wiki/東京2020オリンピック',
+    'wiki/हिन्दी',
+    'wiki/Bose–Einstein',
+    '?a[]=1&b={c}',
+    'v=ab_',
+    `?to=${link}`,
+  ]) {
+    assert.deepEqual(links(`see https://example.org/${path}.`), [`https://example.org/${path}`]);
+  }
+});
+
+test('a host that looks like another one is shown as what it is', () => {
+  assert.equal(shownLink('https://\u0430pple.com/ü'), 'https://xn--pple-43d.com/ü');
+  assert.equal(shownLink('https://\u0430\u0440\u0440\u04cf\u0435.com'), 'https://xn--80ak6aa92e.com');
+  assert.equal(shownLink('https://bank.org@evil.org:8/a@b'), 'https://evil.org:8/a@b');
+  assert.equal(shownLink('https://bank.org:x@münchen.de'), 'https://xn--mnchen-3ya.de');
+  assert.equal(shownLink('http://%65vil.org'), 'http://evil.org');
+  assert.match(shownLink('https://bank.org\u2215login.evil.org'), /^https:\/\/bank\.xn--[\w-]+\.evil\.org$/);
+  assert.match(shownLink('https://w\u0131kipedia.org'), /xn--/);
+  for (const link of [
+    'HTTPS://Example.org:443/A',
+    'https://münchen.de/',
+    'https://президент.рф',
+    'https://日本語.jp',
+    'http://[::1]:4000/',
+  ]) {
+    assert.equal(shownLink(link), link);
+  }
+});
+
+test('each emoji is one, however many characters it has', () => {
+  const long = ['👩🏽‍❤️‍💋‍👨🏿', '👨‍👩‍👧‍👦', '🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}', '🇳🇴', '7️⃣', '🏳️‍🌈'];
+  const all = [...long, ...EMOJI.map(({ symbol }) => symbol)];
+  assert.deepEqual(emojiIn(`7 of ${all.join('')}`), all);
+  assert.equal(wordFor('\u2764'), 'Heart');
 });
 
 // Faults: F-W01

@@ -45,9 +45,22 @@ export function writeInvitation({ cluster, seed, inviter }: Invitation): string 
   return letters(concat(cluster, seed, inviter));
 }
 
+/** What mail programs put into a long word: breaks, the signs of a quotation, and unseen hyphens. */
+const BREAK = /=?[\s>\p{Default_Ignorable_Code_Point}]+/u;
+/** An invitation, and behind it the end of the word: a full stop may follow, or a tracker's mark. */
+const WHOLE = new RegExp(`^(?:[a-z0-9](?:${BREAK.source})?){${LENGTH - 1}}[a-z0-9](?![a-z0-9])`, 'u');
+
+/** The letters of an invitation as mail programs and messengers pass it on; `''` if it is none. */
+function lettersIn(text: string): string {
+  // A service that checks links writes the address into its own, with each % as %25.
+  const parts = text.replace(/%(?:25)*23/g, '#').split('#');
+  const found = parts.map((part) => WHOLE.exec(plain(plain(part)).trim().toLowerCase())?.[0]).find(Boolean);
+  return found?.replace(/[^a-z0-9]/g, '') ?? '';
+}
+
 /** Of a link, or of what stands behind its `#`; `null` if it is not whole. */
 export function readInvitation(text: string): Secret | null {
-  const values = Array.from(behindSign(text).toLowerCase(), (letter) => LETTERS.indexOf(letter));
+  const values = Array.from(lettersIn(text), (letter) => LETTERS.indexOf(letter));
   const bit = (at: number) => ((values[Math.floor(at / 5)] ?? 0) >> (4 - (at % 5))) & 1;
   if (values.length !== LENGTH || values.includes(-1) || number(bit, 8 * BYTES, 5 * LENGTH - 8 * BYTES) !== 0) {
     return null;
@@ -79,8 +92,10 @@ const behindSign = (text: string) => plain(text).split('#').at(-1)?.trim() ?? ''
 
 /** The room or the invitation to which a link leads; `null` if the text is no link. */
 export function placeIn(text: string): string | null {
-  const isLink = /^\s*https?:\/\/.*#/i.test(text) || readInvitation(text) !== null;
-  return (isLink && behindSign(text)) || null;
+  if (readInvitation(text) !== null) {
+    return lettersIn(text);
+  }
+  return (/^\s*https?:\/\/.*#/i.test(text) && behindSign(text)) || null;
 }
 
 /**

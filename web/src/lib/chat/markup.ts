@@ -3,81 +3,82 @@
  * becomes HTML.
  */
 
-import { looksTagged } from '../alike.ts';
-import { splitLinks } from './text.ts';
+import { splitLinks } from './links.ts';
+import { findMentions } from './mentions.ts';
 
-export type Piece = { kind: 'text' | 'code' | 'link' | 'mention'; text: string };
+export type Piece = { kind: 'text' | 'code' | 'link'; text: string } | { kind: 'mention'; text: string; name: string };
 export type Block = { kind: 'code'; text: string } | { kind: 'paragraph'; pieces: Piece[] };
 
-/**
- * A fence at the beginning of a line, to the next one; the word behind the first names the
- * language.
- */
-const FENCE = /^```[^\n`]*\n([^]*?)\n?^```[^\S\n]*$/m;
-const INLINE = /`([^`\n]+)`/;
+/** Fences on lines of their own, also indented or in a list. A word behind the first is left out. */
+const FENCED = /(?<=^[ \t]*(?:(?:[-*+]|\d+[.)])[ \t]+)?)(`{3,})[\w+#.-]*[^\S\n]*\n([^]*?)(?<=\n)([ \t]*)\1[^\S\n]*$/;
+/** Fences that share their lines with the code, as other chats have them. */
+const LOOSE = /(?<!`)(?<strokes>`{3,})(?!`)([^]+?)(?<!`)\k<strokes>(?!`)/;
+const FENCE = new RegExp(`(?=\`{3})(?:${FENCED.source}|${LOOSE.source})`, 'gm');
+/** As many strokes end it as began it, so that code can have strokes in it. */
+const INLINE = /(?<!`)(`+)(?!`)([^\n]+?)(?<!`)\1(?!`)/;
 
-/** The text in blocks. `names` are those that may be mentioned. */
-export function blocks(text: string, names: ReadonlySet<string>): Block[] {
-  const parts = text.split(FENCE);
-  return parts.flatMap((part, at): Block[] => {
-    if (at % 2 === 1) {
-      return [{ kind: 'code', text: part }];
-    }
+/** The blocks of code in a text: where each stands, where its code begins, and its indentation. */
+function fences(text: string): { start: number; end: number; from: number; code: string; indent: string }[] {
+  return Array.from(text.matchAll(FENCE)).flatMap(
+    ({ index: start, 0: whole, 2: fenced, 3: indent = '', 4: strokes, 5: loose }) => {
+      const from = start + (strokes?.length ?? whole.indexOf('\n') + 1);
+      return whole.includes('\n') ? [{ start, end: start + whole.length, from, code: fenced ?? loose ?? '', indent }] : [];
+    },
+  );
+}
+
+/**
+ * The text in blocks. `names` are those that may be mentioned. Only `shown` characters are given:
+ * code that goes on behind them is code all the same.
+ */
+export function blocks(text: string, names: ReadonlySet<string>, shown = text.length): Block[] {
+  const found: Block[] = [];
+  const addParagraph = (words: string) => words !== '' && found.push({ kind: 'paragraph', pieces: pieces(words, names) });
+  let done = 0;
+  for (const { start, end, from, code, indent } of fences(text).filter(({ start }) => start < shown)) {
     // The line breaks beside a block of code are its own.
-    const inner = at > 0 && part.startsWith('\n') ? part.slice(1) : part;
-    const rest = at < parts.length - 1 && inner.endsWith('\n') ? inner.slice(0, -1) : inner;
-    return rest === '' ? [] : [{ kind: 'paragraph', pieces: pieces(rest, names) }];
-  });
+    addParagraph(text.slice(done, start).replace(/\n?[ \t]*$/, ''));
+    const lines = code
+      .slice(0, Math.max(0, shown - from))
+      .replace(/\r?\n$/, '')
+      .split('\n');
+    found.push({ kind: 'code', text: lines.map((line) => line.slice(line.startsWith(indent) ? indent.length : 0)).join('\n') });
+    done = end + (text[end] === '\n' ? 1 : 0);
+  }
+  addParagraph(text.slice(done, shown));
+  return found;
 }
 
 /** Whether a short text is nothing but one piece, without taking it apart. */
 export function isPlain(text: string): boolean {
-  return text !== '' && text.length < 500 && !/[`@\n]|https?:/i.test(text);
+  return text !== '' && text.length < 500 && !/[`@＠\n]|https?:/i.test(text);
 }
 
 function pieces(text: string, names: ReadonlySet<string>): Piece[] {
+  const words = (part: string) =>
+    splitLinks(part).flatMap((rest, at): Piece[] => (at % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names)));
+  // Words, strokes, code, and so on.
   return text
     .split(INLINE)
-    .flatMap((part, at): Piece[] =>
-      at % 2 === 1
-        ? [{ kind: 'code', text: part }]
-        : splitLinks(part).flatMap((rest, place): Piece[] =>
-            place % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names),
-          ),
-    );
+    .flatMap((part, at): Piece[] => (at % 3 === 0 ? words(part) : at % 3 === 2 ? [{ kind: 'code', text: part }] : []));
 }
 
-/** The longest name that stands behind an `@`. */
 function mentions(text: string, names: ReadonlySet<string>): Piece[] {
   const found: Piece[] = [];
-  let start = 0;
-  for (let at = text.indexOf('@'); at >= 0; at = text.indexOf('@', at + 1)) {
-    const isWord = at > 0 && /[\p{L}\p{N}]/u.test(text[at - 1] ?? '');
-    const name = isWord ? undefined : mentioned(text.slice(at + 1), names);
-    if (name !== undefined) {
-      found.push({ kind: 'text', text: text.slice(start, at) }, { kind: 'mention', text: `@${name}` });
-      start = at + 1 + name.length;
-    }
+  let done = 0;
+  for (const { start, end, name } of findMentions(text, names)) {
+    found.push({ kind: 'text', text: text.slice(done, start) }, { kind: 'mention', text: text.slice(start, end), name });
+    done = end;
   }
-  found.push({ kind: 'text', text: text.slice(start) });
+  found.push({ kind: 'text', text: text.slice(done) });
   return found.filter((piece) => piece.text !== '');
-}
-
-/** "Ben · 7f3a" is Ben, whoever is registered so. */
-function mentioned(rest: string, names: ReadonlySet<string>): string | undefined {
-  const fits = [...names].filter(
-    (name) => rest.startsWith(name) && !/^[\p{L}\p{N}]/u.test(rest.slice(name.length)) && !looksTagged(name),
-  );
-  return fits.sort((a, b) => b.length - a.length)[0];
 }
 
 /** Whom a text mentions. */
 export function mentionsIn(text: string, people: readonly { key: string; name: string }[]): string[] {
-  const names = new Set(people.map(({ name }) => name));
-  const said = new Set(
-    blocks(text, names).flatMap((block) =>
-      block.kind === 'code' ? [] : block.pieces.filter(({ kind }) => kind === 'mention').map((piece) => piece.text),
-    ),
+  const all = blocks(text, new Set(people.map(({ name }) => name))).flatMap((block) =>
+    block.kind === 'code' ? [] : block.pieces,
   );
-  return people.filter(({ name }) => said.has(`@${name}`)).map(({ key }) => key);
+  const said = new Set(all.flatMap((piece) => (piece.kind === 'mention' ? [piece.name] : [])));
+  return people.filter(({ name }) => said.has(name)).map(({ key }) => key);
 }

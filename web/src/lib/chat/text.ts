@@ -1,4 +1,4 @@
-/** A message's text as it is shown: links that can be followed, and of a long one its beginning. */
+/** The part of a long text that is shown first, and the part that a search shows. */
 
 /** Lines shown at once. */
 const MOST_LINES = 20;
@@ -6,19 +6,6 @@ const MOST_LINES = 20;
 const MOST_CHARACTERS = 2_000;
 /** Characters shown of a message that was found, and how many of them before what was sought. */
 const [MOST_LISTED, MOST_BEFORE] = [160, 30];
-
-/** What an address is made of. Nothing unseen is, so that a link leads where it says. */
-const PART = String.raw`[^\s()<>"\p{Cc}\p{Default_Ignorable_Code_Point}]`;
-/**
- * An address: brackets in pairs belong to it, and the sentence's punctuation behind it does not. No
- * other scheme than these two is ever followed.
- */
-const LINK = new RegExp(String.raw`\b(https?://(?:\(${PART}*\)|${PART})*(?:\(${PART}*\)|[\p{L}\p{N}/#$%&*+=@_~-]))`, 'giu');
-
-/** The text in pieces, every second of which is a link. */
-export function splitLinks(text: string): string[] {
-  return text.split(LINK);
-}
 
 /** The beginning of a text that is too long to be shown whole at once; any other as it is. */
 export function beginning(text: string): string {
