@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { File } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { isPicture, sizeOf } from '../lib/files.ts';
+  import { fileName, isPicture, sizeOf } from '../lib/files.ts';
   import { saveBytes } from '../lib/save.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -18,9 +18,12 @@
   };
   let { room, author, file, isStop = true, onopen }: Props = $props();
   const [MOST_WIDTH, MOST_HEIGHT] = [248, 240];
+  /** Of a long screenshot the beginning is shown, and not a thin strip of all of it. */
+  const LEAST_SIDE = 120;
 
   let isShown = $derived(isPicture(file.media) && file.width > 0 && file.height > 0);
   let scale = $derived(Math.min(1, MOST_WIDTH / file.width, MOST_HEIGHT / file.height));
+  const side = (full: number) => `${Math.round(Math.max(full * scale, Math.min(full, LEAST_SIDE)))}px`;
   let source = $derived(isShown ? chat.attachments.picture(room.name, author, file) : null);
   let name = $derived(escapeName(file.name) || 'a file');
   let trouble = $state('');
@@ -28,7 +31,7 @@
   async function save() {
     try {
       trouble = '';
-      saveBytes(await chat.attachments.bytes(room.name, author, file), file.name || 'file');
+      saveBytes(await chat.attachments.bytes(room.name, author, file), fileName(file.name, file.media));
     } catch (error) {
       trouble = error instanceof Error ? error.message : String(error);
     }
@@ -39,8 +42,8 @@
   <button
     class="pic"
     tabindex={isStop ? 0 : -1}
-    style:width="{Math.round(file.width * scale)}px"
-    style:height="{Math.round(file.height * scale)}px"
+    style:width={side(file.width)}
+    style:height={side(file.height)}
     aria-label="Open the picture: {name}"
     onclick={onopen}
   >

@@ -1,9 +1,10 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { utf8 } from '../lib/bytes.ts';
+  import { begunName } from '../lib/chat/mentions.ts';
   import { escapeName } from '../lib/escape.ts';
   import { isTouched, leadTo } from '../lib/fields.ts';
-  import { isPicture, sizeOf } from '../lib/files.ts';
+  import { isPicture, isTextMeant, sizeOf } from '../lib/files.ts';
   import { say, show } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -11,10 +12,12 @@
   import { view } from '../state/view.svelte.ts';
   import EmojiPicker from './EmojiPicker.svelte';
   import Icon from './Icon.svelte';
+  import UploadTrouble from './UploadTrouble.svelte';
 
   const chat = getChat();
 
   let { room, title, onsend }: { room: Room; title: string; onsend: () => void } = $props();
+  let { writing } = $derived(room);
   const MOST_BYTES = 16 * 1024;
   const MOST_NAMES = 6;
   let field = $state<HTMLTextAreaElement | null>(null);
@@ -23,12 +26,14 @@
   let chosen = $state(0);
   let caret = $state(0);
 
-  let bytes = $derived(utf8(room.draft).length);
-  let files = $derived(room.attached.filter(({ trouble }) => trouble === ''));
-  let isReady = $derived((room.draft.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
-  let reply = $derived(room.reply === null ? undefined : room.lines.item(room.reply));
+  let bytes = $derived(utf8(writing.text).length);
+  /** They go with the draft, and never with an edit. */
+  let attached = $derived(writing.editing === null ? writing.attached : []);
+  let files = $derived(attached.filter(({ isStuck }) => !isStuck));
+  let isReady = $derived((writing.text.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
+  let reply = $derived(writing.reply === null ? undefined : room.lines.item(writing.reply));
   /** What stands behind an `@` before the caret, while a name may be meant. */
-  let asked = $derived(/(?:^|\s)@([^\s@]{0,30})$/u.exec(room.draft.slice(0, caret))?.[1]);
+  let asked = $derived(begunName(writing.text.slice(0, caret)));
   let names = $derived(
     asked === undefined || chat.version === 1
       ? []
@@ -44,12 +49,19 @@
     void chat.findPeople(asked ?? '');
   });
 
+  $effect(() => {
+    writing.dropEditIf((index) => {
+      const item = room.lines.item(index);
+      return item?.kind === 'message' && item.isDeleted;
+    });
+  });
+
   export function focus() {
     field?.focus();
   }
 
   $effect(() => {
-    const isAsked = room.reply !== null || room.editing !== null || chat.isNew;
+    const isAsked = writing.reply !== null || writing.editing !== null || chat.isNew;
     untrack(() => (isAsked ? field?.focus() : leadTo(field)));
     chat.isNew = false;
   });
@@ -57,7 +69,7 @@
   // It grows with the text, up to eight lines. While a phone shows something else it has no height
   // to go by, and is measured once it is back.
   $effect(() => {
-    void [room.draft, view.isAtList, view.panel];
+    void [writing.text, view.isAtList, view.panel];
     if (field !== null) {
       field.style.height = '';
       const height = Math.min(190, Math.max(field.clientHeight, field.scrollHeight));
@@ -73,22 +85,22 @@
     isChoosing = false;
     onsend();
     if (files.length > 0) {
-      void show(chat, room, files, room.draft);
+      void show(chat, room, files, writing.text);
     } else {
-      say(chat, room, room.draft);
+      say(chat, room, writing.text);
     }
   }
 
   function take(name: string) {
     const start = caret - (asked?.length ?? 0);
-    room.draft = `${room.draft.slice(0, start)}${name} ${room.draft.slice(caret)}`;
+    writing.text = `${writing.text.slice(0, start)}${name} ${writing.text.slice(caret)}`;
     caret = start + name.length + 1;
     field?.focus();
   }
 
   function insert(symbol: string) {
-    const at = field?.selectionStart ?? room.draft.length;
-    room.draft = room.draft.slice(0, at) + symbol + room.draft.slice(field?.selectionEnd ?? at);
+    const at = field?.selectionStart ?? writing.text.length;
+    writing.text = writing.text.slice(0, at) + symbol + writing.text.slice(field?.selectionEnd ?? at);
     isChoosing = false;
     field?.focus();
   }
@@ -103,7 +115,7 @@
   function editLatest() {
     const item = room.items.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
     if (item?.kind === 'message' && chat.version > 1) {
-      room.change(item.index, item.text);
+      writing.change(item.index, item.text);
     }
   }
 
@@ -124,13 +136,13 @@
       }
     } else if (event.key === 'Enter' && !event.shiftKey && !isTouched) {
       void send(event);
-    } else if (event.key === 'ArrowUp' && room.draft === '') {
+    } else if (event.key === 'ArrowUp' && writing.text === '') {
       event.preventDefault();
       editLatest();
     } else if (event.key === 'Escape' && isChoosing) {
       isChoosing = false;
-    } else if (event.key === 'Escape' && (room.reply !== null || room.editing !== null)) {
-      room.begin();
+    } else if (event.key === 'Escape' && (writing.reply !== null || writing.editing !== null)) {
+      writing.cancel();
     }
   }
 
@@ -146,10 +158,18 @@
     if (chosen == null || chosen.length === 0 || chat.version === 1) {
       return false;
     }
-    room.attached = [...room.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
+    writing.attached = [...writing.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
     // Enter sends it.
     leadTo(field);
     return true;
+  }
+
+  function pasted(event: ClipboardEvent) {
+    const { clipboardData: data } = event;
+    const names = Array.from(data?.files ?? [], ({ name }) => name);
+    if (!isTextMeant(data?.getData('text/plain') ?? '', names) && add(data?.files)) {
+      event.preventDefault();
+    }
   }
 </script>
 
@@ -170,34 +190,34 @@
       {/each}
     </div>
   {/if}
-  {#if room.reply !== null || room.editing !== null}
+  {#if writing.reply !== null || writing.editing !== null}
     <div class="tray">
-      <div class={['grow quote', { cut: room.editing === null }]}>
-        {#if room.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b>
+      <div class={['grow quote', { cut: writing.editing === null }]}>
+        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b>
             <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
           </b>
-          {reply.text.slice(0, 160)}{:else}An earlier message{/if}
+          {reply.isDeleted ? 'A deleted message' : (reply.text || reply.file?.name)?.slice(0, 160)}{:else}An earlier message{/if}
       </div>
       <button
         type="button"
         class="icon"
-        aria-label={room.editing === null ? 'Do not answer it' : 'Leave it as it is'}
-        onclick={() => room.begin()}
+        aria-label={writing.editing === null ? 'Do not answer it' : 'Leave it as it is'}
+        onclick={() => writing.cancel()}
       >
         <Icon name="x" />
       </button>
     </div>
   {/if}
-  {#each room.attached as upload (upload)}
-    {@const { ready, sent, trouble } = upload}
+  {#each attached as upload (upload)}
+    {@const { ready, sent } = upload}
     <div class="tray">
       {#if ready !== null && isPicture(ready.media)}<span class="pic">
           {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
         </span>{/if}
       <div class="grow">
         <div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>
-        {#if trouble !== ''}
-          <div class="t12" role="alert">Not sent: {escapeName(trouble)}.</div>
+        {#if upload.isStuck}
+          <div class="t12" role="alert"><UploadTrouble {upload} /></div>
         {:else if ready === null}
           <div class="t12 dim">Getting ready</div>
         {:else if sent >= ready.size}
@@ -207,7 +227,12 @@
           <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
         {/if}
       </div>
-      <button type="button" class="icon" aria-label="Do not send {escapeName(upload.name)}" onclick={() => room.detach(upload)}>
+      <button
+        type="button"
+        class="icon"
+        aria-label="Do not send {escapeName(upload.name)}"
+        onclick={() => writing.detach(upload)}
+      >
         <Icon name="x" />
       </button>
     </div>
@@ -216,7 +241,7 @@
   {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
       {sizeOf(bytes)} are too many for one message: send it in parts.
     </div>{/if}
-  {#if chat.version > 1}
+  {#if chat.version > 1 && writing.editing === null}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />
     <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}>
       <Icon name="picture" />
@@ -232,11 +257,11 @@
     aria-controls={names.length > 0 ? 'names' : undefined}
     aria-activedescendant={names.length > 0 ? `name-${chosen}` : undefined}
     bind:this={field}
-    bind:value={room.draft}
+    bind:value={writing.text}
     onkeydown={keyed}
     onkeyup={() => (caret = field?.selectionStart ?? 0)}
     oninput={() => ([caret, chosen] = [field?.selectionStart ?? 0, 0])}
-    onpaste={(event) => add(event.clipboardData?.files) && event.preventDefault()}></textarea>
+    onpaste={pasted}></textarea>
   <button
     type="button"
     class="icon desk"

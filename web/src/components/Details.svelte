@@ -6,7 +6,6 @@
   import { plural, readAlong, sentence } from '../lib/words.ts';
   import { act, roleIn } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { exportRoom } from '../state/export.ts';
   import { type Level, notices } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
@@ -74,10 +73,9 @@
 
   async function save() {
     [saving, trouble] = ['Collecting the messages …', ''];
-    trouble = await exportRoom(chat, room, title, (done) => (saving = `${done} messages`)).then(
-      () => '',
-      (error: unknown) => sentence(error instanceof Error ? error.message : String(error)),
-    );
+    trouble = await import('../state/export.ts')
+      .then(({ exportRoom }) => exportRoom(chat, room.name, title, (words) => (saving = words)))
+      .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
     saving = '';
   }
 </script>

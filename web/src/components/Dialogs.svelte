@@ -1,5 +1,4 @@
 <script lang="ts">
-  import { decodeContent } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
@@ -23,7 +22,6 @@
   let dialog = $derived(view.dialog);
   let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
   let item = $derived(dialog !== null && 'index' in dialog ? room?.lines.item(dialog.index) : undefined);
-  let first = $derived(decodeContent(room?.lines.at(item?.index ?? -1)?.entry.content ?? ''));
 
   function pick(symbol: string) {
     const [where, what] = [room, item];
@@ -63,15 +61,10 @@
   {:else if dialog?.kind === 'first-text'}
     <Dialog title="The first text">
       <div>
-        {#if first.kind === 'text' || first.kind === 'file'}<MessageText text={first.text} />{/if}
+        {#if item?.kind === 'message'}<MessageText text={item.isDeleted ? 'It was deleted.' : item.firstText} />{/if}
       </div>
     </Dialog>
-  {:else if dialog?.kind === 'picture' && room !== undefined && item?.kind === 'message' && item.file !== null}
-    <Dialog title={escapeName(item.file.name) || 'Picture'} kind="picture">
-      {#await chat.attachments.picture(room.name, item.key, item.file) then source}<img
-          src={source}
-          alt={escapeName(item.file.name)}
-        />{/await}
-    </Dialog>
+  {:else if dialog?.kind === 'picture' && room !== undefined}
+    {#await import('./PictureViewer.svelte') then { default: PictureViewer }}<PictureViewer {room} index={dialog.index} />{/await}
   {/if}
 {/key}

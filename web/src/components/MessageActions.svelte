@@ -21,7 +21,9 @@
     <button class="icon" tabindex="-1" aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', ...place })}>
       <Icon name="smile" />
     </button>
-    <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.answer(item.index)}><Icon name="reply" /></button>
+    <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.writing.answer(item.index)}>
+      <Icon name="reply" />
+    </button>
   {/if}
   <button class="icon" tabindex="-1" aria-label="Proof" onclick={() => (view.dialog = { kind: 'proof', ...place })}>
     <Icon name="proof" />

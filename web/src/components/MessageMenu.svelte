@@ -45,7 +45,7 @@
   {/if}
   <ul class="rows">
     {#if isNew}<li>
-        <button class="grow" onclick={() => then(() => room.answer(item.index))}><Icon name="reply" />Reply</button>
+        <button class="grow" onclick={() => then(() => room.writing.answer(item.index))}><Icon name="reply" />Reply</button>
       </li>{/if}
     {#if item.text !== ''}<li>
         <button class="grow" onclick={() => then(() => copy(item.text))}><Icon name="copy" />Copy</button>
@@ -57,7 +57,9 @@
     </li>
     {#if isNew && isOwn && Date.now() - item.timeUs / 1_000 < DAY_MS}
       <li>
-        <button class="grow" onclick={() => then(() => room.change(item.index, item.text))}><Icon name="pen" />Edit</button>
+        <button class="grow" onclick={() => then(() => room.writing.change(item.index, item.text))}>
+          <Icon name="pen" />Edit
+        </button>
       </li>
     {/if}
     {#if isNew && (isOwn || role === 'owner' || role === 'moderator')}

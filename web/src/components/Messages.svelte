@@ -111,13 +111,14 @@
   }
 
   export async function toEnd() {
+    wanted = undefined;
     viewport.follow();
     await tick();
     place();
   }
 
-  /** Where somebody is led to: they may have chosen another message while this one came. */
-  let wanted: number | undefined;
+  /** Where somebody is led to, marked until they go on. They may choose anew before it is there. */
+  let wanted = $state<number>();
 
   /** Leads to a message, however far back it stands. */
   export async function go(index: number) {
@@ -146,7 +147,7 @@
   }
 
   $effect(() => {
-    void [items, pending, room.leaving, width, viewport.height];
+    void [items, pending, room.writing.leaving, width, viewport.height];
     untrack(() => viewport.isAtEnd && viewport.follow());
   });
   $effect(() => {
@@ -158,7 +159,7 @@
       viewport.height,
       width,
       pending,
-      room.leaving,
+      room.writing.leaving,
       room.isLoading,
       room.error,
       visibility,
@@ -209,6 +210,7 @@
   async function step(to: number) {
     const item = items[Math.max(0, Math.min(items.length - 1, to))];
     if (item !== undefined) {
+      wanted = undefined;
       viewport.reveal(item.index);
       await tick();
       focusRow(item.index);
@@ -234,7 +236,7 @@
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
         ...(chat.version > 1 &&
-          !item.isDeleted && { r: () => room.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
+          !item.isDeleted && { r: () => room.writing.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
       }),
     };
     const action = actions[event.key];
@@ -262,6 +264,7 @@
   let holding: ReturnType<typeof setTimeout> | undefined;
   function pressed(event: PointerEvent) {
     const index = indexOf(event.target);
+    wanted = undefined;
     clearTimeout(holding);
     if (event.pointerType === 'touch' && index !== null) {
       holding = setTimeout(() => {
@@ -293,12 +296,12 @@
   onpointerup={() => clearTimeout(holding)}
   onpointercancel={() => clearTimeout(holding)}
 >
-  {#if items.length === 0 && pending.length === 0 && room.leaving.length === 0}
+  {#if items.length === 0 && pending.length === 0 && room.writing.leaving.length === 0}
     <Empty {room} />
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        <li data-index={item.index} tabindex="-1" {@attach watch}>
+        <li data-index={item.index} class:found={item.index === wanted} tabindex="-1" {@attach watch}>
           <MessageRow
             {room}
             {item}
@@ -312,7 +315,7 @@
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
       {#each pending as one (one)}<PendingRow {room} {one} />{/each}
-      {#each room.leaving as one (one)}<UploadRow {room} {one} />{/each}
+      {#each room.writing.leaving as one (one)}<UploadRow {room} {one} />{/each}
     </ol>
   {/if}
 </div>

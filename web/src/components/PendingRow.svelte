@@ -42,7 +42,7 @@
 
   /** Back to where it was written, before what was begun since. */
   function edit() {
-    room.draft = room.draft === '' ? text : `${text}\n${room.draft}`;
+    room.writing.putBack(text);
     dismiss();
   }
 </script>

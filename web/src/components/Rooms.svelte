@@ -2,6 +2,7 @@
   import { decodeContent } from '../lib/chat/content.ts';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
   import { previewOf } from '../lib/chat/titles.ts';
+  import { readDraft } from '../lib/drafts.ts';
   import { escapeName } from '../lib/escape.ts';
   import { machineTime, shortTime } from '../lib/times.ts';
   import { getChat } from '../state/context.ts';
@@ -31,14 +32,18 @@
 
   function preview(room: RoomInfo): string {
     const opened = rooms.opened.find((other) => other.name === room.name);
-    if (opened !== undefined && opened.draft.trim() !== '' && opened !== rooms.current) {
-      return `Draft: ${opened.draft.trim().slice(0, 80)}`;
+    const draft = (opened?.writing.draft ?? readDraft(room.name, sessionStorage).text).trim();
+    if (draft !== '' && opened !== rooms.current) {
+      return `Draft: ${draft.slice(0, 80)}`;
     }
     if (chat.sender.waiting.some((one) => one.room === room.name && one.isOver)) {
       return 'Not sent';
     }
     if (room.latest === null) {
       return isEmpty(room) ? 'Nobody has written yet' : room.access === 'public' ? 'Open to everybody here' : 'By invitation';
+    }
+    if (room.latest.isHidden) {
+      return 'A deleted message';
     }
     const { key, author, content } = room.latest;
     return previewOf(

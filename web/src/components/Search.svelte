@@ -1,14 +1,14 @@
 <script lang="ts">
-  import { tick } from 'svelte';
+  import { tick, untrack } from 'svelte';
   import { placeIn } from '../lib/chat/invitation.ts';
   import { MOST_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
-  import type { ReadMessage } from '../lib/search-index.ts';
-  import { fullTime } from '../lib/times.ts';
+  import { fullDate, fullTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
   import { directWith } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { Searching } from '../state/searching.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
@@ -59,24 +59,18 @@
             go: () => write(key),
           })),
   );
-  /** What this browser has shown at any visit. */
-  let kept = $state.raw<readonly ReadMessage[]>([]);
-  void chat.index.all().then((all) => (kept = all));
-  let read = $derived.by((): ReadMessage[] => {
-    const opened = chat.rooms.opened;
-    const here = opened.flatMap((room) =>
-      room.items.flatMap((item) => (item.kind === 'message' && !item.isDeleted ? [{ ...item, room: room.name }] : [])),
-    );
-    // Of what this page holds it knows the latest text.
-    const isHere = ({ room, index }: ReadMessage) => opened.find(({ name }) => name === room)?.lines.at(index) !== undefined;
-    return [...here, ...kept.filter((one) => !isHere(one))];
-  });
+  const searching = new Searching(chat.rooms);
+  let isSearching = $derived(sought.length >= 2 && placeIn(wanted) === null);
+  let hasBegun = false;
+  let read = $derived(
+    searching.messages.map(({ room, item }) => ({ ...item, room, text: [item.file?.name, item.text].filter(Boolean).join(' ') })),
+  );
   let messages = $derived(
-    sought.length < 2
+    !isSearching
       ? []
       : read
           .filter(({ text }) => fits(text))
-          .sort((a, b) => b.timeUs - a.timeUs)
+          .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index)
           .slice(0, MOST_MESSAGES)
           .map(({ room, index, key, author, timeUs, text }): Hit => {
             const name = chat.people.shown(key, author);
@@ -131,6 +125,27 @@
 
   $effect(() => {
     void chat.findPeople(wanted.trim());
+  });
+
+  $effect(() => {
+    if (isSearching && !hasBegun) {
+      hasBegun = true;
+      void untrack(() => searching.step());
+    }
+  });
+  $effect(() => searching.follow(chat.rooms.list));
+  $effect(() => () => searching.end());
+
+  /** How far the search has looked, where that is not everywhere. */
+  let reached = $derived.by(() => {
+    const [first, ...more] = isSearching ? searching.unfinished : [];
+    if (first === undefined) {
+      return '';
+    }
+    const title = shownTitle(chat, first.room);
+    const here =
+      first.sinceUs === undefined ? `${title} could not be read.` : `${title} was searched back to ${fullDate(first.sinceUs)}.`;
+    return more.length === 0 ? here : `${here} Older messages wait in ${plural(more.length, 'other room')}.`;
   });
 
   async function write(key: string) {
@@ -201,6 +216,14 @@
       </div>
     {/each}
   </div>
-  {#if sought !== '' && hits.length === 0}<p class="none" role="status">Nothing with these words.</p>{/if}
+  {#if isSearching && searching.isBusy}
+    <p class="none" role="status">Searching earlier messages …</p>
+  {:else if sought !== '' && (hits.length === 0 || reached !== '')}
+    <p class="none" role="status">
+      {hits.length === 0 ? 'Nothing with these words.' : ''}
+      {reached}
+      {#if reached !== ''}<button class="link" onclick={() => searching.step()}>Search further back</button>{/if}
+    </p>
+  {/if}
   <footer><span>↑ ↓ choose</span><span>Enter open</span><span>Esc close</span></footer>
 </Dialog>

@@ -7,6 +7,7 @@
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
+  import UploadTrouble from './UploadTrouble.svelte';
 
   const chat = getChat();
 
@@ -26,11 +27,11 @@
     {#if one.text !== ''}<MessageText text={one.text} />{/if}
   </div>
   <div class="state" role="status">
-    {#if one.trouble !== ''}
-      Not sent: {escapeName(one.trouble)}. <button class="link" onclick={() => room.detach(one)}>Remove</button>
+    {#if one.isStuck}
+      <UploadTrouble upload={one} /> <button class="link" onclick={() => room.writing.detach(one)}>Remove</button>
     {:else}
       <Icon name="clock" small />{ready === null ? 'Getting ready' : `${sizeOf(one.sent)} of ${sizeOf(ready.size)}`}
-      <button class="link" onclick={() => room.detach(one)}>Cancel</button>
+      <button class="link" onclick={() => room.writing.detach(one)}>Cancel</button>
     {/if}
   </div>
 </li>

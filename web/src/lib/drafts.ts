@@ -5,9 +5,12 @@
 type Drafts = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
 /** What is said, and the message that it answers. */
 export type Written = { text: string; reply: number | null };
+/** Another text for one's own message. It is not open while an answer is written instead. */
+export type Edit = { index: number; text: string; isOpen: boolean };
 
 const textPlace = (room: string) => `outvote.draft.${room}`;
 const replyPlace = (room: string) => `outvote.reply.${room}`;
+const editPlace = (room: string) => `outvote.edit.${room}`;
 
 export function readDraft(room: string, store: Drafts): Written {
   const reply = store.getItem(replyPlace(room));
@@ -17,6 +20,15 @@ export function readDraft(room: string, store: Drafts): Written {
 export function keepDraft(room: string, { text, reply }: Written, store: Drafts): void {
   keep(textPlace(room), text, store);
   keep(replyPlace(room), reply === null ? '' : String(reply), store);
+}
+
+export function readEdit(room: string, store: Drafts): Edit | null {
+  const [, index, state, text = ''] = /^(\d+) (open|aside) (.*)$/s.exec(store.getItem(editPlace(room)) ?? '') ?? [];
+  return index === undefined ? null : { index: Number(index), text, isOpen: state === 'open' };
+}
+
+export function keepEdit(room: string, edit: Edit | null, store: Drafts): void {
+  keep(editPlace(room), edit === null ? '' : `${edit.index} ${edit.isOpen ? 'open' : 'aside'} ${edit.text}`, store);
 }
 
 function keep(place: string, value: string, store: Drafts): void {

@@ -1,7 +1,7 @@
 /** Hands a file to the visitor, as a download. */
-export function saveBytes(bytes: Uint8Array | string, name: string, media = 'application/octet-stream'): void {
+export function saveBytes(bytes: Uint8Array | Uint8Array[] | string, name: string, media = 'application/octet-stream'): void {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([typeof bytes === 'string' ? bytes : bytes.slice()], { type: media }));
+  link.href = URL.createObjectURL(new Blob([bytes].flat() as BlobPart[], { type: media }));
   link.download = name;
   link.click();
   // Phones ask first whether to save it, and read it only then.

@@ -3,10 +3,12 @@
 import { fromHex, wellFormed } from '../lib/bytes.ts';
 import { encodeContent } from '../lib/chat/content.ts';
 import { mentionsIn } from '../lib/chat/markup.ts';
+import { AT } from '../lib/chat/mentions.ts';
 import type { Operation, Role } from '../lib/chat/operations.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/drafts.ts';
+import { isSameEmoji } from '../lib/emoji.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
@@ -22,14 +24,14 @@ function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>
 
 /** Whom a text names, but for the author. */
 function mentioned(chat: Chat, text: string): string[] {
-  const keys = text.includes('@') ? mentionsIn(text, chat.people.all) : [];
+  const keys = AT.test(text) ? mentionsIn(text, chat.people.all) : [];
   return keys.filter((key) => key !== chat.me).slice(0, MOST_MENTIONS);
 }
 
 /** Until the outbox has a message, a reload would lose it. */
 function keep(room: Room, written: Written, sending: Sending): void {
-  room.hold(written);
-  void sending.kept.then(() => room.letGo(written));
+  room.writing.hold(written);
+  void sending.kept.then(() => room.writing.letGo(written));
 }
 
 /** Says this, whatever is being written. */
@@ -40,23 +42,28 @@ export function sayLine(chat: Chat, room: Room, text: string): void {
 /** Sends what was written: a message, an answer, or another text for an earlier one. */
 export function say(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
-  const { reply } = room;
+  const { reply, editing } = room.writing;
   if (chat.version === 1) {
     const after = room.isLoaded ? room.lines.newest : null;
     keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
-  } else if (room.editing !== null) {
-    write(chat, room, { kind: 'edit', index: room.editing, text });
+  } else if (editing !== null) {
+    // Nobody is told twice.
+    const before = room.lines.item(editing);
+    const told = before?.kind === 'message' ? mentioned(chat, before.text) : [];
+    const named = mentioned(chat, text).filter((key) => !told.includes(key));
+    write(chat, room, { kind: 'edit', index: editing, text }, named);
   } else {
     keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, saidUs: null }, mentioned(chat, text)));
   }
-  room.begin();
+  room.writing.sent();
 }
 
 /** Sends files, each as soon as all of it is there. What was written goes with the first. */
 export async function show(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
-  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), room.reply]));
-  [room.attached, room.leaving] = [[], [...room.leaving, ...files]];
-  room.begin();
+  const { writing } = room;
+  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), writing.reply]));
+  [writing.attached, writing.leaving] = [writing.attached.filter((one) => !files.includes(one)), [...writing.leaving, ...files]];
+  writing.sent();
   for (const one of files) {
     const ready = await one.done;
     if (ready !== null && !one.isStopped) {
@@ -72,14 +79,14 @@ export async function show(chat: Chat, room: Room, files: readonly Upload[], wri
           mentioned(chat, text),
         ),
       );
-      room.detach(one);
+      room.writing.detach(one);
     }
   }
 }
 
 /** Adds the visitor's reaction, or takes it back. */
 export function react(chat: Chat, room: Room, { index, reactions }: MessageItem, symbol: string): void {
-  const isOn = reactions.find((one) => one.symbol === symbol)?.keys.includes(chat.me) !== true;
+  const isOn = reactions.find((one) => isSameEmoji(one.symbol, symbol))?.keys.includes(chat.me) !== true;
   write(chat, room, { kind: 'reaction', index, symbol, isOn });
 }
 

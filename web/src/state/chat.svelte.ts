@@ -13,7 +13,6 @@ import { clusterBefore } from '../lib/handover.ts';
 import { Names } from '../lib/names.ts';
 import { ReceiptChecker } from '../lib/receipts.ts';
 import { different, field, originsIn, Replicas } from '../lib/replicas.ts';
-import { SearchIndex } from '../lib/search-index.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Arrival } from './arrival.svelte.ts';
@@ -24,6 +23,7 @@ import { notices } from './notices.svelte.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
+import { dropKeptTexts } from './searching.svelte.ts';
 import { Sender, type Sending } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
@@ -49,7 +49,6 @@ export class Chat {
   readonly people: People;
   readonly rooms: Rooms;
   readonly sender: Sender;
-  readonly index: SearchIndex;
   readonly cluster = new Cluster();
   readonly arrival = new Arrival();
   readonly attachments = new Attachments(this);
@@ -78,12 +77,11 @@ export class Chat {
     this.me = toHex(key.publicKey);
     this.replicas = new Replicas(different([{ id: own, url: home() }, ...originsIn(description)]));
     this.source = new Source(this.replicas, key, committee.clientDomain);
-    this.index = new SearchIndex(clusterId);
-    const { replicas, source, index, me } = this;
+    const { replicas, source, me } = this;
     const checker = new ReceiptChecker(replicas, committee, this.blocksBefore);
     this.#names = new Names(replicas, committee.weak);
     this.people = new People(this.#names);
-    this.rooms = new Rooms({ replicas, checker, cluster, source, index }, new Reading(clusterId), me, (room, entry) =>
+    this.rooms = new Rooms({ replicas, checker, cluster, source }, new Reading(clusterId), me, (room, entry) =>
       notices.tell(room, entry, me, () => this.open(room.name)),
     );
     this.sender = new Sender(
@@ -104,6 +102,7 @@ export class Chat {
     // Who is new takes a name with it.
     chat.arrival.read(committee.cluster);
     chat.#live.start();
+    dropKeptTexts();
     // No room waits for what an earlier visit has sent: one silent replica would keep it closed.
     void chat.sender.resume().catch(() => undefined);
     void chat.rooms.refresh().then(() => chat.follow());
@@ -288,8 +287,10 @@ export class Chat {
 
   /** Asks for people whose names begin so, also for those who never wrote here. */
   async findPeople(startsWith: string): Promise<void> {
-    const found = startsWith === '' ? [] : await this.source.directory(startsWith, MOST_FOUND).catch(() => []);
-    found.forEach(({ key, name }) => this.people.hear(key, name));
+    // Replicas compare capitals, and people type none.
+    const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
+    const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MOST_FOUND).catch(() => [])));
+    found.flat().forEach(({ key, name }) => this.people.hear(key, name));
   }
 
   /** Other people's names that look like this one, in a replica's word. */

@@ -1,68 +1,64 @@
 /**
- * A whole room as a folder: its text as people read it, the messages as programs do, and a receipt
- * for each.
+ * A whole room as the folder that `outvote chat export --receipts` writes: its text as people read
+ * it, the messages as programs do, its files, and a receipt for each message.
  */
 
-import { concat } from '../lib/bytes.ts';
+import { messageJson, transcript } from '../lib/chat/folder.ts';
+import type { MessageItem } from '../lib/chat/timeline.ts';
 import { formatJson } from '../lib/json.ts';
 import { saveBytes } from '../lib/save.ts';
-import { clock, dayOf } from '../lib/times.ts';
-import { zip } from '../lib/zip.ts';
+import { list, plural } from '../lib/words.ts';
+import { zip, type ZipEntry } from '../lib/zip.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 
-/** Receipts that are fetched at once. */
+/** Messages whose files and receipts are fetched at once. */
 const AT_ONCE = 8;
 
-export async function exportRoom(chat: Chat, room: Room, title: string, tell: (done: number) => void): Promise<void> {
-  await room.reach(0);
-  const items = room.items.filter((item) => item.kind === 'message');
-  let day = 0;
-  const lines = items.flatMap((item) => {
-    const isNewDay = dayOf(item.timeUs) !== day;
-    day = dayOf(item.timeUs);
-    const name = chat.people.nameOf(item.key) || item.author;
-    const said = (item.isDeleted ? '(deleted)' : item.text || `(file ${item.file?.name ?? ''})`).split('\n');
-    return [
-      ...(isNewDay ? [`--- Day changed ${new Date(day).toDateString()}`] : []),
-      ...said.map((line) => `[${clock(item.timeUs)}] <${name}> ${line}`),
-    ];
-  });
-  const messages = items.map((item) => {
-    const entry = room.lines.at(item.index)?.entry;
-    const { index, key, text } = item;
-    const author = chat.people.nameOf(key) || item.author;
-    const place = { sequence: entry?.sequence, position: entry?.position };
-    return {
-      index,
-      ...place,
-      room: room.name,
-      author,
-      key,
-      time_us: item.timeUs,
-      text,
-      edited: item.isEdited,
-      deleted: item.isDeleted,
-      content: entry?.content,
-    };
-  });
-  const receipts: { name: string; text: string }[] = [];
-  for (let start = 0; start < items.length; start += AT_ONCE) {
-    await Promise.all(
-      items.slice(start, start + AT_ONCE).map(async ({ index }) => {
-        await room.proving.checkRow(index);
-        const check = room.lines.at(index)?.check;
-        if (check?.kind === 'checked') {
-          receipts.push({ name: `receipts/${index}.json`, text: `${formatJson(check.receipt)}\n` });
-        }
-      }),
-    );
-    tell(receipts.length);
+/** Saves it, and says what is left out; `''` if nothing. `tell` hears how far it has come. */
+export async function exportRoom(chat: Chat, name: string, title: string, tell: (words: string) => void): Promise<string> {
+  const room = chat.rooms.copyOf(name);
+  await room.refresh(undefined, false);
+  if (room.error !== '' || !(await room.reach(0))) {
+    throw new Error('nothing was saved: the machines did not show all messages. Try again');
   }
-  const files = [
-    { name: 'messages.txt', text: `${lines.join('\n')}\n` },
-    { name: 'messages.json', text: `${JSON.stringify({ messages }, null, 2)}\n` },
-    ...receipts,
+  const { items } = room;
+  const messages = items.filter((item) => item.kind === 'message');
+  const standing = messages.filter(({ isDeleted }) => !isDeleted);
+  const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
+  for (let start = 0; start < standing.length; start += AT_ONCE) {
+    tell(`${start} of ${plural(standing.length, 'message')}`);
+    const some = standing.slice(start, start + AT_ONCE);
+    files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item)))));
+    receipts.push(...(await Promise.all(some.map(({ index }) => receiptOf(room, index)))));
+  }
+  const json = { messages: messages.map((item) => messageJson(name, item, room.lines.at(item.index)?.entry)) };
+  const entries = [
+    { name: 'messages.txt', content: transcript(items) },
+    { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
+    // Several messages may show one file.
+    ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
   ];
-  saveBytes(concat(...zip(files)), `${title.replace(/[^\p{L}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
+  saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
+  const missing = [...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
+  return missing.length === 0 ? '' : `Saved without ${list(missing)}, which no machine has now.`;
+}
+
+function leftOut(entries: readonly (ZipEntry | null)[], what: string): string[] {
+  const count = entries.filter((entry) => entry === null).length;
+  return count === 0 ? [] : [plural(count, what)];
+}
+
+function fileOf(chat: Chat, room: Room, { key, file }: MessageItem): Promise<ZipEntry | null>[] {
+  if (file === null) {
+    return [];
+  }
+  const entry = (content: Uint8Array) => ({ name: `files/${file.file}`, content });
+  return [chat.attachments.bytes(room.name, key, file).then(entry, () => null)];
+}
+
+async function receiptOf(room: Room, index: number): Promise<ZipEntry | null> {
+  await room.proving.checkRow(index);
+  const check = room.lines.at(index)?.check;
+  return check?.kind === 'checked' ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
 }

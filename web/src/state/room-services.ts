@@ -3,7 +3,6 @@
 import type { Source } from '../lib/chat/source.ts';
 import type { ReceiptChecker } from '../lib/receipts.ts';
 import type { Replicas } from '../lib/replicas.ts';
-import type { SearchIndex } from '../lib/search-index.ts';
 import type { Cluster } from './cluster.svelte.ts';
 
-export type RoomServices = { replicas: Replicas; checker: ReceiptChecker; cluster: Cluster; source: Source; index: SearchIndex };
+export type RoomServices = { replicas: Replicas; checker: ReceiptChecker; cluster: Cluster; source: Source };

@@ -3,14 +3,13 @@
 import { type Entry, nextIndexIn, readEntries } from '../lib/chat/entries.ts';
 import { isClosedFor, isLostFor } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
-import { keepDraft, readDraft, type Written } from '../lib/drafts.ts';
 import type { Checked } from '../lib/receipts.ts';
 import type { Origin } from '../lib/replicas.ts';
 import { Filling } from './filling.ts';
 import { Lines } from './lines.svelte.ts';
 import { Proving } from './proving.ts';
 import type { RoomServices } from './room-services.ts';
-import type { Upload } from './upload.svelte.ts';
+import { Writing } from './writing.svelte.ts';
 
 /** Entries asked for when a room is opened. */
 const PAGE = 100;
@@ -47,18 +46,9 @@ export class Room {
    * there.
    */
   isFollowed = true;
-  /** The message that is answered, or changed, by what is being written. */
-  #reply = $state<number | null>(null);
-  editing = $state<number | null>(null);
   /** Where the line "New" stands: the first entry that was not read when the room was opened. */
   firstNew = $state<number | null>(null);
-  /** Files that go with what is being written, and those that were sent and are on their way. */
-  attached = $state.raw<readonly Upload[]>([]);
-  leaving = $state.raw<readonly Upload[]>([]);
-  #draft = $state('');
-  #aside = '';
-  /** Messages on their way to the outbox. */
-  #held: readonly Written[] = [];
+  readonly writing: Writing;
   readonly #services: RoomServices;
   readonly #filling: Filling;
   /**
@@ -78,76 +68,11 @@ export class Room {
     this.#services = services;
     this.proving = new Proving(name, this.lines, services);
     this.#filling = new Filling(name, this.lines, services, this.proving);
-    ({ text: this.#draft, reply: this.#reply } = readDraft(name, sessionStorage));
+    this.writing = new Writing(name);
   }
 
   get items(): readonly Item[] {
     return this.lines.items;
-  }
-
-  /** What is being written. */
-  get draft(): string {
-    return this.#draft;
-  }
-
-  set draft(text: string) {
-    this.#draft = text;
-    this.#keep();
-  }
-
-  get reply(): number | null {
-    return this.#reply;
-  }
-
-  set reply(index: number | null) {
-    this.#reply = index;
-    this.#keep();
-  }
-
-  /** After a reload all that was not sent by then is being written again. */
-  #keep(): void {
-    const all = [...this.#held, ...this.leaving, { text: this.#draft, reply: this.#reply }];
-    const text = all
-      .map((one) => one.text)
-      .filter(Boolean)
-      .join('\n');
-    keepDraft(this.name, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, sessionStorage);
-  }
-
-  /** Keeps this for a reload, beside what is being written. */
-  hold(written: Written): void {
-    this.#held = [...this.#held, written];
-    this.#keep();
-  }
-
-  letGo(written: Written): void {
-    this.#held = this.#held.filter((one) => one !== written);
-    this.#keep();
-  }
-
-  /** An answer to this message is written next. */
-  answer(index: number): void {
-    [this.reply, this.editing] = [index, null];
-  }
-
-  /** Another text for one's own message is written next; what was begun is put aside. */
-  change(index: number, text: string): void {
-    this.#aside = this.editing === null ? this.draft : this.#aside;
-    [this.reply, this.editing, this.draft] = [null, index, text];
-  }
-
-  /** What was written is on its way, or given up. */
-  begin(): void {
-    [this.draft, this.#aside] = [this.editing === null ? '' : this.#aside, ''];
-    [this.reply, this.editing] = [null, null];
-  }
-
-  /** This file is not sent after all, or is there. */
-  detach(file: Upload): void {
-    file.isStopped = true;
-    const isOther = (one: Upload) => one !== file;
-    [this.attached, this.leaving] = [this.attached.filter(isOther), this.leaving.filter(isOther)];
-    this.#keep();
   }
 
   /**

@@ -20,6 +20,10 @@ const MOST_PREVIEWS = 30;
 const MOST_BEHIND = 100;
 
 const saying = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
+const withoutLatest = (room: RoomInfo): RoomInfo => ({
+  ...room,
+  latest: room.latest && { ...room.latest, content: '', isHidden: true },
+});
 
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);
@@ -57,6 +61,11 @@ export class Rooms {
     const room = this.#rooms.get(name) ?? new Room(name, this.#services);
     this.#rooms.set(name, room);
     return room;
+  }
+
+  /** The room once more, for reading far back: it is not shown, and forgets nothing. */
+  copyOf(name: string): Room {
+    return Object.assign(new Room(name, this.#services), { isFollowed: false });
   }
 
   /** How many messages of a room the visitor has not seen. */
@@ -111,6 +120,9 @@ export class Rooms {
           const timeline = new Timeline();
           readEntries(json, name).forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
+          if (item?.kind === 'message' && item.isDeleted) {
+            return withoutLatest(room);
+          }
           return item?.kind === 'message' && item.isEdited && item.file === null
             ? { ...room, latest: saying(latest, item.text) }
             : room;
@@ -143,15 +155,19 @@ export class Rooms {
   hear(entry: Entry, origin: Origin): void {
     this.#rooms.get(entry.room)?.add([entry], origin);
     const content = decodeContent(entry.content);
-    if (content.kind === 'hidden') {
-      this.#services.index.drop(entry.room, content.index);
+    if (content.kind === 'hidden' && content.index === this.info(entry.room)?.latest?.index) {
+      // Its text goes at once. The message before it comes with the list.
+      this.list = this.list.map((room) => (room.name === entry.room ? withoutLatest(room) : room));
+      void this.refresh();
     }
     const room = this.info(entry.room);
     if (room === undefined || entry.index < room.nextIndex) {
       return;
     }
     const isMessage = ['text', 'file', 'unknown'].includes(content.kind);
-    const isNews = isMessage && entry.key !== this.#me;
+    // An edit is news to those whom it names.
+    const isTold = isMessage || (content.kind === 'edit' && entry.notify.includes(this.#me));
+    const isNews = isTold && entry.key !== this.#me;
     const mentions = room.mentions + (isNews && entry.notify.includes(this.#me) ? 1 : 0);
     const unread = room.unread === null ? null : room.unread + (isNews ? 1 : 0);
     const { latest } = room;
@@ -168,7 +184,7 @@ export class Rooms {
       mentions,
     };
     this.list = latestFirst(this.list.map((other) => (other === room ? now : other)));
-    if (isMessage) {
+    if (isTold) {
       this.#tell(now, entry);
     }
   }
@@ -194,7 +210,8 @@ export class Rooms {
     try {
       const info = await this.#source.room(name, this.reading.next(name));
       if (info !== null && info.name === name) {
-        const latest = info.latest ?? this.info(name)?.latest ?? null;
+        // Newer replicas name none where all messages were deleted.
+        const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);
         this.list = latestFirst([...this.list.filter((room) => room.name !== name), { ...info, latest }]);
       }
     } catch {
@@ -212,7 +229,6 @@ export class Rooms {
 
   /** The visitor left it. */
   forget(name: string): void {
-    this.#services.index.forget(name);
     this.#rooms.delete(name);
     this.list = this.list.filter((room) => room.name !== name);
     if (this.current?.name === name) {

@@ -1,7 +1,7 @@
 /** A file on its way: its pieces leave while its message is being written. */
 
 import { fromHex } from '../lib/bytes.ts';
-import { asAddress, isPicture, PIECE_BYTES, prepare, type Ready } from '../lib/files.ts';
+import { asAddress, isPicture, PIECE_BYTES, type Ready } from '../lib/files.ts';
 import type { Chat } from './chat.svelte.ts';
 
 export class Upload {
@@ -12,7 +12,10 @@ export class Upload {
   ready = $state.raw<Ready | null>(null);
   sent = $state(0);
   trouble = $state('');
+  /** Whether it waits for the visitor's word, since it may tell where it was taken. */
+  isHeld = $state(false);
   isStopped = false;
+  #goOn: () => void = () => undefined;
   /** Resolves once all of it is there; `null` where that failed. */
   readonly done: Promise<Ready | null>;
 
@@ -24,8 +27,30 @@ export class Upload {
     });
   }
 
+  /** Whether it will not leave as things are. */
+  get isStuck(): boolean {
+    return this.isHeld || this.trouble !== '';
+  }
+
+  allow(): void {
+    this.isHeld = false;
+    this.#goOn();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.#goOn();
+  }
+
   async #run(chat: Chat, room: string, file: File): Promise<Ready | null> {
+    const { prepare } = await import('../lib/pictures/prepare.ts').catch(() => {
+      throw new Error('the page could not load all of itself. Load it anew');
+    });
     const ready = await prepare(file);
+    if (ready.mayTellPlace && !this.isStopped) {
+      this.isHeld = true;
+      await new Promise<void>((resolve) => (this.#goOn = resolve));
+    }
     if (isPicture(ready.media)) {
       chat.attachments.keep(ready.file, asAddress(ready.bytes, ready.media));
     }

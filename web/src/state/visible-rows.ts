@@ -1,5 +1,5 @@
 /**
- * What stays in sight is checked and found again later, and the name of who wrote it is asked for.
+ * What stays in sight is checked, and the name of who wrote it is asked for.
  * What somebody scrolls past costs nothing.
  */
 
@@ -40,14 +40,8 @@ export class VisibleRows {
   }
 
   #heed(item: Item): () => void {
-    const { name } = this.#room;
-    const { index, key, author, timeUs } = item;
+    const { index, key, author } = item;
     this.#chat.people.hear(key, author);
-    if (item.kind === 'message' && item.isDeleted) {
-      this.#chat.index.drop(name, index);
-    } else if (item.kind === 'message' && item.text !== '') {
-      this.#chat.index.keep({ room: name, index, key, author, timeUs, text: item.text });
-    }
     return this.#room.proving.see(index);
   }
 }

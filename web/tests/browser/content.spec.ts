@@ -107,6 +107,47 @@ test('another text stays behind “edited”, and what was deleted is gone', asy
   await expect(texts(other)).toHaveCount(0);
 });
 
+test('what is deleted leaves the list of rooms and the search, at once and while the page is closed', async ({ page }) => {
+  const search = async (found: number) => {
+    await other.keyboard.press('Control+k');
+    await other.keyboard.type('gate');
+    await expect(other.getByRole('option')).toHaveCount(found);
+  };
+  const remove = async (text: string) => {
+    await act(page, text, 'Delete');
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+    await expect(lines(page, text)).toHaveCount(0);
+  };
+  await post(page, 'the gate opens with 1111');
+  await post(page, 'the gate opens with 2468');
+  await search(2);
+  await remove('2468');
+  await expect(other.getByRole('option')).toHaveText([/1111/]);
+  await expect(other.locator('.room-row')).not.toContainText('2468');
+  await other.goto('about:blank');
+  await remove('1111');
+  await other.goto(`${gateways.url(1)}/#elsewhere`);
+  await expect(other.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
+  await search(0);
+  await expect(other.getByRole('dialog')).toContainText('Nothing with these words.');
+  await expect(other.locator('body')).not.toContainText('1111');
+});
+
+test('who is named by an edit is told, also in capitals', async ({ page }) => {
+  await post(page, 'can you come?');
+  await expect(lines(other, 'can you come?')).toBeVisible();
+  await act(page, 'can you come?', 'Edit');
+  await composer(page).fill('can you come, @GRACE?');
+  await expect(lines(page, 'can you come')).toBeVisible();
+  await page.reload();
+  await expect(page.locator('.tray')).toContainText('Edit your message.');
+  await post(other, 'who, me?');
+  await expect(lines(page, 'who, me?')).toBeVisible();
+  await composer(page).press('Enter');
+  await expect(lines(page, 'can you come').locator('.at')).toHaveText('@GRACE');
+  expect(gateways.chat.messages.at(-1)?.notify).toHaveLength(1);
+});
+
 test('a name behind an @ is proposed, and whom it means is told', async ({ page }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
@@ -142,9 +183,9 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   await composer(page).fill('this is the one');
   await composer(page).press('Enter');
   await expect(waiting(page)).toHaveCount(0);
-  const picture = lines(other, 'this is the one').getByRole('button', { name: 'Open the picture: wall.png' });
+  const picture = lines(other, 'this is the one').getByRole('button', { name: 'Open the picture: wall.webp' });
   await expect(picture.locator('img')).toBeVisible();
-  expect(await picture.locator('img').evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(1_600);
+  expect(await picture.locator('img').evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(1_960);
   await picture.click();
   await expect(other.getByRole('dialog').getByRole('img')).toBeVisible();
   await other.keyboard.press('Escape');
@@ -265,8 +306,11 @@ test('people whose names look alike are told apart, and a new one is offered ano
   await expect(title(late)).toHaveText('Lobby');
 });
 
-test('a room is saved as a folder, with a receipt for each message', async ({ page }) => {
+test('a room is saved as a folder, with its files and a receipt for each message', async ({ page }) => {
   await post(page, 'one');
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'jelly.txt', mimeType: 'text/plain', buffer: Buffer.from('quinces') });
   await post(page, 'two');
   await title(page).click();
   const [download] = await Promise.all([
@@ -279,7 +323,16 @@ test('a room is saved as a folder, with a receipt for each message', async ({ pa
     chunks.push(chunk as Buffer);
   }
   const bytes = Buffer.concat(chunks).toString('latin1');
-  for (const part of ['messages.txt', '<ada> two', 'messages.json', 'receipts/0.json', 'receipts/1.json', 'outvote-receipt/1']) {
+  for (const part of [
+    'messages.txt',
+    'ada: [file jelly.txt] two',
+    'files/',
+    'quinces',
+    'messages.json',
+    'receipts/0.json',
+    'receipts/1.json',
+    'outvote-receipt/1',
+  ]) {
     expect(bytes).toContain(part);
   }
 });

@@ -346,5 +346,5 @@ test('rooms, people and what was read are found, and a message that was found is
   await page.keyboard.press('Control+k');
   await page.keyboard.type('line 48');
   await page.getByRole('option', { name: 'line 48 in attic' }).click();
-  await expect(page.locator('li[data-index="48"]')).toBeFocused();
+  await expect(page.locator('li.found[data-index="48"]')).toBeFocused();
 });

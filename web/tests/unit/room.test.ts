@@ -10,7 +10,8 @@ import { parseJson } from '../../src/lib/json.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { Room } from '../../src/state/room.svelte.ts';
-import type { Upload } from '../../src/state/upload.svelte.ts';
+import type { Rooms } from '../../src/state/rooms.svelte.ts';
+import { Searching } from '../../src/state/searching.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -55,7 +56,8 @@ function opened(stored: readonly Entry[]) {
   });
   const signer = { publicKey: new Uint8Array(32), sign: () => Promise.resolve(new Uint8Array(64)) };
   const source = new Source(replicas, signer, new Uint8Array(32));
-  return { room: new Room('lobby', { replicas, source } as RoomServices), asked };
+  const make = () => new Room('lobby', { replicas, source } as RoomServices);
+  return { room: make(), copy: () => Object.assign(make(), { isFollowed: false }), asked };
 }
 
 test('who is led far back gets there, whoever is led elsewhere meanwhile', async () => {
@@ -88,22 +90,13 @@ test('a room of which the newest entries are no messages is read back to the lat
   assert.deepEqual([room.isLoaded, room.items.at(-1)?.index, asked.count], [true, 299, 1 + 2]);
 });
 
-test('a reload brings back what was sent and is in no outbox yet, with the message that it answers', () => {
-  const { room } = opened([]);
-  const afterReload = () => {
-    const { draft, reply } = opened([]).room;
-    return [draft, reply];
-  };
-  const sent = { text: 'see the wall', reply: 7 };
-  room.leaving = [sent as Upload];
-  room.begin();
-  assert.deepEqual(afterReload(), ['see the wall', 7]);
-  room.hold(sent);
-  room.detach(sent as Upload);
-  room.draft = 'and the roof';
-  assert.deepEqual(afterReload(), ['see the wall\nand the roof', 7]);
-  room.letGo(sent);
-  assert.deepEqual(afterReload(), ['and the roof', null]);
-  room.begin();
-  assert.equal(stored.size, 0);
+test('a search reads far back, says how far, and goes on from there', async () => {
+  const { room, copy } = opened(entries(0, 12_000));
+  const list = [{ name: 'lobby', nextIndex: 12_000 }];
+  const searching = new Searching({ list, current: room, opened: [room], copyOf: copy } as unknown as Rooms);
+  const has = (text: string) => searching.messages.some(({ item }) => item.text === text);
+  await searching.step();
+  assert.deepEqual([has('line 2000'), has('line 0'), searching.unfinished.length], [true, false, 1]);
+  await searching.step();
+  assert.deepEqual([has('line 0'), searching.messages.length, searching.unfinished.length], [true, 12_000, 0]);
 });

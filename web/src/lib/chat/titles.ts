@@ -15,7 +15,8 @@ export function previewOf(content: Content, author: string): string {
   const who = escapeName(author);
   switch (content.kind) {
     case 'text':
-      if (content.reported) {
+    case 'edit':
+      if (content.kind === 'text' && content.reported) {
         return `${who || 'They'} reported a message`;
       }
       return `${who === '' ? '' : `${who}: `}${content.text.slice(0, MOST_CHARACTERS).replace(/\s+/g, ' ')}`;

@@ -1,0 +1,244 @@
+<script lang="ts">
+  import type { File } from '../lib/chat/content.ts';
+  import type { MessageItem } from '../lib/chat/timeline.ts';
+  import { escapeName } from '../lib/escape.ts';
+  import { fileName, isPicture } from '../lib/files.ts';
+  import { closeScale, fitted, moved, type Point, WHOLE } from '../lib/pictures/zoom.ts';
+  import { saveBytes } from '../lib/save.ts';
+  import { clock, dayName } from '../lib/times.ts';
+  import { getChat } from '../state/context.ts';
+  import type { Room } from '../state/room.svelte.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Icon from './Icon.svelte';
+
+  const chat = getChat();
+
+  /** An opened picture. Two fingers or a double press enlarge it, and one pull down closes it. */
+  let { room, index: first }: { room: Room; index: number } = $props();
+  /** A pull so long closes it, or leads to the next picture. A press moves less than `STILL`. */
+  const [PULL, STILL] = [80, 10];
+  const DOUBLE_MS = 350;
+  const [KEY_FACTOR, KEY_STEP] = [1.5, 80];
+  const MIDDLE = { x: 0, y: 0 };
+
+  type Picture = MessageItem & { file: File };
+  let pictures = $derived(
+    room.items.filter(
+      (item): item is Picture => item.kind === 'message' && isPicture(item.file?.media ?? '') && item.file?.width !== 0,
+    ),
+  );
+  let index = $derived(first);
+  let item = $derived(pictures.find((one) => one.index === index));
+  let source = $derived(item && chat.attachments.picture(room.name, item.key, item.file));
+  let dialog = $state<HTMLDialogElement | null>(null);
+  let space = $state({ width: 1, height: 1 });
+  /** As the browser draws it: the message's word may be wrong, or from before it was turned. */
+  let natural = $state({ width: 1, height: 1 });
+  let shown = $derived(fitted(natural, space));
+  let zoom = $state.raw(WHOLE);
+  /** How far a picture that is seen whole was pulled. */
+  let pull = $state.raw(MIDDLE);
+  let trouble = $state('');
+  const fingers = new Map<number, Point>();
+  let press = { from: MIDDLE, isPinch: false };
+  let tappedAtMs = -Infinity;
+
+  $effect(() => {
+    dialog?.showModal();
+    dialog?.focus();
+  });
+  // It was deleted.
+  $effect(() => {
+    if (item === undefined) {
+      view.dismiss();
+    }
+  });
+
+  const apart = (a: Point, b: Point) => Math.hypot(a.x - b.x, a.y - b.y);
+  const move = (factor: number, from: Point, to = from) => (zoom = moved(zoom, factor, from, to, shown, space));
+
+  function pointOf({ clientX, clientY, currentTarget }: MouseEvent): Point {
+    const { x, y, width, height } = (currentTarget as Element).getBoundingClientRect();
+    return { x: clientX - x - width / 2, y: clientY - y - height / 2 };
+  }
+
+  function turn(by: number) {
+    const next = pictures[pictures.findIndex((one) => one.index === index) + by];
+    if (next !== undefined) {
+      [index, zoom, trouble] = [next.index, WHOLE, ''];
+    }
+  }
+
+  function down(event: PointerEvent) {
+    if (event.button === 0) {
+      (event.currentTarget as Element).setPointerCapture(event.pointerId);
+      fingers.set(event.pointerId, pointOf(event));
+      [press, pull] = [{ from: pointOf(event), isPinch: fingers.size > 1 }, MIDDLE];
+    }
+  }
+
+  function drag(event: PointerEvent) {
+    const [from, to] = [fingers.get(event.pointerId), pointOf(event)];
+    const other = [...fingers].find(([id]) => id !== event.pointerId)?.[1];
+    if (from === undefined) {
+      return;
+    }
+    fingers.set(event.pointerId, to);
+    if (other !== undefined) {
+      move(apart(to, other) / (apart(from, other) || 1), other);
+    } else if (zoom.scale > 1) {
+      move(1, from, to);
+    } else if (!press.isPinch) {
+      const [x, y] = [to.x - press.from.x, to.y - press.from.y];
+      pull = Math.abs(x) > Math.abs(y) ? { x, y: 0 } : { x: 0, y: Math.max(0, y) };
+    }
+  }
+
+  function up(event: PointerEvent) {
+    const { x, y } = pull;
+    pull = MIDDLE;
+    if (!fingers.delete(event.pointerId) || press.isPinch || event.type === 'pointercancel') {
+      return;
+    }
+    if (y > PULL) {
+      view.dismiss();
+    } else if (Math.abs(x) > PULL) {
+      turn(-Math.sign(x));
+    } else if (apart(press.from, pointOf(event)) < STILL) {
+      const isDouble = event.timeStamp - tappedAtMs < DOUBLE_MS;
+      tappedAtMs = isDouble ? -Infinity : event.timeStamp;
+      if (isDouble) {
+        move(zoom.scale > 1 ? 0 : closeScale(shown, space), press.from);
+      }
+    }
+  }
+
+  /** Two fingers on a touchpad come as a wheel with Ctrl. */
+  function wheel(event: WheelEvent) {
+    event.preventDefault();
+    if (event.ctrlKey || zoom.scale === 1) {
+      move(1.01 ** -Math.max(-40, Math.min(40, event.deltaY)), pointOf(event));
+    } else {
+      move(1, { x: event.deltaX, y: event.deltaY }, MIDDLE);
+    }
+  }
+
+  async function save({ key, file }: Picture) {
+    try {
+      saveBytes(await chat.attachments.bytes(room.name, key, file), fileName(file.name, file.media), file.media);
+    } catch {
+      trouble = 'Not saved: no machine has it now.';
+    }
+  }
+
+  function answer() {
+    const answered = index;
+    view.dismiss();
+    room.writing.answer(answered);
+  }
+
+  function keyed(event: KeyboardEvent) {
+    const sideways = (by: number) => (zoom.scale > 1 ? move(1, { x: by * KEY_STEP, y: 0 }, MIDDLE) : turn(by));
+    const actions: Record<string, () => unknown> = {
+      '+': () => move(KEY_FACTOR, MIDDLE),
+      '=': () => move(KEY_FACTOR, MIDDLE),
+      '-': () => move(1 / KEY_FACTOR, MIDDLE),
+      '0': () => (zoom = WHOLE),
+      arrowleft: () => sideways(-1),
+      arrowright: () => sideways(1),
+      arrowup: () => move(1, MIDDLE, { x: 0, y: KEY_STEP }),
+      arrowdown: () => move(1, { x: 0, y: KEY_STEP }, MIDDLE),
+      s: () => item && save(item),
+    };
+    const action = event.ctrlKey || event.metaKey || event.altKey ? undefined : actions[event.key.toLowerCase()];
+    if (action !== undefined) {
+      event.preventDefault();
+      action();
+    }
+  }
+
+  function loaded({ currentTarget }: Event) {
+    const { naturalWidth: width, naturalHeight: height } = currentTarget as HTMLImageElement;
+    natural = { width, height };
+  }
+</script>
+
+<dialog
+  class="photo"
+  aria-labelledby="photo-title"
+  tabindex="-1"
+  bind:this={dialog}
+  onclose={() => (view.dialog = null)}
+  onkeydown={keyed}
+>
+  {#if item !== undefined}
+    <div class="bar">
+      <button class="icon" aria-label="Back to the room" onclick={() => view.dismiss()}><Icon name="back" /></button>
+      <div class="grow">
+        <h2 id="photo-title" class="cut"><bdi>{chat.people.shown(item.key, item.author)}</bdi></h2>
+        <p class="t12 dim" role="status">{trouble || `${dayName(item.timeUs)} at ${clock(item.timeUs)}`}</p>
+      </div>
+      <button class="icon" aria-label="Reply" onclick={answer}><Icon name="reply" /></button>
+      <button class="icon" aria-label="Save the picture" onclick={() => save(item)}><Icon name="save" /></button>
+    </div>
+    <div
+      class={['space', { close: zoom.scale > 1 }]}
+      role="none"
+      bind:clientWidth={space.width}
+      bind:clientHeight={space.height}
+      onpointerdown={down}
+      onpointermove={drag}
+      onpointerup={up}
+      onpointercancel={up}
+      onwheel={wheel}
+    >
+      {#await source then src}
+        <img
+          {src}
+          alt={escapeName(item.file.name) || 'Picture'}
+          draggable="false"
+          style:width="{shown.width * zoom.scale}px"
+          style:translate="calc({zoom.x + pull.x}px - 50%) calc({zoom.y + pull.y}px - 50%)"
+          onload={loaded}
+        />
+      {:catch}
+        <p class="dim">No machine has this picture now.</p>
+      {/await}
+    </div>
+  {/if}
+</dialog>
+
+<style>
+  .photo {
+    width: 100%;
+    height: 100%;
+    max-width: none;
+    max-height: none;
+    border-radius: 0;
+    background: var(--paper);
+    overflow: hidden;
+  }
+  .photo[open] {
+    display: flex;
+    flex-direction: column;
+  }
+  .space {
+    flex: 1;
+    position: relative;
+    display: grid;
+    place-items: center;
+    overflow: hidden;
+    touch-action: none;
+    user-select: none;
+    cursor: zoom-in;
+  }
+  .space.close {
+    cursor: grab;
+  }
+  img {
+    position: absolute;
+    left: 50%;
+    top: 50%;
+    background: var(--picture);
+  }
+</style>

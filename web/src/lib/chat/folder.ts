@@ -1,0 +1,78 @@
+/** A room's messages as `outvote chat export` writes them, and as `outvote chat import` reads them. */
+
+import { escapeName } from '../escape.ts';
+import { machineTime } from '../times.ts';
+import type { Entry } from './entries.ts';
+import { noteOf } from './notes.ts';
+import type { Item, MessageItem } from './timeline.ts';
+
+/** One message of `messages.json`. */
+export function messageJson(room: string, item: MessageItem, place: Pick<Entry, 'sequence' | 'position'> | undefined): object {
+  const { index, author, key, text, reply, reported, file, reactions, notify } = item;
+  return {
+    room,
+    edited: item.isEdited,
+    deleted: item.isDeleted,
+    index,
+    sequence: place?.sequence,
+    position: place?.position,
+    author,
+    key,
+    time_us: item.timeUs,
+    said_us: item.saidUs,
+    text,
+    first_text: item.isEdited ? item.firstText : null,
+    is_edited: item.isEdited,
+    is_deleted: item.isDeleted,
+    deleted_by: item.deletedBy,
+    reply,
+    ...(reported !== null && { reported }),
+    file: file && {
+      file: file.file,
+      size: file.size,
+      name: file.name,
+      media: file.media,
+      width: file.width,
+      height: file.height,
+    },
+    reactions,
+    notify,
+    is_unknown: item.isUnknown,
+  };
+}
+
+/** What would move the cursor of a terminal that shows the file, or turn its text around. */
+const CONTROL = /(?![\t\n])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
+
+/** `messages.txt`. Times are in UTC, or as the log had them from which a message came. */
+export function transcript(items: readonly Item[]): string {
+  let heading = '';
+  const lines = items.flatMap((item) => {
+    const saidUs = item.kind === 'message' ? item.saidUs : null;
+    const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(saidUs ?? item.timeUs)) ?? [];
+    if (item.kind === 'change') {
+      return [`${clock} (${noteOf(item)})`];
+    }
+    // In a name this would pass for the end of a shorter one.
+    const head = `${clock} ${escapeName(item.author).replaceAll(': ', '\\u{3a} ')}: `;
+    const words = wordsOf(item)
+      .replaceAll('\r\n', '\n')
+      .replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`)
+      .replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
+    const before = heading;
+    heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;
+    return [...(heading === before ? [] : [heading]), head + words];
+  });
+  return `${lines.join('\n')}\n`;
+}
+
+function wordsOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {
+  if (isDeleted) {
+    return deletedBy === null ? '(deleted)' : `(deleted by ${escapeName(deletedBy)})`;
+  }
+  return isUnknown
+    ? '(this takes a newer version of this program)'
+    : file === null
+      ? text
+      : `[file ${file.name}] ${text}`.trimEnd();
+}

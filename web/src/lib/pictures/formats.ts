@@ -1,0 +1,166 @@
+/**
+ * What a picture's bytes say: its kind, whether it moves, and which parts draw it. All else may tell
+ * where it was taken, and is left out.
+ */
+
+import { concat } from '../bytes.ts';
+import { asLetters } from '../files.ts';
+
+/** How each kind begins. */
+const SIGNATURES: readonly (readonly [string, RegExp])[] = [
+  ['image/jpeg', /^\xff\xd8\xff/],
+  ['image/png', /^\x89PNG\r\n\x1a\n/],
+  ['image/gif', /^GIF8[79]a/],
+  ['image/webp', /^RIFF.{4}WEBP/s],
+  ['image/avif', /^.{4}ftyp(?:.{4})*?avi[fs]/s],
+  ['image/heic', /^.{4}ftyp(?:hei[cxms]|hev[cx]|mif1|msf1)/s],
+  ['image/tiff', /^(?:II[*+]\0|MM\0[*+])/],
+  ['image/jxl', /^\0\0\0\x0cJXL /],
+];
+
+/** The kind of picture that these bytes are, whatever their name says; `null` for all else. */
+export function mediaOf(bytes: Uint8Array): string | null {
+  const head = asLetters(bytes.subarray(0, 40));
+  return SIGNATURES.find(([, signature]) => signature.test(head))?.[0] ?? null;
+}
+
+/** The parts of a picture that draw it, and whether they make more than one frame. */
+export type Bare = { bytes: Uint8Array; isMoving: boolean };
+
+/** Each throws a `RangeError` at the end of bytes that are cut off. */
+const STRIPPERS: Record<string, (bytes: Uint8Array, view: DataView) => Bare> = {
+  'image/jpeg': bareJpeg,
+  'image/png': barePng,
+  'image/gif': bareGif,
+  'image/webp': bareWebp,
+};
+
+/** The same pixels without the camera's notes; `null` if the kind is not known, or it is damaged. */
+export function stripped(bytes: Uint8Array): Bare | null {
+  try {
+    return STRIPPERS[mediaOf(bytes) ?? '']?.(bytes, viewOf(bytes)) ?? null;
+  } catch {
+    return null;
+  }
+}
+
+const viewOf = (bytes: Uint8Array) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+const wordAt = (bytes: Uint8Array, at: number, length = 4) => asLetters(bytes.subarray(at, at + length));
+
+const ORIENTATION = 0x112;
+
+/** A JPEG's Exif segment with nothing left but which side is up. */
+function orientationOnly(exif: Uint8Array): Uint8Array {
+  const tiff = viewOf(exif.subarray(10));
+  const isLittle = wordAt(exif, 10, 2) === 'II';
+  const first = tiff.getUint32(4, isLittle);
+  for (let entry = 0; entry < tiff.getUint16(first, isLittle); entry += 1) {
+    const at = first + 2 + 12 * entry;
+    if (tiff.getUint16(at, isLittle) === ORIENTATION) {
+      const side = String.fromCharCode(tiff.getUint16(at + 8, isLittle));
+      const segment = `\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0${side}\0\0\0\0\0\0`;
+      return Uint8Array.from(segment, (letter) => letter.charCodeAt(0));
+    }
+  }
+  return new Uint8Array();
+}
+
+/** It ends at its end mark: phones put more pictures behind that, and films. */
+function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
+  const parts = [bytes.subarray(0, 2)];
+  for (let at = 2; ;) {
+    const marker = view.getUint16(at);
+    if (marker === 0xffff) {
+      at += 1;
+      continue;
+    }
+    if (marker === 0xffd9) {
+      return { bytes: concat(...parts, bytes.subarray(at, at + 2)), isMoving: false };
+    }
+    let end = at + 2 + view.getUint16(at + 2);
+    // The coded pixels follow the head of a scan, up to a mark that is no restart.
+    while (marker === 0xffda && (view.getUint16(end) <= 0xff00 || view.getUint16(end) >> 3 === 0xffd0 >> 3)) {
+      end += 1;
+    }
+    const [segment, name] = [bytes.subarray(at, end), wordAt(bytes, at + 4)];
+    if (marker < 0xffe0 || ['JFIF', 'ICC_', 'Adob'].includes(name)) {
+      parts.push(segment);
+    } else if (name === 'Exif') {
+      parts.push(orientationOnly(segment));
+    }
+    at = end;
+  }
+}
+
+const PNG_CHUNKS = /IHDR|PLTE|IDAT|IEND|tRNS|gAMA|cHRM|sRGB|iCCP|cICP|acTL|fcTL|fdAT/;
+
+function barePng(bytes: Uint8Array, view: DataView): Bare {
+  const parts = [bytes.subarray(0, 8)];
+  let isMoving = false;
+  for (let at = 8, name = ''; name !== 'IEND';) {
+    const end = at + 12 + view.getUint32(at);
+    name = wordAt(bytes, at + 4);
+    isMoving ||= name === 'acTL';
+    if (PNG_CHUNKS.test(name)) {
+      parts.push(bytes.subarray(at, end));
+    }
+    at = end;
+  }
+  return { bytes: concat(...parts), isMoving };
+}
+
+const WEBP_CHUNKS = /VP8[ LX]|ALPH|ANIM|ANMF|ICCP/;
+/** The flags by which a WebP announces Exif and XMP. */
+const WEBP_NOTES = 0b1100;
+
+function bareWebp(bytes: Uint8Array, view: DataView): Bare {
+  const parts = [bytes.subarray(0, 12)];
+  let isMoving = false;
+  for (let at = 12; at < view.getUint32(4, true) + 8;) {
+    const [name, length] = [wordAt(bytes, at), view.getUint32(at + 4, true)];
+    const end = at + 8 + length + (length % 2);
+    isMoving ||= name === 'ANIM';
+    if (WEBP_CHUNKS.test(name)) {
+      parts.push(bytes.subarray(at, end));
+    }
+    at = end;
+  }
+  const bare = concat(...parts);
+  const head = viewOf(bare);
+  head.setUint32(4, bare.length - 8, true);
+  if (wordAt(bare, 12) === 'VP8X') {
+    head.setUint8(20, head.getUint8(20) & ~WEBP_NOTES);
+  }
+  return { bytes: bare, isMoving };
+}
+
+function bareGif(bytes: Uint8Array, view: DataView): Bare {
+  const [FRAME, CONTROL, END] = [0x2c, 0x21f9, 0x3b];
+  const colours = (flags: number) => (flags & 0x80 ? 6 << (flags & 7) : 0);
+  let [at, frames] = [13 + colours(view.getUint8(10)), 0];
+  const parts = [bytes.subarray(0, at)];
+  // Some programs leave out the end mark.
+  while (at !== bytes.length && view.getUint8(at) !== END) {
+    const isFrame = view.getUint8(at) === FRAME;
+    let end = at + (isFrame ? 11 + colours(view.getUint8(at + 9)) : 2);
+    while (view.getUint8(end) !== 0) {
+      end += 1 + view.getUint8(end);
+    }
+    // The block with this name says how often the frames are repeated.
+    if (isFrame || view.getUint16(at) === CONTROL || wordAt(bytes, at + 3, 8) === 'NETSCAPE') {
+      parts.push(bytes.subarray(at, end + 1));
+    }
+    [at, frames] = [end + 1, frames + Number(isFrame)];
+  }
+  return { bytes: concat(...parts, Uint8Array.of(END)), isMoving: frames > 1 };
+}
+
+/** Whether it is an AVIF with several frames. */
+export function isMovingAvif(bytes: Uint8Array): boolean {
+  return /^.{4}ftyp(?:.{4})*?avis/s.test(wordAt(bytes, 0, 40));
+}
+
+/** Whether a film, or a picture in a film's container, has notes that may name a place. */
+export function hasCameraNotes(bytes: Uint8Array): boolean {
+  return wordAt(bytes, 4) === 'ftyp' && /\xa9xyz|ISO6709|loci\0|Exif|xmpmeta/.test(asLetters(bytes));
+}

@@ -1,0 +1,58 @@
+/** A chosen file as it will be sent. The page loads this with the first one. */
+
+import { toHex } from '../bytes.ts';
+import { fileName, isPicture, MOST_FILE_BYTES, type Ready, sizeOf } from '../files.ts';
+import { digest } from '../verify/digest.ts';
+import { hasCameraNotes, isMovingAvif, mediaOf, stripped } from './formats.ts';
+import { type Drawn, isCanvasTrue, redrawn } from './redraw.ts';
+
+/** A message states a side in two bytes. */
+const MOST_STATED_SIDE = 0xffff;
+
+/** `mayTellPlace`: the place where it was taken may be in it, and could not be taken out. */
+export type Prepared = Ready & { mayTellPlace: boolean };
+
+/** Throws with a sentence if the file cannot be sent. */
+export async function prepare(file: File): Promise<Prepared> {
+  if (file.size === 0) {
+    throw new Error('it is empty');
+  }
+  const kind = mediaOf(new Uint8Array(await file.slice(0, 64).arrayBuffer()));
+  if (kind !== null || (file.type.startsWith('image/') && file.type !== 'image/svg+xml')) {
+    return preparePicture(file, kind);
+  }
+  mustFit(file.size);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, hasCameraNotes(bytes));
+}
+
+/** Drawn anew where that is possible and loses no movement. Otherwise as it is, less its notes. */
+async function preparePicture(file: File, kind: string | null): Promise<Prepared> {
+  const original = new Uint8Array(await file.arrayBuffer());
+  const bare = stripped(original);
+  const isMoving = bare?.isMoving ?? isMovingAvif(original);
+  const picture = await createImageBitmap(file).catch(() => null);
+  const [width, height] = [picture?.width ?? 0, picture?.height ?? 0];
+  const canDraw = picture !== null && !isMoving && isCanvasTrue();
+  const drawn = canDraw ? await redrawn(picture, kind === 'image/jpeg' || kind === 'image/heic').catch(() => null) : null;
+  picture?.close();
+  if (drawn !== null) {
+    return prepared(file.name, drawn, false);
+  }
+  const [bytes, media] = [bare?.bytes ?? original, kind ?? 'application/octet-stream'];
+  mustFit(bytes.length, isMoving ? '. A picture that moves is not made smaller' : '. This browser cannot make it smaller');
+  const isShown = isPicture(media) && Math.max(width, height) <= MOST_STATED_SIDE;
+  const mayTellPlace = bare === null && (!isMoving || hasCameraNotes(bytes));
+  return prepared(file.name, { bytes, media, width: isShown ? width : 0, height: isShown ? height : 0 }, mayTellPlace);
+}
+
+function mustFit(size: number, more = ''): void {
+  if (size > MOST_FILE_BYTES) {
+    throw new Error(`${sizeOf(size)} are too many: a file may have ${sizeOf(MOST_FILE_BYTES)}${more}`);
+  }
+}
+
+function prepared(name: string, { bytes, media, width, height }: Drawn, mayTellPlace: boolean): Prepared {
+  const about = { file: toHex(digest(bytes)), size: bytes.length, name: fileName(name, media), media: media.slice(0, 120) };
+  return { ...about, bytes, width, height, mayTellPlace };
+}
