@@ -60,7 +60,7 @@
           })),
   );
   const searching = new Searching(chat.rooms);
-  let isSearching = $derived(sought.length >= 2 && placeIn(wanted) === null);
+  let isSearching = $derived(sought.length >= 2);
   let hasBegun = false;
   let read = $derived(
     searching.messages.map(({ room, item }) => ({ ...item, room, text: [item.file?.name, item.text].filter(Boolean).join(' ') })),

@@ -66,7 +66,7 @@ test('a name keeps its ending whatever its length, and gets the one that fits', 
 
 test('what is pasted is text, unless the text only names the files', () => {
   assert.equal(isTextMeant('milk\t2\r\nbread\t1', ['image.png']), true);
-  for (const text of ['', ' \n', 'a.pdf\rb.png', '/home/ada/a.pdf', 'file:///a%20b.pdf', 'https://example.org/cat']) {
+  for (const text of ['', ' \n', 'a.pdf\rb.png', 'photos/a.pdf', 'file:///a%20b.pdf', 'https://example.org/cat']) {
     assert.equal(isTextMeant(text, ['a.pdf', 'b.png']), false, text);
   }
 });

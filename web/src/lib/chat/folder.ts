@@ -1,4 +1,4 @@
-/** A room's messages as `outvote chat export` writes them, and as `outvote chat import` reads them. */
+/** A room's messages as `outvote chat export` writes them, for `outvote chat import`. */
 
 import { escapeName } from '../escape.ts';
 import { machineTime } from '../times.ts';
@@ -43,6 +43,7 @@ export function messageJson(room: string, item: MessageItem, place: Pick<Entry, 
 
 /** What would move the cursor of a terminal that shows the file, or turn its text around. */
 const CONTROL = /(?![\t\n])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
+const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
 
 /** `messages.txt`. Times are in UTC, or as the log had them from which a message came. */
 export function transcript(items: readonly Item[]): string {
@@ -55,15 +56,22 @@ export function transcript(items: readonly Item[]): string {
     }
     // In a name this would pass for the end of a shorter one.
     const head = `${clock} ${escapeName(item.author).replaceAll(': ', '\\u{3a} ')}: `;
-    const words = wordsOf(item)
-      .replaceAll('\r\n', '\n')
-      .replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`)
-      .replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
+    const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;
-    return [...(heading === before ? [] : [heading]), head + words];
+    return [...(heading === before ? [] : [heading]), head + words, ...remarksOn(item)];
   });
   return `${lines.join('\n')}\n`;
+}
+
+/** They stand on a line of their own, so that an import takes them for nobody's words. */
+function remarksOn({ reply, isEdited, reactions }: MessageItem): string[] {
+  const remarks = [
+    ...(reply === null ? [] : [`(to message ${reply})`]),
+    ...(isEdited ? ['(edited)'] : []),
+    ...reactions.map(({ symbol, keys }) => `[${escaped(symbol).replaceAll('\n', '\\n')} ${keys.length}]`),
+  ];
+  return remarks.length === 0 ? [] : [`  ~ ${remarks.join(' ')}`];
 }
 
 function wordsOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {

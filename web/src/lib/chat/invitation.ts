@@ -45,9 +45,9 @@ export function writeInvitation({ cluster, seed, inviter }: Invitation): string 
   return letters(concat(cluster, seed, inviter));
 }
 
-/** What mail programs put into a long word: breaks, the signs of a quotation, and unseen hyphens. */
+/** What mail programs put into a long word: breaks, signs of a quotation, and unseen hyphens. */
 const BREAK = /=?[\s>\p{Default_Ignorable_Code_Point}]+/u;
-/** An invitation, and behind it the end of the word: a full stop may follow, or a tracker's mark. */
+/** An invitation, and behind it the end of the word: a full stop or a tracker may follow. */
 const WHOLE = new RegExp(`^(?:[a-z0-9](?:${BREAK.source})?){${LENGTH - 1}}[a-z0-9](?![a-z0-9])`, 'u');
 
 /** The letters of an invitation as mail programs and messengers pass it on; `''` if it is none. */

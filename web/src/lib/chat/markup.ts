@@ -9,7 +9,7 @@ import { findMentions } from './mentions.ts';
 export type Piece = { kind: 'text' | 'code' | 'link'; text: string } | { kind: 'mention'; text: string; name: string };
 export type Block = { kind: 'code'; text: string } | { kind: 'paragraph'; pieces: Piece[] };
 
-/** Fences on lines of their own, also indented or in a list. A word behind the first is left out. */
+/** Fences on lines of their own, also indented or in a list. A word names the language. */
 const FENCED = /(?<=^[ \t]*(?:(?:[-*+]|\d+[.)])[ \t]+)?)(`{3,})[\w+#.-]*[^\S\n]*\n([^]*?)(?<=\n)([ \t]*)\1[^\S\n]*$/;
 /** Fences that share their lines with the code, as other chats have them. */
 const LOOSE = /(?<!`)(?<strokes>`{3,})(?!`)([^]+?)(?<!`)\k<strokes>(?!`)/;

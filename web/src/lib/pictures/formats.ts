@@ -1,6 +1,6 @@
 /**
- * What a picture's bytes say: its kind, whether it moves, and which parts draw it. All else may tell
- * where it was taken, and is left out.
+ * What a picture's bytes say: its kind, whether it moves, and which parts draw it. All else may
+ * tell where it was taken, and is left out.
  */
 
 import { concat } from '../bytes.ts';
@@ -35,7 +35,7 @@ const STRIPPERS: Record<string, (bytes: Uint8Array, view: DataView) => Bare> = {
   'image/webp': bareWebp,
 };
 
-/** The same pixels without the camera's notes; `null` if the kind is not known, or it is damaged. */
+/** The same pixels without the camera's notes; `null` for another kind, or a damaged file. */
 export function stripped(bytes: Uint8Array): Bare | null {
   try {
     return STRIPPERS[mediaOf(bytes) ?? '']?.(bytes, viewOf(bytes)) ?? null;

@@ -1,4 +1,4 @@
-/** A picture drawn anew: small enough to be sent, upright, and with nothing in it but its pixels. */
+/** A picture drawn anew: small enough to be sent, upright, and with nothing but its pixels. */
 
 import { MOST_FILE_BYTES } from '../files.ts';
 
