@@ -5,7 +5,7 @@ use crate::command::{Answer, Command, Work};
 use crate::error::ClientError;
 use crate::follow::Follow;
 use crate::submission::{Finished, Submission};
-use outvote_session::{Answered, CommitteeFile, Receipt, SessionKey, SubmitError, Ticket};
+use outvote_session::{CommitteeFile, Receipt, SessionKey, SubmitError, Ticket};
 use outvote_types::{Blob, Nonce, Operation, PublicKey, Quorum, ReplicaId, Request, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -236,30 +236,6 @@ impl Client {
         self.ask(|answer| Command::AskAgain { ticket, answer }).await
     }
 
-    /// Asks the application a question. The answer is one that `f + 1` replicas give alike, not
-    /// older than anything this client has seen committed, nor than an answer that it had before;
-    /// if they do not agree in time, the question is ordered like an operation.
-    ///
-    /// # Errors
-    /// When no such answer came before the deadline.
-    pub async fn query(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
-        let (via, question) = (self.session, question.into());
-        self.ask(|answer| Command::Query { via, question, min_sequence: None, answer }).await
-    }
-
-    /// The same with a demand of its own how new the answer must be.
-    ///
-    /// # Errors
-    /// When no such answer came before the deadline.
-    pub async fn query_at(
-        &self,
-        question: impl Into<Vec<u8>>,
-        min_sequence: Sequence,
-    ) -> Result<Answered, ClientError> {
-        let (via, question, min_sequence) = (self.session, question.into(), Some(min_sequence));
-        self.ask(|answer| Command::Query { via, question, min_sequence, answer }).await
-    }
-
     /// The receipt of the `index`-th operation of a request, already verified.
     ///
     /// # Errors
@@ -320,7 +296,7 @@ impl Client {
     /// # Errors
     /// When that replica does not answer.
     pub async fn inspect(&self, replica: ReplicaId, what: &str) -> Result<String, ClientError> {
-        self.report(replica, |answer| Command::Inspect { replica, what: what.to_owned(), answer }).await
+        self.report(replica, |answer| Command::Inspect { replica, what: what.into(), answer }).await
     }
 
     /// Makes a replica of a demo cluster lie, or stop lying with `honest`.
@@ -341,7 +317,7 @@ impl Client {
         self.ask(|answer| Command::Links { answer }).await
     }
 
-    async fn report(
+    pub(crate) async fn report(
         &self,
         replica: ReplicaId,
         command: impl Fn(Answer<String>) -> Command,
@@ -370,7 +346,7 @@ impl Client {
         receiver
     }
 
-    async fn ask<T>(&self, command: impl FnOnce(Answer<T>) -> Command) -> Result<T, ClientError> {
+    pub(crate) async fn ask<T>(&self, command: impl FnOnce(Answer<T>) -> Command) -> Result<T, ClientError> {
         self.send(command).await.unwrap_or(Err(ClientError::Closed))
     }
 }

@@ -67,6 +67,11 @@ pub(crate) enum Command {
         min_sequence: Option<Sequence>,
         answer: Answer<Answered>,
     },
+    QueryLatest {
+        via: Option<PublicKey>,
+        question: Vec<u8>,
+        answer: Answer<Answered>,
+    },
     Receipt {
         ticket: Ticket,
         index: u32,
@@ -95,7 +100,7 @@ pub(crate) enum Command {
     },
     Inspect {
         replica: ReplicaId,
-        what: String,
+        what: Vec<u8>,
         answer: Answer<String>,
     },
     Behave {

@@ -50,7 +50,7 @@ pub(crate) struct Driver {
     pub(crate) receipts: BTreeMap<ReceiptId, Answer<Receipt>>,
     pub(crate) reports: BTreeMap<u64, (ReplicaId, Answer<String>)>,
     pub(crate) followers: BTreeMap<u64, (Follower, Blocks)>,
-    pub(crate) next_id: u64,
+    next_id: u64,
 }
 
 impl Driver {
@@ -178,10 +178,12 @@ impl Driver {
             },
             Command::Query { via, question, min_sequence, answer } => {
                 let min_sequence = min_sequence.unwrap_or(self.pool.seen());
-                match self.pool.query(now, via, question, min_sequence) {
-                    Some(query) => drop(self.answering.insert(query, answer)),
-                    None => respond(answer, Err(ClientError::QuestionTooLong)),
-                }
+                let query = self.pool.query(now, via, question, min_sequence);
+                self.await_answer(query, answer);
+            }
+            Command::QueryLatest { via, question, answer } => {
+                let query = self.pool.query_latest(now, via, question);
+                self.await_answer(query, answer);
             }
             Command::Receipt { ticket, index, payloads, answer } => {
                 let receipt = self.pool.receipt(now, ticket, index);
@@ -200,9 +202,16 @@ impl Driver {
                 }
             }
             Command::Unfollow { follow } => drop(self.followers.remove(&follow)),
-            Command::Inspect { replica, what, answer } => self.inspect(replica, &what, answer),
+            Command::Inspect { replica, what, answer } => self.inspect(replica, what, answer),
             Command::Behave { replica, behaviour, answer } => self.behave(replica, &behaviour, answer),
             Command::Links { answer } => respond(answer, Ok(self.link_states())),
+        }
+    }
+
+    fn await_answer(&mut self, query: Option<QueryId>, answer: Answer<Answered>) {
+        match query {
+            Some(query) => drop(self.answering.insert(query, answer)),
+            None => respond(answer, Err(ClientError::QuestionTooLong)),
         }
     }
 

@@ -47,7 +47,9 @@ impl Driver {
                     follower.on_message(now, replica, message.clone());
                 }
             }
-            ToClient::Report { id, json } => self.on_report(replica, id, &json),
+            ToClient::Report { id, json } if self.reports.contains_key(&id) => {
+                self.on_report(replica, id, &json)
+            }
             ToClient::Behaved { id, refusal } => self.on_report(replica, id, &refusal),
             other => self.pool.on_message(now, replica, other),
         }
@@ -72,8 +74,8 @@ impl Driver {
         }
     }
 
-    pub(crate) fn inspect(&mut self, replica: ReplicaId, what: &str, answer: Answer<String>) {
-        let what = Blob::new(what.as_bytes().to_vec());
+    pub(crate) fn inspect(&mut self, replica: ReplicaId, what: Vec<u8>, answer: Answer<String>) {
+        let what = Blob::new(what);
         self.ask_one(replica, answer, |id| what.map(|what| ToReplica::Inspect { id, what }));
     }
 
@@ -90,15 +92,15 @@ impl Driver {
     ) {
         // A caller that stopped waiting needs no place any more.
         self.reports.retain(|_, (_, waiting)| !waiting.is_closed());
-        self.next_id += 1;
-        let Some(message) = message(self.next_id) else {
+        let id = self.pool.fresh_id();
+        let Some(message) = message(id) else {
             let reason = "a name of more than 64 bytes".into();
             return respond(answer, Err(ClientError::Refused { replica, reason }));
         };
         let slot = self.links.get(replica.index());
         match slot.and_then(|slot| slot.queue.as_ref()) {
             Some(queue) if queue.push(encode(&message).into()) => {
-                self.reports.insert(self.next_id, (replica, answer));
+                self.reports.insert(id, (replica, answer));
             }
             _ => {
                 let known = slot.and_then(|slot| slot.last_error.clone());

@@ -18,6 +18,7 @@ mod driver_links;
 mod builder;
 mod client;
 mod follow;
+mod questions;
 mod submission;
 
 pub use builder::ClientBuilder;
@@ -25,9 +26,9 @@ pub use client::{Client, LinkState};
 pub use error::ClientError;
 pub use follow::Follow;
 pub use outvote_session::{
-    Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion, MemberEntry,
-    OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, SubmitError,
-    Ticket, Tunables,
+    AnswerError, Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion,
+    MemberEntry, OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey,
+    SignedAnswer, SignedStatement, SubmitError, Ticket, Tunables,
 };
 pub use submission::{Finished, Submission};
 

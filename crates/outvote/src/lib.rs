@@ -35,7 +35,7 @@
 //!     // Nobody can say yet. Asking again never executes twice.
 //!     Outcome::Pending => println!("{:?}", client.ask_again(finished.ticket).await?.outcome),
 //! }
-//! // A question changes nothing and needs no block: two replicas that say the same are enough.
+//! // Two equal answers do, with no block. `query_latest` also sees what others were just told.
 //! if let Answer::Done(count) = client.query("").await?.answer {
 //!     println!("the count is {}", number(Some(count.to_vec())));
 //! }
@@ -77,8 +77,7 @@
 //! # impl Database {
 //! #     fn last_block(&self) -> io::Result<u64> { Ok(0) }
 //! #     fn begin(&mut self) -> io::Result<Transaction> { Ok(Transaction) } }
-//! # impl Transaction {
-//! #     fn write(&mut self, _: &[u8]) -> io::Result<()> { Ok(()) }
+//! # impl Transaction { fn write(&mut self, _: &[u8]) -> io::Result<()> { Ok(()) }
 //! #     fn commit(self, _: u64) -> io::Result<()> { Ok(()) } }
 //!
 //! # async fn copy(client: Client, mut database: Database) -> Result<(), Box<dyn Error>> {
@@ -131,9 +130,10 @@ pub use embedded::Embedded;
 #[doc(hidden)]
 pub use outvote_client::Verdict;
 pub use outvote_client::{
-    Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
+    AnswerError, Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
     CommitteeFileError, Conclusion, Finished, Follow, LinkState, MemberEntry, OperationResult, Outcome,
-    ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, Submission, SubmitError, Ticket, Tunables,
+    ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, SignedAnswer, SignedStatement, Submission,
+    SubmitError, Ticket, Tunables,
 };
 pub use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Sign, sign_author, sign_request};
 pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
@@ -143,8 +143,8 @@ pub use outvote_node::{
     ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
 };
 pub use outvote_types::{
-    Author, Blob, BoundedVec, Committee, DecodeError, Digest, Domain, Handover, Header, Member, Mode, Nonce,
-    Operation, Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind, Sequence,
-    Signature, View, WallTime, client::StreamedOperation, decode, encode,
+    Author, Blob, BoundedVec, Challenge, Committee, DecodeError, Digest, Domain, Handover, Header, Member,
+    Mode, Nonce, Operation, Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind,
+    Sequence, Signature, StatusStatement, View, WallTime, client::StreamedOperation, decode, encode,
 };
 pub use snapshot::{Saving, Snapshot, SnapshotError};

@@ -210,6 +210,12 @@ impl Replica {
         !self.checkpoints.diverged && self.may_vote()
     }
 
+    /// R9: no final block that this replica has voted COMMIT for lies beyond this one.
+    #[must_use]
+    pub fn locked(&self) -> outvote_types::Sequence {
+        self.lock.rank.sequence.max(self.chain.committed)
+    }
+
     /// Whether this replica's state is known to be wrong and not repaired yet: then it answers no
     /// question either (C4).
     #[must_use]

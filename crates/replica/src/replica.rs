@@ -189,6 +189,13 @@ impl Replica {
         self.rules.may_reply()
     }
 
+    /// No final block that this replica has voted COMMIT for lies beyond this one. It may change
+    /// with each step.
+    #[must_use]
+    pub fn locked(&self) -> outvote_types::Sequence {
+        self.rules.locked()
+    }
+
     /// Whether this replica's state is known to be wrong and not repaired yet. It may change with
     /// each step.
     #[must_use]

@@ -3,7 +3,9 @@
 //! waits for it.
 
 use outvote_crypto::{Scheme, sign_body};
-use outvote_types::{Answer, Committee, Digest, Domain, Outcome, ReplicaId, Reply, Sequence, Signed};
+use outvote_types::{
+    Answer, Committee, Digest, Domain, Outcome, ReplicaId, Reply, Sequence, Signed, StatusStatement,
+};
 use std::sync::Arc;
 
 /// Signs what clients are told.
@@ -34,5 +36,11 @@ impl ReplySigner {
     pub fn on_question(&self, question: Digest, sequence: Sequence, answer: &Answer) -> Signed<Outcome> {
         let outcome = Outcome { question, sequence, answer: answer.digest(), replica: self.me };
         sign_body(&*self.scheme, &self.domain, outcome)
+    }
+
+    /// R9: what this replica says of itself, and of no other.
+    #[must_use]
+    pub fn on_itself(&self, statement: StatusStatement) -> Signed<StatusStatement> {
+        sign_body(&*self.scheme, &self.domain, StatusStatement { replica: self.me, ..statement })
     }
 }

@@ -6,8 +6,8 @@
 //! said, under signature, by more replicas than may lie.
 //!
 //! Reading order: `tunables`, `output`, `links`, `verifier`, `tally`, `pending`, `session_state`,
-//! `next_nonce`, `query`, `fetch_receipt`, `pool`, `follow`, then what needs no network: `receipt`
-//! and `committee_file`.
+//! `next_nonce`, `query`, `fetch_receipt`, `pool`, `follow`, then what needs no network: `receipt`,
+//! `signed_answer` and `committee_file`.
 
 pub mod output;
 pub mod tunables;
@@ -28,6 +28,7 @@ mod timers;
 mod gone;
 mod pool;
 mod pool_messages;
+mod pool_queries;
 mod pool_receipts;
 mod pool_sending;
 mod session;
@@ -42,6 +43,7 @@ mod committee_parameters;
 pub mod evidence_file;
 pub mod handovers;
 pub mod receipt;
+mod signed_answer;
 
 pub use committee_file::{CommitteeFile, CommitteeFileError, MemberEntry};
 pub use committee_parameters::PARAMETERS;
@@ -55,6 +57,7 @@ pub use pool::Pool;
 pub use receipt::{Conclusion, ProvenOperation, Receipt, ReceiptError};
 pub use session::Session;
 pub use session_state::SessionKey;
+pub use signed_answer::{ANSWER_FORMAT, AnswerError, AnswerSignature, SignedAnswer, SignedStatement};
 pub use tunables::Tunables;
 pub use verifier::{ReplyVerifier, SharedVerify};
 

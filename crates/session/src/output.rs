@@ -145,6 +145,7 @@ pub struct Answered {
     /// Whether the question had to be ordered, because `f + 1` replicas did not agree in time.
     pub ordered: bool,
     /// The signed words of the replicas that agreed; empty for an ordered question.
+    /// [`Answered::signed`] has them in the form that is handed on.
     pub proof: Vec<Signed<SignedOutcome>>,
 }
 

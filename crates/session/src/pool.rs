@@ -5,7 +5,7 @@ use crate::gone::Inquiry;
 use crate::jitter::Jitter;
 use crate::links::Links;
 use crate::next_nonce::NextNonce;
-use crate::output::{Output, QueryId, SubmitError, Ticket};
+use crate::output::{Output, SubmitError, Ticket};
 use crate::query::Query;
 use crate::session_state::{SessionKey, SessionState};
 use crate::timers::{Timer, Timers, after_ms};
@@ -14,10 +14,10 @@ use crate::verifier::{ReplyVerifier, SharedVerify};
 use crate::watching::watches;
 use outvote_crypto::Keyring;
 use outvote_types::client::{MAX_REQUESTS_PER_MESSAGE, ToReplica};
-use outvote_types::limits::{MAX_MESSAGE_BYTES, MAX_OPERATION_BYTES, MAX_QUESTION_BYTES};
+use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{
-    Blob, BoundedVec, Committee, Instant, Nonce, Operation, PublicKey, QuorumError, ReplicaId, Request,
-    Sequence, View,
+    BoundedVec, Committee, Instant, Nonce, Operation, PublicKey, QuorumError, ReplicaId, Request, Sequence,
+    View,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -191,32 +191,6 @@ impl Pool {
         Ok(())
     }
 
-    /// Asks a question at every replica; [`Output::Answered`] follows. With `via`, the question is
-    /// ordered in that session if the replicas do not agree in time. `min_sequence` demands an
-    /// answer at least that new; pass [`Pool::seen`] to read one's own writes. `None` when the
-    /// question is longer than replicas take.
-    pub fn query(
-        &mut self,
-        now: Instant,
-        via: Option<PublicKey>,
-        question: Vec<u8>,
-        min_sequence: Sequence,
-    ) -> Option<QueryId> {
-        if question.len() > MAX_QUESTION_BYTES.min(MAX_OPERATION_BYTES) {
-            return None;
-        }
-        let id = self.fresh_id();
-        let deadline = after_ms(now, self.deadline_ms());
-        let order_at = after_ms(now, self.tunables.query_patience_ms);
-        let query = Query::new(question, min_sequence, via, deadline, order_at);
-        self.timers.set(query.timer_at, Timer::Query(id));
-        self.queries.insert(id, query);
-        for to in self.links.reachable() {
-            self.send_query(to, id);
-        }
-        Some(QueryId(id))
-    }
-
     /// A link came up or went down.
     pub fn on_link(&mut self, peer: ReplicaId, up: bool) {
         if !self.links.set(peer, up) {
@@ -327,15 +301,6 @@ impl Pool {
         }
     }
 
-    pub(crate) fn send_query(&mut self, to: ReplicaId, id: u64) {
-        if let Some(query) = self.queries.get(&id)
-            && let Some(question) = Blob::new(query.question.clone())
-        {
-            let message = ToReplica::Query { id, min_sequence: query.min_sequence, question };
-            self.outputs.push(Output::Send { to, message });
-        }
-    }
-
     /// R4: how long an outcome is waited for, as the replicas' window is now.
     pub(crate) fn deadline_ms(&self) -> u64 {
         self.tunables.deadline_in(self.links.window_ms())
@@ -350,7 +315,8 @@ impl Pool {
         self.seen = self.seen.max(sequence);
     }
 
-    pub(crate) const fn fresh_id(&mut self) -> u64 {
+    /// An id for a question to replicas that this pool uses for none of its own.
+    pub const fn fresh_id(&mut self) -> u64 {
         self.next_id += 1;
         self.next_id
     }

@@ -1,4 +1,4 @@
-//! What a pool does with messages, and with questions that are not answered yet.
+//! What a pool does with messages.
 
 use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, Ticket};
 use crate::pending::{NONCE_REUSED_CODE, Weighed};
@@ -7,12 +7,11 @@ use crate::tally::Word;
 use crate::timers::{Timer, after_ms};
 use outvote_types::client::{Bundle, Hint, ProvenResult, ReceiptParts, ToClient, ToReplica};
 use outvote_types::planted::{self, Bug};
-use outvote_types::reply::Outcome as SignedOutcome;
-use outvote_types::{Answer, Blob, Instant, Nonce, Operation, PublicKey, ReplicaId, Reply, Signed};
+use outvote_types::{Answer, Instant, Nonce, PublicKey, ReplicaId, Reply, Signed};
 use std::sync::Arc;
 
 /// How often a repeated question of any kind goes out again, milliseconds.
-const REPEAT_MS: u64 = 200;
+pub(crate) const REPEAT_MS: u64 = 200;
 
 impl Pool {
     /// Takes a message that came over the authenticated link of `from`.
@@ -44,15 +43,13 @@ impl Pool {
             ToClient::Session { session, next, .. } => self.on_standing(now, from, session, next),
             ToClient::Answer { id, outcome, answer } => self.on_answer(now, from, id, outcome, answer),
             ToClient::Receipt { id, parts } => self.on_receipt_parts(from, id, parts.map(|parts| *parts)),
+            ToClient::Report { id, json } => self.on_statement(from, id, &json),
             // These belong to a follower or to the caller that asked that one replica.
-            ToClient::Block { .. }
-            | ToClient::StreamGone { .. }
-            | ToClient::Report { .. }
-            | ToClient::Behaved { .. } => {}
+            ToClient::Block { .. } | ToClient::StreamGone { .. } | ToClient::Behaved { .. } => {}
         }
     }
 
-    fn distrust(&mut self, replica: ReplicaId, why: &'static str) {
+    pub(crate) fn distrust(&mut self, replica: ReplicaId, why: &'static str) {
         self.outputs.push(Output::Distrust { replica, why });
     }
 
@@ -248,80 +245,6 @@ impl Pool {
         // Asked of all: an earlier answer may be outdated by now.
         for to in reachable {
             self.outputs.push(Output::Send { to, message: ToReplica::Session(session) });
-        }
-    }
-
-    fn on_answer(
-        &mut self,
-        now: Instant,
-        from: ReplicaId,
-        id: u64,
-        outcome: Signed<SignedOutcome>,
-        answer: Answer,
-    ) {
-        let quorum = self.keyring().quorum();
-        let Some(query) = self.queries.get_mut(&id) else { return };
-        if query.has(from) && query.ticket.is_none() && !query.fits(&outcome.body, &answer) {
-            return;
-        }
-        if !query.fits(&outcome.body, &answer) || !self.verifier.is_answer_of(from, &outcome) {
-            self.distrust(from, "an answer that does not fit the question, or without its signature");
-            return;
-        }
-        query.on_answer(outcome, answer);
-        if let Some(answer) = query.decided(quorum) {
-            let timer_at = query.timer_at;
-            self.queries.remove(&id);
-            self.timers.cancel(timer_at, Timer::Query(id));
-            // R7: a client that has seen this state is shown none from before it. One of those who
-            // say so is honest, so it exists.
-            self.note_seen(answer.sequence);
-            self.outputs.push(Output::Answered { query: QueryId(id), answer: Some(answer) });
-        } else if query.is_exhausted(quorum) && query.ticket.is_none() && query.via.is_some() {
-            self.order_query(now, id);
-        }
-    }
-
-    /// R7: replicas did not agree in time, so the question takes its place in the order.
-    fn order_query(&mut self, now: Instant, id: u64) {
-        let Some((via, question)) =
-            self.queries.get(&id).and_then(|query| query.via.map(|via| (via, query.question.clone())))
-        else {
-            return;
-        };
-        let Some(payload) = Blob::new(question) else { return };
-        let operation = Operation { author: None, query: true, payload };
-        // A full window is no failure: the query's timer tries again.
-        if let Ok(ticket) = self.submit(now, &via, vec![operation]) {
-            self.ordered.insert(ticket, id);
-            if let Some(query) = self.queries.get_mut(&id) {
-                query.ticket = Some(ticket);
-            }
-        }
-    }
-
-    pub(crate) fn on_query_timer(&mut self, now: Instant, id: u64) {
-        let Some(query) = self.queries.get(&id) else { return };
-        // An ordered question ends with its request.
-        if query.ticket.is_some() {
-            return;
-        }
-        if now >= query.deadline {
-            self.queries.remove(&id);
-            self.outputs.push(Output::Answered { query: QueryId(id), answer: None });
-            return;
-        }
-        if now >= query.order_at && query.via.is_some() {
-            self.order_query(now, id);
-        }
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.ticket.is_none()) else {
-            return;
-        };
-        query.timer_at = after_ms(now, REPEAT_MS).min(query.deadline);
-        self.timers.set(query.timer_at, Timer::Query(id));
-        // Also where its session has no room for it: replicas may agree by now.
-        for to in self.links.reachable() {
-            self.send_query(to, id);
         }
     }
 

@@ -72,6 +72,12 @@ impl Session {
         self.pool.query(now, Some(self.key), question, min_sequence)
     }
 
+    /// The same for an answer that shows all that anybody was told before. See
+    /// [`Pool::query_latest`].
+    pub fn query_latest(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
+        self.pool.query_latest(now, Some(self.key), question)
+    }
+
     /// Asks for a receipt. See [`Pool::receipt`].
     pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
         self.pool.receipt(now, ticket, index)

@@ -8,8 +8,9 @@ use crate::requests::CLIENT_US;
 use crate::session_client::{SessionClient, Wish};
 use crate::world::World;
 use outvote_ledger::Input;
+use outvote_session::SignedStatement;
 use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::{Digest, Nonce, PublicKey, ReplicaId};
+use outvote_types::{Blob, Digest, Nonce, PublicKey, ReplicaId, StatusStatement};
 
 /// After so long a stream sends again what was lost.
 const RETRANSMISSION_US: u64 = 200_000;
@@ -66,6 +67,8 @@ impl World {
 
     /// Lets a session do what is due.
     pub fn on_session(&mut self, client: usize) {
+        let told = self.sessions.iter().map(SessionClient::seen).max();
+        self.sessions[client].told_to_any = told.unwrap_or_default();
         for wish in self.sessions[client].act(self.now_us) {
             match wish {
                 Wish::Send(to, message) => {
@@ -161,13 +164,22 @@ impl World {
                 let (question, whom) = (question.into_inner(), Some(client as u64));
                 self.hand_over(to, Input::Query { asker: whom, question, min_sequence, to: asker });
             }
+            ToReplica::Inspect { id, .. } => {
+                // R9: sessions ask for no other report, and read nothing else of this one.
+                let Some(replica) = &machine.replica else { return };
+                let (locked, may_vote) = (replica.locked(), !replica.status().observer);
+                let signed =
+                    machine.word.on_itself(StatusStatement { locked, may_vote, ..Default::default() });
+                let json =
+                    Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
+                self.tell(client, to, ToClient::Report { id, json });
+            }
             // Receipts are put together from ring 3's archive, and the rest is for operators and
             // followers.
             ToReplica::Receipt { .. }
             | ToReplica::ReceiptAt { .. }
             | ToReplica::Follow { .. }
             | ToReplica::More { .. }
-            | ToReplica::Inspect { .. }
             | ToReplica::Behave { .. } => {}
         }
     }
@@ -179,7 +191,7 @@ impl World {
         let message = if busy {
             ToClient::Busy { session, nonce, retry_after_ms: RETRY_AFTER_MS }
         } else {
-            ToClient::Invalid { session, nonce, reason: outvote_types::Blob::default() }
+            ToClient::Invalid { session, nonce, reason: Blob::default() }
         };
         self.tell(client, at, message);
     }

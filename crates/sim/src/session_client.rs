@@ -9,12 +9,13 @@ use outvote_session::{
 use outvote_types::client::{ToClient, ToReplica};
 use outvote_types::{
     Answer, Blob, Committee, Digest, Instant, Nonce, Operation, PublicKey, ReplicaId, Request, ResultKind,
+    Sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One operation in so many is one that the application refuses.
 const REFUSED_EVERY: u64 = 9;
-/// After so many operations a question is asked.
+/// After so many operations a question is asked; every other one is for the latest.
 const QUESTION_EVERY: u64 = 5;
 
 /// What a session wants of its surroundings.
@@ -42,8 +43,11 @@ pub struct SessionClient {
     weak: usize,
     /// Requests without a final outcome: their payloads, and their digests once they were sent.
     open: BTreeMap<Nonce, (Vec<u8>, Option<Digest>)>,
-    /// Questions, each with the number of the last operation that its answer must show.
-    asked: BTreeMap<QueryId, u64>,
+    /// Questions, each with the number of the last operation that its answer must show, and the
+    /// block that it must be of at least.
+    asked: BTreeMap<QueryId, (u64, Sequence)>,
+    /// The latest block of which any session was told.
+    pub told_to_any: Sequence,
     /// The number of the last operation that was applied for certain.
     written: u64,
     numbers: BTreeMap<Nonce, u64>,
@@ -83,6 +87,7 @@ impl SessionClient {
             weak: committee.quorum().ok()?.weak(),
             open: BTreeMap::new(),
             asked: BTreeMap::new(),
+            told_to_any: Sequence(0),
             written: 0,
             numbers: BTreeMap::new(),
             done: 0,
@@ -96,6 +101,12 @@ impl SessionClient {
     #[must_use]
     pub const fn key(&self) -> PublicKey {
         self.session.key()
+    }
+
+    /// The latest block of which it was told.
+    #[must_use]
+    pub const fn seen(&self) -> Sequence {
+        self.session.seen()
     }
 
     /// Whether all that it wanted is done.
@@ -162,10 +173,12 @@ impl SessionClient {
         self.numbers.insert(ticket.nonce, self.next);
         if self.next.is_multiple_of(QUESTION_EVERY) {
             let question = [&b"author/"[..], &self.key().0].concat();
-            let seen = self.session.seen();
-            if let Some(query) = self.session.query(now, question, seen) {
-                self.asked.insert(query, self.written);
-            }
+            let (query, block) = if self.next.is_multiple_of(2 * QUESTION_EVERY) {
+                (self.session.query_latest(now, question), self.told_to_any)
+            } else {
+                (self.session.query(now, question, self.seen()), self.seen())
+            };
+            self.asked.extend(query.map(|query| (query, (self.written, block))));
         }
         self.next += 1;
         self.next_at = now_us + self.think_us;
@@ -252,12 +265,17 @@ impl SessionClient {
     /// R7: the answer shows the session's own operations up to the one that it had seen committed,
     /// and none that it never submitted.
     fn on_answer(&mut self, query: QueryId, answer: Option<Answered>, wishes: &mut Vec<Wish>) {
-        let floor = self.asked.remove(&query).unwrap_or_default();
+        let (floor, block) = self.asked.remove(&query).unwrap_or_default();
         let Some(answered) = answer else { return };
         self.answered += 1;
         let Answer::Done(bytes) = &answered.answer else {
             return wishes.push(Wish::Fault("read", format!("{:?}", answered.answer)));
         };
+        // R10
+        if answered.sequence < block {
+            let what = format!("block {} is read after {block} was told", answered.sequence);
+            wishes.push(Wish::Fault("read", what));
+        }
         let text = String::from_utf8_lossy(bytes);
         let shown = if text.is_empty() { Some(0) } else { number_in(&text) };
         if shown.is_none_or(|shown| shown < floor || shown >= self.next) {

@@ -27,6 +27,24 @@ pub const MAX_STREAM_PAGE: usize = 65_536;
 /// most.
 pub const FOLLOW_WINDOW_BLOCKS: u64 = 64;
 
+/// Blocks by which a question may lead at most (R11).
+pub const MAX_LEAD: u16 = 256;
+/// The bits of a question's id below its lead.
+const ID_BITS: u32 = 48;
+
+/// R11: the id of a question that is to be answered exactly `lead` blocks behind its
+/// `min_sequence`. A replica that knows no leads takes it for any id, and answers sooner.
+#[must_use]
+pub fn id_with_lead(id: u64, lead: u16) -> u64 {
+    id | u64::from(lead) << ID_BITS
+}
+
+/// The asker's own number in a question's id, and its lead.
+#[must_use]
+pub fn id_and_lead(id: u64) -> (u64, u16) {
+    (id & ((1 << ID_BITS) - 1), u16::try_from(id >> ID_BITS).unwrap_or(0))
+}
+
 /// From a client to a replica.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum ToReplica {
@@ -46,7 +64,7 @@ pub enum ToReplica {
     Session(PublicKey),
     /// A question to the application, answered from the executed state without ordering.
     Query {
-        /// Chosen by the client, comes back with the answer.
+        /// Chosen by the client, comes back with the answer. See [`id_with_lead`].
         id: u64,
         /// Answer only once this much is executed.
         min_sequence: Sequence,
@@ -88,7 +106,7 @@ pub enum ToReplica {
     Inspect {
         /// Chosen by the client, comes back with the answer.
         id: u64,
-        /// The page of the report: `status`, `evidence`.
+        /// The page of the report: `status`, `evidence`, or a [`crate::Challenge::report_name`].
         what: Blob<64>,
     },
     /// Makes a demo replica lie (or stop). Refused unless the genesis says demo.

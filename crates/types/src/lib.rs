@@ -6,7 +6,7 @@
 //! Reading order: [`id`], [`digest`], [`quorum`], [`signing`], then the messages in the order in
 //! which a replica meets them: [`request`], [`block`], [`vote`], [`view_change`], [`checkpoint`],
 //! [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`], [`message`],
-//! [`client`], [`handover`].
+//! [`client`], [`status_statement`], [`handover`].
 #![no_std]
 
 extern crate alloc;
@@ -37,6 +37,7 @@ pub mod ordered;
 pub mod reminder;
 pub mod reply;
 pub mod request;
+pub mod status_statement;
 pub mod view_change;
 pub mod vote;
 
@@ -60,6 +61,7 @@ pub use reply::{Answer, Outcome, PayloadLeaf, Reply, ResultKind, ResultLeaf};
 pub use request::{Author, Operation, Request, RequestBody};
 pub use sealed::Sealed;
 pub use signing::{Domain, Kind, PublicKey, Signable, Signature, Signed};
+pub use status_statement::{Challenge, StatusStatement};
 pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};

@@ -103,6 +103,9 @@ pub enum Kind {
     Approval = 15,
     /// A person's question to the application.
     Question = 16,
+    // 17 to 20 are kept for changes of the committee.
+    /// What a replica says of itself to clients.
+    StatusStatement = 21,
 }
 
 /// The first 32 signed bytes: which protocol, cluster, epoch and configuration a signature belongs

@@ -2,6 +2,7 @@
 //! out goes to whom it concerns.
 
 use super::answer_thread::AnswerThread;
+use super::leading_questions::{LeadingQuestion, LeadingQuestions};
 use super::questions::{Question, Questions};
 use super::{Outlets, alarms};
 use crate::process::{Activity, Clock, NodeError, ReplyPolicy, StatusBoard};
@@ -25,6 +26,8 @@ pub(crate) type Asker = Box<dyn FnOnce(Sequence, Found) + Send>;
 pub(crate) enum ExecutionJob {
     /// Something for the ledger.
     Step(Input<Asker>),
+    /// A question for a block that is still to come.
+    Leading(LeadingQuestion),
     /// End. What is not flushed is in the log.
     Stop,
 }
@@ -44,6 +47,17 @@ impl ExecutionJob {
             }
         });
         Self::Step(Input::Query { asker, question, min_sequence, to })
+    }
+
+    /// R11: the same question, to be answered exactly so many blocks later if they come soon.
+    pub(crate) fn leading_by(self, lead: u16) -> Self {
+        match self {
+            Self::Step(Input::Query { asker, question, min_sequence, to }) if lead > 0 => {
+                let at = Sequence(min_sequence.0.saturating_add(lead.into()));
+                Self::Leading(LeadingQuestion { asker, question, min_sequence, at, to })
+            }
+            other => other,
+        }
     }
 
     /// Asks where a session stands.
@@ -69,6 +83,7 @@ pub(crate) struct ExecutionThread {
     pub(crate) activity: Arc<Activity>,
     pub(crate) outlets: Box<dyn Outlets>,
     pub(crate) questions: Arc<Questions>,
+    pub(crate) leading: LeadingQuestions,
 }
 
 impl ExecutionThread {
@@ -96,6 +111,8 @@ impl ExecutionThread {
                 Ok(ExecutionJob::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
                 Ok(ExecutionJob::Step(input @ Input::FromOrdering(ToLedger::Ordered(_)))) => {
                     self.step(input)?;
+                    self.leading.on_block(self.clock.now());
+                    self.answer_leading()?;
                     // Also where there is always another block, until they have to rest: with one
                     // for each, a few who ask much would keep all others waiting for too long. And
                     // before the tick, which may wait for the disk.
@@ -109,8 +126,15 @@ impl ExecutionThread {
                     self.step(input)?;
                     self.step(Input::Tick)?;
                 }
+                Ok(ExecutionJob::Leading(question)) => {
+                    self.outlets.tell_untold();
+                    self.leading.add(self.clock.now(), question);
+                    self.answer_leading()?;
+                    self.step(Input::Tick)?;
+                }
                 Err(RecvTimeoutError::Timeout) => {
                     self.outlets.tell_untold();
+                    self.answer_leading()?;
                     self.step(Input::Answer)?;
                     self.step(Input::Tick)?;
                 }
@@ -118,9 +142,29 @@ impl ExecutionThread {
         }
     }
 
+    /// R11: answers those that lead to this very block, before the next one. Those that wait no
+    /// longer, or for which there is no time, take their turn with all other questions.
+    fn answer_leading(&mut self) -> Result<(), NodeError> {
+        let sequence = self.ledger.executor().executed();
+        for asked in self.leading.take_due(self.clock.now(), sequence) {
+            let LeadingQuestion { asker, question, min_sequence, at, to } = asked;
+            let begun = self.clock.now();
+            if at == sequence
+                && self.leading.has_time(begun)
+                && let Ok(answer) = self.ledger.executor().query(&question)
+            {
+                self.carry_out(vec![Output::Answer { to, sequence, found: Found::Answer(answer) }]);
+                self.leading.answered(begun, self.clock.now());
+            } else {
+                self.step(Input::Query { asker, question, min_sequence, to })?;
+            }
+        }
+        Ok(())
+    }
+
     fn sleep(&self) -> Duration {
-        let due = self.ledger.wake_at().map(|at| self.clock.until(at));
-        due.into_iter().chain(self.outlets.patience()).min().unwrap_or(LONGEST_SLEEP)
+        let due = [self.ledger.wake_at(), self.leading.wake_at()].into_iter().flatten();
+        due.map(|at| self.clock.until(at)).chain(self.outlets.patience()).min().unwrap_or(LONGEST_SLEEP)
     }
 
     fn step(&mut self, input: Input<Asker>) -> Result<(), NodeError> {
@@ -132,6 +176,7 @@ impl ExecutionThread {
 
     /// A closed queue means that the node stops.
     fn carry_out(&mut self, outputs: Vec<Output<Asker>>) {
+        self.status.set_executed(self.ledger.executor().executed());
         for output in outputs {
             match output {
                 Output::Executed(block) => {

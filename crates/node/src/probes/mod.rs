@@ -5,7 +5,9 @@ mod http_side;
 
 pub use http_side::HttpSide;
 
-use crate::execution::{DatabaseArchive, ExecutionJob, ExecutionThread, Opening, RedbBackend};
+use crate::execution::{
+    DatabaseArchive, ExecutionJob, ExecutionThread, LeadingQuestions, Opening, RedbBackend,
+};
 use crate::ordering::LedgerOutlets;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use crate::serving::{ExecutedSender, GatewayJob, Listening, Replies, ServingState};
@@ -170,6 +172,7 @@ impl TestExecution {
             activity: Arc::clone(&state.activity),
             outlets: Box::new(LedgerOutlets::new(replies, core, log)),
             questions,
+            leading: LeadingQuestions::default(),
         };
         let jobs = receivers.execution;
         let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs));

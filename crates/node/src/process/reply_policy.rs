@@ -1,8 +1,8 @@
 //! What clients may be told in this replica's name. Ordering decides it, and all others obey.
 
 use outvote_replica::Replica;
-use outvote_types::View;
 use outvote_types::client::Hint;
+use outvote_types::{Sequence, View};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// Flags that are read for each answer.
@@ -12,6 +12,8 @@ pub(crate) struct ReplyPolicy {
     /// Whether clients may be given this replica's word (C4, D17). The core says so, before it
     /// hands out the first block.
     may_reply: AtomicBool,
+    /// R9: how far its votes may have gone.
+    locked: AtomicU64,
     view: AtomicU64,
     window_us: AtomicU64,
     /// Whether clients are told that much waits here (P5).
@@ -38,6 +40,15 @@ impl ReplyPolicy {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
         self.let_reply(replica.may_reply());
+        // R9: before a COMMIT leaves that rests on it.
+        if self.locked() != replica.locked() {
+            self.locked.store(replica.locked().0, Ordering::SeqCst);
+        }
+    }
+
+    /// No final block that this replica has voted COMMIT for lies beyond this one.
+    pub(crate) fn locked(&self) -> Sequence {
+        Sequence(self.locked.load(Ordering::SeqCst))
     }
 
     /// From now on they may, or may not.

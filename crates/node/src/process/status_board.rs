@@ -10,6 +10,8 @@ use tokio::sync::watch;
 pub(crate) struct StatusBoard {
     me: ReplicaId,
     report: watch::Sender<Report>,
+    /// The last executed block, at once: the report hears of it later, from the core.
+    executed: watch::Sender<Sequence>,
     /// Whether a wrong state is being replaced. The core does not know if an earlier process found
     /// that out.
     is_repairing: AtomicBool,
@@ -18,7 +20,12 @@ pub(crate) struct StatusBoard {
 impl StatusBoard {
     pub(crate) fn new(identity: &Identity) -> Self {
         let report = watch::Sender::new(Report::initial(&identity.committee, identity.me));
-        Self { me: identity.me, report, is_repairing: AtomicBool::new(false) }
+        Self {
+            me: identity.me,
+            report,
+            executed: watch::Sender::default(),
+            is_repairing: AtomicBool::new(false),
+        }
     }
 
     /// The latest report.
@@ -29,6 +36,20 @@ impl StatusBoard {
     /// Wakes when the report changed.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Report> {
         self.report.subscribe()
+    }
+
+    /// Looks at the latest report without a copy of it.
+    pub(crate) fn read<T>(&self, look: impl FnOnce(&Report) -> T) -> T {
+        look(&self.report.borrow())
+    }
+
+    /// The last executed block, and word of the next.
+    pub(crate) fn executed(&self) -> watch::Receiver<Sequence> {
+        self.executed.subscribe()
+    }
+
+    pub(crate) fn set_executed(&self, sequence: Sequence) {
+        self.executed.send_if_modified(|executed| std::mem::replace(executed, sequence) != sequence);
     }
 
     /// Whether this member was heard of late.

@@ -1,12 +1,15 @@
 //! What an application's routes may ask the node that they are served by.
 
 use super::executed_blocks::ExecutedSource;
-use super::{ExecutedBlocks, ExecutedSender, ServingState};
+use super::{ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::{Clock, Report};
+use crate::process::{Clock, Lies, Report};
 use outvote_crypto::{Scheme, sign_body};
-use outvote_session::CommitteeFile;
-use outvote_types::{Answer, Approval, Digest, Handover, Origin, PublicKey, ReplicaId, Sequence, Signed};
+use outvote_session::{Answered, CommitteeFile, SignedStatement};
+use outvote_types::{
+    Answer, Approval, Challenge, Digest, Handover, Origin, Outcome, PublicKey, ReplicaId, Sequence, Signed,
+    ToClient,
+};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -23,7 +26,7 @@ pub struct NodeHandle {
     execution: Sender<ExecutionJob>,
     executed: ExecutedSource,
     questions: Arc<Semaphore>,
-    /// Only [`Approval`]s are signed with it here. `None` in tests of the HTTP side alone.
+    /// Signs [`Approval`]s and statements here, and a demonstration's lies. `None` in tests of the HTTP side alone.
     scheme: Option<Arc<dyn Scheme>>,
 }
 
@@ -115,6 +118,43 @@ impl NodeHandle {
         self.execution.send(job).ok()?;
         let (sequence, answer, _place) = receiver.await.ok()?;
         Some((self.origin().number_of(sequence), answer))
+    }
+
+    /// What this replica says of itself now, signed. `None` where no replica runs.
+    #[must_use]
+    pub fn statement(&self, challenge: Challenge) -> Option<SignedStatement> {
+        let signer = self.state.identity.word(self.scheme.as_ref()?);
+        Some((&signer.on_itself(status_statement(&self.state, challenge))).into())
+    }
+
+    /// The last block that this replica has executed, and word of the next. It is numbered as in
+    /// messages to clients: from this committee's first block, not from [`NodeHandle::origin`].
+    #[must_use]
+    pub fn last_executed(&self) -> watch::Receiver<Sequence> {
+        self.state.status.executed()
+    }
+
+    /// What a replica of a demonstration that was told to corrupt answers hands on in the place of
+    /// this one: its own lie under its own signature, beside the others' that do not fit. `None` at
+    /// every other replica.
+    #[must_use]
+    pub fn falsified(&self, answered: &Answered) -> Option<Answered> {
+        Lies::are_possible(&self.state.identity).ok()?;
+        let me = self.me();
+        let behaviour = self.state.status.read(|report| {
+            let own = report.replicas.get(me.index()).filter(|own| own.behaviour != "honest");
+            own.map(|own| own.behaviour.clone())
+        })?;
+        let mut lies = Lies::new(&self.state.identity, self.scheme.as_ref()?);
+        lies.switch(&behaviour).ok()?;
+        let mut proof = answered.proof.clone();
+        let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);
+        let own = proof.get_mut(place)?;
+        own.body = Outcome { replica: me, ..own.body };
+        let truth = ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
+        let ToClient::Answer { outcome, answer, .. } = lies.answer(truth)? else { return None };
+        *own = outcome;
+        (answer != answered.answer).then_some(Answered { answer, proof, ..*answered })
     }
 
     /// Where a session stands at this replica: the next nonce that will be executed.

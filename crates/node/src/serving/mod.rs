@@ -12,6 +12,7 @@ mod orderer;
 pub mod recorder;
 mod replies;
 mod state;
+mod statement;
 
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedResult};
@@ -25,3 +26,4 @@ pub(crate) use orderer::Orderer;
 pub(crate) use recorder::Recorder;
 pub(crate) use replies::{Replies, reply_on};
 pub(crate) use state::ServingState;
+use statement::status_statement;

@@ -4,7 +4,7 @@ use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{Home, HomeKeys};
 use super::running::{Bodies, Ends, Ports, RunningNode, queues};
-use crate::execution::ExecutionThread;
+use crate::execution::{ExecutionThread, LeadingQuestions};
 use crate::http::{self, AppRoutes};
 use crate::ordering::{
     CoreOutlets, CoreParts, CoreReport, CoreRuntime, CoreThread, LedgerOutlets, LogQueue, LogThread,
@@ -175,6 +175,7 @@ impl Node {
             activity: Arc::clone(&state.activity),
             outlets: Box::new(LedgerOutlets::new(replies, core, log)),
             questions,
+            leading: LeadingQuestions::default(),
         };
         let (gateway_task, lookup_thread) = answerers(&state, &scheme, archive, (gateway, lookups));
         let bodies = Bodies {

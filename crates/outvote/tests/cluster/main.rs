@@ -18,6 +18,7 @@ mod members;
 mod only_copies;
 mod outcomes;
 mod poison;
+mod questions;
 mod receipts;
 mod restarts;
 mod retention;

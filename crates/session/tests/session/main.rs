@@ -2,6 +2,7 @@
 
 mod committee_files;
 mod hindrances;
+mod latest;
 mod outcomes;
 mod patience;
 mod pools;

@@ -70,6 +70,7 @@ bugs! {
     // The client's half: `crates/session`.
     OneWordIsEnough: "R2", "A client takes one replica's word for an answer";
     RetriesUnderNewNonce: "R3", "A refused request's nonce is used again although it was used up";
+    LowestLockIsLatest: "R10", "A question for the latest goes by the replica that is furthest behind";
     // What members have a replica do: `crates/node`.
     LongJobsUndivided: "B3", "A frame with thousands of signatures is judged in one go, and all others wait";
     // What threads wait for each other with: `crates/node` and `crates/transport`.

@@ -11,13 +11,15 @@ use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
 use crate::process::{Lies, OnBehaved, Workers};
-use crate::serving::{Orderer, ServingState};
+use crate::serving::{Orderer, ServingState, status_statement};
 use outvote_bounds::TokenBucket;
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
 use outvote_replica::ReplySigner;
+use outvote_session::SignedStatement;
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
-use outvote_types::{Blob, Digest, PublicKey, Sequence, ToClient, ToReplica, decode};
+use outvote_types::client::{MAX_LEAD, id_and_lead};
+use outvote_types::{Blob, Challenge, Digest, PublicKey, Sequence, ToClient, ToReplica, decode};
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -194,7 +196,10 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         }
         ToReplica::Follow { from } => Ask::Follow { from },
         ToReplica::More { upto } => Ask::More { upto },
-        ToReplica::Inspect { id: query, what } => Ask::Inspect { query, what: what.into_inner() },
+        ToReplica::Inspect { id: query, what } => match Challenge::in_report_name(&what) {
+            Some(challenge) => return state_itself(id, query, challenge, context),
+            None => Ask::Inspect { query, what: what.into_inner() },
+        },
         ToReplica::Session(key) => return session(id, key, turn, context),
         ToReplica::Query { id: query, min_sequence, question } => {
             return question_to(id, query, min_sequence, question.into_inner(), turn, context);
@@ -204,6 +209,15 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         }
     };
     let _ = context.ports.lookups.send(LookupJob::Ask { id, ask, turn: Box::new(turn) });
+}
+
+/// R9: at once, and not by the thread of lookups: who gives no statement for two seconds counts as
+/// away, and that thread gives way to all others.
+fn state_itself(id: ConnectionId, query: u64, challenge: Challenge, context: &ConnectionContext) {
+    let signed = context.word.on_itself(status_statement(&context.state, challenge));
+    let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
+    let message = Box::new(ToClient::Report { id: query, json });
+    let _ = context.ports.gateway.send(GatewayJob::Send { id, message });
 }
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
@@ -236,7 +250,8 @@ fn question_to(
         let message = Box::new(ToClient::Answer { id: query, outcome, answer });
         let _ = gateway.send(GatewayJob::Send { id, message });
     });
-    let _ = context.ports.execution.send(job);
+    let (_, lead) = id_and_lead(query);
+    let _ = context.ports.execution.send(job.leading_by(lead.min(MAX_LEAD)));
 }
 
 fn switch(

@@ -1,0 +1,40 @@
+//! What this replica says of itself (R9).
+
+use super::ServingState;
+use crate::process::{Clock, ReplicaReport};
+use outvote_types::{Blob, BoundedVec, Challenge, ReplicaId, Sequence, StatusStatement, View, WallTime};
+use std::collections::BTreeSet;
+
+/// Where it stands now.
+pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
+    // The clock first: at that time it had executed no more than what is read next.
+    let (replica, time) = (state.identity.me, Clock::wall());
+    let executed = *state.status.executed().borrow();
+    let (policy, unknown) = (&state.policy, ReplicaReport::default());
+    state.status.read(|report| {
+        let own = report.replicas.get(replica.index()).unwrap_or(&unknown);
+        let heard = report.replicas.iter().filter(|entry| entry.reachable);
+        let accused: BTreeSet<u16> = report.evidence.iter().map(|evidence| evidence.accused).collect();
+        StatusStatement {
+            replica,
+            challenge,
+            time,
+            executed,
+            locked: policy.locked(),
+            committed: Sequence(own.committed).max(executed),
+            view: View(own.view),
+            // The report may be a moment old, and questions for the latest rest on this.
+            may_vote: policy.may_reply() || (policy.is_diverged() && !own.observer),
+            sitting_out: own.sitting_out,
+            repairing: own.repairing,
+            disk_stuck: own.disk_stuck,
+            clock_wrong: own.clock_wrong,
+            clocks_agree: report.clocks_agree,
+            clock_ahead_us: own.clock_ahead_us,
+            dated: report.dated_us.map(WallTime),
+            hears: BoundedVec::truncated(heard.map(|entry| ReplicaId(entry.id)).collect()),
+            accuses: BoundedVec::truncated(accused.into_iter().map(ReplicaId).collect()),
+            behaviour: Blob::new(own.behaviour.clone().into_bytes()).unwrap_or_default(),
+        }
+    })
+}

@@ -1,0 +1,69 @@
+//! Questions that wait for a block which is still to come.
+
+#[path = "../../src/execution/leading_questions.rs"]
+#[allow(dead_code, reason = "the node reads the rest")]
+mod leading_questions;
+
+use leading_questions::{LeadingQuestion, LeadingQuestions};
+use outvote_types::{Instant, Sequence};
+
+/// Whom an answer goes to is not looked at.
+type Asker = ();
+
+fn ms(milliseconds: u64) -> Instant {
+    Instant(milliseconds * 1000)
+}
+
+/// With a block executed at the start, and a question for each of these.
+fn waiting_for(blocks: impl IntoIterator<Item = u64>) -> LeadingQuestions {
+    let mut questions = LeadingQuestions::default();
+    questions.on_block(ms(0));
+    for at in blocks.into_iter().map(Sequence) {
+        let question =
+            LeadingQuestion { asker: None, question: Vec::new(), min_sequence: Sequence(0), at, to: () };
+        questions.add(ms(0), question);
+    }
+    questions
+}
+
+fn due(questions: &mut LeadingQuestions, now: Instant, executed: u64) -> Vec<u64> {
+    questions.take_due(now, Sequence(executed)).iter().map(|question| question.at.0).collect()
+}
+
+// R11
+#[test]
+fn a_question_is_due_at_its_very_block_or_when_blocks_stop_coming() {
+    let mut questions = waiting_for([3, 2, 9]);
+    for (block, expected) in [(1, vec![]), (2, vec![2]), (3, vec![3])] {
+        questions.on_block(ms(block * 20));
+        assert_eq!(due(&mut questions, ms(block * 20), block), expected);
+    }
+    assert_eq!(questions.wake_at(), Some(ms(85)));
+    assert_eq!(due(&mut questions, ms(85), 3), [9]);
+    assert_eq!(questions.wake_at(), None);
+}
+
+// B1
+#[test]
+fn no_question_waits_for_long_and_not_too_many() {
+    let mut questions = waiting_for([1000]);
+    questions.on_block(ms(490));
+    assert_eq!(questions.wake_at(), Some(ms(500)));
+    assert_eq!(due(&mut questions, ms(500), 40), [1000]);
+    assert_eq!(due(&mut waiting_for([9; 1024]), ms(1), 1).len(), 0);
+    assert_eq!(due(&mut waiting_for([9; 1025]), ms(1), 1).len(), 1025);
+}
+
+// B3
+#[test]
+fn their_answers_take_an_eighth_of_the_time() {
+    let mut questions = LeadingQuestions::default();
+    let mut worked = 0;
+    for now in 0..8000 {
+        if questions.has_time(ms(now)) {
+            questions.answered(ms(now), ms(now + 1));
+            worked += 1;
+        }
+    }
+    assert!((1000..1010).contains(&worked), "{worked}");
+}

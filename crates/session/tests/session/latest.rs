@@ -1,0 +1,197 @@
+//! Questions for the latest, and questions among replicas that stand at different blocks.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+use crate::pools::{answered, nonces, pass_time, says};
+use crate::support::{Cluster, answer, at, distrusted, key, verify};
+use outvote_crypto::sign_body;
+use outvote_session::{Output, Pool, QueryId, SignedStatement, Tunables};
+use outvote_types::client::{MAX_LEAD, id_and_lead, id_with_lead};
+use outvote_types::{Blob, Mode, Nonce, ReplicaId, Sequence, StatusStatement, ToClient, ToReplica};
+use std::sync::Arc;
+
+/// A pool with one question on its way.
+struct Asking {
+    cluster: Cluster,
+    pool: Pool,
+    id: QueryId,
+}
+
+impl Asking {
+    fn new(cluster: Cluster, ask: impl FnOnce(&mut Pool, Vec<u8>) -> Option<QueryId>) -> Self {
+        let mut pool = Pool::new(&cluster.committee, verify(), Tunables::default()).unwrap();
+        (0..).take(cluster.replicas.len()).for_each(|replica| pool.on_link(ReplicaId(replica), true));
+        let id = ask(&mut pool, b"how many?".to_vec()).unwrap();
+        let _ = pool.drain();
+        Self { cluster, pool, id }
+    }
+
+    fn any(cluster: Cluster) -> Self {
+        Self::new(cluster, |pool, question| pool.query(at(0), None, question, Sequence(0)))
+    }
+
+    fn latest(cluster: Cluster) -> Self {
+        Self::new(cluster, |pool, question| pool.query_latest(at(0), None, question))
+    }
+
+    fn hear(&mut self, from: u16, message: ToClient) -> Vec<Output> {
+        self.pool.on_message(at(1), ReplicaId(from), message);
+        self.pool.drain()
+    }
+
+    fn states(&mut self, from: u16, statement: StatusStatement) -> Vec<Output> {
+        let signer = &self.cluster.replicas[statement.replica.index()];
+        let signed = sign_body(signer, self.cluster.keyring.replica_domain(), statement);
+        let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap();
+        self.hear(from, ToClient::Report { id: self.id.0, json })
+    }
+
+    /// Each of these states its lock.
+    fn locks(&mut self, locks: &[(u16, u64)]) -> Vec<Output> {
+        locks.iter().flat_map(|(from, locked)| self.states(*from, lock(*from, *locked))).collect()
+    }
+
+    /// Each of these answers at a block, in the round with this lead.
+    fn answers(&mut self, lead: u16, words: &[(u16, u64, &str)]) -> Vec<Output> {
+        let id = QueryId(id_with_lead(self.id.0, lead));
+        let word = |(from, block, text): &(u16, u64, &str)| {
+            self.hear(*from, says(&self.cluster, *from, id, *block, text))
+        };
+        words.iter().flat_map(word).collect()
+    }
+}
+
+fn lock(replica: u16, locked: u64) -> StatusStatement {
+    StatusStatement {
+        replica: ReplicaId(replica),
+        locked: Sequence(locked),
+        may_vote: true,
+        ..Default::default()
+    }
+}
+
+fn is_settled_as(outputs: &[Output], text: &str) -> bool {
+    matches!(&answered(outputs)[..], [Some(settled)] if settled.answer == answer(text))
+}
+
+/// The block and the lead of each question that is sent.
+fn asked(outputs: &[Output]) -> Vec<(u64, u16)> {
+    let of = |output: &Output| match output {
+        Output::Send { message: ToReplica::Query { id, min_sequence, .. }, .. } => {
+            Some((min_sequence.0, id_and_lead(*id).1))
+        }
+        _ => None,
+    };
+    outputs.iter().filter_map(of).collect()
+}
+
+// R10: somebody was told of block 8 by replica 0 and the liar, 3. Replica 1 has voted for it and not
+// executed it yet, and 2 has missed it.
+// Faults: F-K16, F-L15
+#[test]
+fn a_liar_and_a_laggard_pass_off_the_past_to_a_query_but_not_to_one_for_the_latest() {
+    let stale = [(3, 7, "old"), (2, 7, "old"), (1, 7, "old")];
+    assert!(is_settled_as(&Asking::any(Cluster::new(4)).answers(0, &stale), "old"));
+
+    let mut asking = Asking::latest(Cluster::new(4));
+    assert_eq!(asked(&asking.locks(&[(3, 0), (2, 7)])), [], "two are no quorum");
+    assert_eq!(asked(&asking.locks(&[(1, 8)])).len(), 4);
+    assert_eq!(answered(&asking.answers(0, &stale)), []);
+    asking.locks(&[(0, 8)]);
+    assert_eq!(answered(&asking.answers(2, &[(0, 8, "new"), (3, 8, "old")])), []);
+    assert!(is_settled_as(&asking.answers(2, &[(1, 8, "new")]), "new"));
+}
+
+// R10: with members that trust each other one answer is enough, and a majority's locks are needed.
+#[test]
+fn a_laggard_of_a_federation_passes_off_the_past_to_a_query_but_not_to_one_for_the_latest() {
+    let federation = || Cluster::of(Mode::Federated, 3);
+    assert!(is_settled_as(&Asking::any(federation()).answers(0, &[(2, 7, "old")]), "old"));
+    let mut asking = Asking::latest(federation());
+    assert_eq!(asked(&asking.locks(&[(2, 7), (1, 8)])), [(8, 0); 3]);
+    assert_eq!(answered(&asking.answers(0, &[(2, 7, "old")])), []);
+    assert!(is_settled_as(&asking.answers(0, &[(1, 8, "new")]), "new"));
+}
+
+// R10
+#[test]
+fn a_liar_that_states_a_far_lock_holds_up_nothing_once_the_honest_have_spoken() {
+    let mut asking = Asking::latest(Cluster::new(4));
+    let sent = asking.locks(&[(3, u64::MAX), (0, 8), (1, 8)]);
+    assert_eq!(asked(&sent), [(8, 0); 4], "no replica is left waiting for a block that never comes");
+    assert_eq!(answered(&asking.answers(0, &[(0, 8, "new"), (1, 8, "new")])), []);
+    assert!(is_settled_as(&asking.locks(&[(2, 8)]), "new"));
+}
+
+// R10: block 9 was locked and then dropped with its view.
+#[test]
+fn a_lock_that_comes_down_is_waited_for_no_more() {
+    let mut asking = Asking::latest(Cluster::new(4));
+    asking.locks(&[(0, 8), (1, 8), (2, 9)]);
+    assert_eq!(answered(&asking.answers(0, &[(0, 8, "new"), (1, 8, "new")])), []);
+    let again = pass_time(&mut asking.pool, 600);
+    assert!(
+        again.iter().any(|sent| matches!(
+            sent,
+            Output::Send { to: ReplicaId(2), message: ToReplica::Inspect { .. } }
+        ))
+    );
+    assert!(is_settled_as(&asking.locks(&[(2, 8)]), "new"));
+}
+
+// R9, D17
+#[test]
+fn a_lock_counts_neither_in_anothers_name_nor_from_a_replica_that_lost_its_disk() {
+    let mut asking = Asking::latest(Cluster::new(4));
+    asking.locks(&[(3, 0), (2, 7)]);
+    let outputs = asking.states(3, lock(0, 0));
+    assert_eq!((distrusted(&outputs), asked(&outputs)), (vec![3], vec![]));
+    assert_eq!(asking.states(1, StatusStatement { may_vote: false, ..lock(1, 0) }), []);
+}
+
+// R7
+#[test]
+fn among_replicas_that_know_no_statements_a_question_for_the_latest_is_ordered() {
+    let mut asking = Asking::new(Cluster::new(4), |pool, question| {
+        let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
+        pool.query_latest(at(0), Some(session), question)
+    });
+    for from in 0..4 {
+        let json = Blob::new(br#"{"error":"unknown report: ask for status or evidence"}"#.to_vec()).unwrap();
+        assert_eq!(asking.hear(from, ToClient::Report { id: asking.id.0, json }), []);
+    }
+    assert_eq!(nonces(&pass_time(&mut asking.pool, 600)), [1]);
+}
+
+// R11
+#[test]
+fn replicas_at_different_blocks_are_asked_for_one_ahead_that_no_liar_chooses() {
+    let mut asking = Asking::any(Cluster::new(4));
+    let sent = asking.answers(0, &[(3, 1 << 40, "a lie"), (0, 10, "10"), (1, 12, "12")]);
+    assert_eq!(asked(&sent), [(12, 2); 4]);
+    let sent = asking.answers(2, &[(3, 1 << 40, "a lie"), (0, 15, "15"), (1, 16, "16")]);
+    assert_eq!(asked(&sent), [(16, 4); 4], "they were beyond it already");
+    asking.answers(4, &[(0, 20, "20")]);
+    // The answer to a repetition comes in between.
+    asking.answers(0, &[(0, 21, "21")]);
+    assert!(is_settled_as(&asking.answers(4, &[(2, 20, "20")]), "20"));
+}
+
+// R7: one replica's answers in two rounds are one word.
+#[test]
+fn a_liar_that_answers_twice_is_not_two() {
+    let mut asking = Asking::any(Cluster::new(4));
+    asking.answers(0, &[(3, 10, "a lie")]);
+    assert_eq!(answered(&asking.answers(2, &[(3, 11, "a lie")])), []);
+}
+
+// R11, B1
+#[test]
+fn rounds_come_to_an_end_where_replicas_never_agree() {
+    let mut asking = Asking::any(Cluster::new(4));
+    let (mut lead, words) = (0, [(0, 10, "a"), (1, 11, "b"), (2, 12, "c")]);
+    while let Some((_, next)) = asked(&asking.answers(lead, &words)).first() {
+        assert!(*next > lead);
+        lead = *next;
+    }
+    assert_eq!(lead, MAX_LEAD);
+}
