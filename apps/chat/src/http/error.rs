@@ -106,6 +106,11 @@ pub(crate) fn from_client(error: &ClientError) -> ApiError {
     }
 }
 
+/// The tasks that do the work have ended.
+pub(crate) fn stopping() -> ApiError {
+    ApiError::unavailable("this replica stops", "ask another replica")
+}
+
 /// A path that is served under another method.
 pub(crate) async fn wrong_method() -> ApiError {
     let hint = "see /openapi.json for the routes";

@@ -9,13 +9,13 @@ use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{ConnectInfo, State};
 use axum::http::{StatusCode, header};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use outvote_node::schema::{key, text};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_node::{ApiError, NodeHandle, Report, Route};
 use outvote_types::PublicKey;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
@@ -51,10 +51,26 @@ pub(crate) fn about() -> Route {
 /// The stream: the report and the proofs at once, then everything new.
 pub(crate) async fn events(
     State(feed): State<Feed>,
-    caller: Option<Extension<ConnectInfo<IpAddr>>>,
+    caller: Caller,
     Asked(query): Asked<EventsQuery>,
-) -> Result<impl IntoResponse, ApiError> {
+) -> Result<Response, ApiError> {
     optional_key(query.reader.as_deref())?;
+    let first = |report: &Report| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
+    stream_of(&feed, caller, query.question.as_deref(), first, |room| json!({"room": room})).await
+}
+
+/// Where a listener comes from.
+pub(super) type Caller = Option<Extension<ConnectInfo<IpAddr>>>;
+
+/// A feed for one listener, who may have signed a `question` for their rooms. It begins with
+/// `first`, and tells of news in a closed room of theirs with `hint`.
+pub(super) async fn stream_of(
+    feed: &Feed,
+    caller: Caller,
+    question: Option<&str>,
+    first: impl FnOnce(&Report) -> String,
+    hint: impl Fn(&str) -> Value + Send + 'static,
+) -> Result<Response, ApiError> {
     let from = caller.map_or(Ipv4Addr::LOCALHOST.into(), |Extension(ConnectInfo(from))| from);
     let listener = feed.listen(from).ok_or_else(|| {
         ApiError::new(
@@ -65,18 +81,17 @@ pub(crate) async fn events(
         )
     })?;
     // Only now: whoever joins a room in this moment hears of it from here, or from there.
-    let (reader, rooms) = match &query.question {
+    let (reader, rooms) = match question {
         Some(question) => {
             let (reader, rooms) = reader_of(&feed.handle, question).await?;
             (Some(reader), rooms)
         }
         None => (None, BTreeSet::new()),
     };
-    let report = feed.handle.report();
-    let first = status_event(&report) + &evidence_events(&report, &mut BTreeSet::new());
-    let state = Listening { listener, reader, rooms, first: Some(first.into()) };
+    let first = Some(first(&feed.handle.report()).into());
+    let state = Listening { listener, reader, rooms, first, hint: Box::new(hint) };
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
-    Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))))
+    Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))).into_response())
 }
 
 /// One listener's stream.
@@ -87,6 +102,7 @@ struct Listening {
     rooms: BTreeSet<String>,
     /// What is to be sent before anything is heard.
     first: Option<Bytes>,
+    hint: Box<dyn Fn(&str) -> Value + Send>,
 }
 
 impl Listening {
@@ -124,7 +140,7 @@ impl Listening {
         };
         // What stands in a closed room is told to nobody here: its members ask for it, each with a
         // signature.
-        Some(event("room", &json!({"room": &*room}).to_string()).into())
+        Some(event("room", &(self.hint)(&room).to_string()).into())
     }
 }
 

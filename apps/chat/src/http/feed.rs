@@ -23,18 +23,18 @@ use tokio::sync::{broadcast, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
 /// Events that wait for a slow listener at most (F-K12).
-const EVENTS_KEPT: usize = 4096;
+pub(super) const EVENTS_KEPT: usize = 4096;
 /// A longer event takes the places of several: so what waits is bounded in bytes, too.
 const EVENT_BYTES: usize = 8 << 10;
 /// What waits to be passed on at most.
-const WAITING_MAX: usize = 1024;
+pub(super) const WAITING_MAX: usize = 1024;
 /// To pass something on costs a write for each listener, however much it is. So each of them makes
 /// the time between two writes this much longer: 50 ms where 500 listen.
 const PAUSE_PER_LISTENER: Duration = Duration::from_micros(100);
 /// The shortest time between two reports.
-const REPORT_EVERY: Duration = Duration::from_millis(250);
+pub(super) const REPORT_EVERY: Duration = Duration::from_millis(250);
 /// Rooms whose place is remembered at most.
-const ROOMS_KNOWN_MAX: usize = 4096;
+pub(super) const ROOMS_KNOWN_MAX: usize = 4096;
 
 /// Something new.
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ pub(crate) fn event(name: &str, json: &str) -> String {
 }
 
 /// Passes on what is new, in its order, and events for everybody together.
-async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast::Sender<News>) {
+pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast::Sender<News>) {
     let mut latest = Instant::now();
     while let Some(first) = told.recv().await {
         let count = u32::try_from(listeners.receiver_count()).unwrap_or(u32::MAX);
@@ -130,6 +130,11 @@ impl Feed {
         Self { handle, news, seats: Arc::default() }
     }
 
+    /// Other news for those who take the same places.
+    pub(super) fn with_news(&self, news: broadcast::Sender<News>) -> Self {
+        Self { news, ..self.clone() }
+    }
+
     /// A place to listen for somebody from there, if there is one.
     pub(crate) fn listen(&self, from: IpAddr) -> Option<Listener> {
         // Places are taken and given up one at a time: whole whatever a holder did.
@@ -162,7 +167,7 @@ async fn follow_reports(mut reports: watch::Receiver<Report>, told: mpsc::Sender
 }
 
 /// Who is in which room by this answer to an operation of the author, or is not any more.
-fn memberships(answer: &ChatAnswer, author: PublicKey) -> Vec<(&str, PublicKey, bool)> {
+pub(super) fn memberships(answer: &ChatAnswer, author: PublicKey) -> Vec<(&str, PublicKey, bool)> {
     match answer {
         ChatAnswer::RoomCreated { room } | ChatAnswer::Joined { room } => {
             vec![(room, author, true)]

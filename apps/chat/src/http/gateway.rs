@@ -2,7 +2,7 @@
 
 use super::error::from_client;
 use axum::http::StatusCode;
-use outvote_client::{Client, ClientError, CommitteeFile, Finished, SessionKey};
+use outvote_client::{Client, ClientError, CommitteeFile, Finished, SessionKey, Tunables};
 use outvote_crypto::{Check, Sign, Verifier, Verify};
 use outvote_node::{ApiError, NodeHandle, Report};
 use outvote_types::{Domain, Origin, PublicKey, Request, Signature};
@@ -36,10 +36,15 @@ pub(crate) struct Gateway {
     /// For questions alone. A replica reads nothing more of a connection that has many questions
     /// open, and anybody may ask.
     asking: Arc<Inner>,
+    /// For the signed answers that anybody may ask for, which receipts are not to wait behind.
+    reading: Arc<Inner>,
+    /// For what all listeners get, which is to wait behind nobody's questions.
+    telling: Arc<Inner>,
 }
 
 struct Inner {
     committee: CommitteeFile,
+    tunables: Tunables,
     client: tokio::sync::Mutex<Option<Connected>>,
     /// Requests that wait, by session: a session is closed when its last one is done.
     waiting: Mutex<BTreeMap<PublicKey, usize>>,
@@ -66,9 +71,20 @@ impl Sign for SignedElsewhere {
 
 impl Gateway {
     pub(crate) fn new(handle: &NodeHandle) -> Self {
-        let inner = || Arc::new(Inner::new(handle.committee().clone()));
+        let with = |tunables| Arc::new(Inner::new(handle.committee().clone(), tunables));
+        let inner = || with(Tunables::default());
+        // A page that has waited for so long asks elsewhere.
+        let hasty = || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
         let (handle, verifier) = (handle.clone(), Arc::default());
-        Self { handle, verifier, inner: inner(), repeated: inner(), asking: inner() }
+        Self {
+            handle,
+            verifier,
+            inner: inner(),
+            repeated: inner(),
+            asking: inner(),
+            reading: hasty(),
+            telling: hasty(),
+        }
     }
 
     pub(crate) fn committee(&self) -> &CommitteeFile {
@@ -93,6 +109,16 @@ impl Gateway {
     /// The client for questions.
     pub(crate) async fn client(&self) -> Result<Client, ApiError> {
         self.asking.client(false).await
+    }
+
+    /// The client for signed answers and statements that one page asks for.
+    pub(crate) async fn client_for_one(&self) -> Result<Client, ApiError> {
+        self.reading.client(false).await
+    }
+
+    /// The client for those that all listeners get.
+    pub(crate) async fn client_for_all(&self) -> Result<Client, ApiError> {
+        self.telling.client(false).await
     }
 
     /// Hands a browser's request in and waits for its outcome. Its signatures are checked here: a
@@ -141,8 +167,13 @@ fn bad_signature() -> ApiError {
 }
 
 impl Inner {
-    fn new(committee: CommitteeFile) -> Self {
-        Self { committee, client: tokio::sync::Mutex::new(None), waiting: Mutex::new(BTreeMap::new()) }
+    fn new(committee: CommitteeFile, tunables: Tunables) -> Self {
+        Self {
+            committee,
+            tunables,
+            client: tokio::sync::Mutex::new(None),
+            waiting: Mutex::new(BTreeMap::new()),
+        }
     }
 
     /// The client; `new_session` counts one more session of it.
@@ -150,7 +181,8 @@ impl Inner {
         let mut slot = self.client.lock().await;
         let is_worn = slot.as_ref().is_none_or(|connected| connected.sessions >= SESSIONS_PER_CLIENT_MAX);
         if is_worn {
-            let builder = Client::builder(self.committee.clone()).patience(CONNECT_PATIENCE);
+            let builder =
+                Client::builder(self.committee.clone()).tunables(self.tunables).patience(CONNECT_PATIENCE);
             let client = builder.connect().await.map_err(|error| from_client(&error))?;
             *slot = Some(Connected { client, sessions: 0 });
         }

@@ -1,8 +1,9 @@
 //! The routes that a replica serves for the chat and its page, and the page itself.
 //!
 //! The replica is an untrusted gateway here: operations arrive signed, and go out through the
-//! ordinary client; what comes back is a receipt that the page checks itself. Rooms, messages and
-//! names are this replica's word alone: a page compares them with receipts and other replicas.
+//! ordinary client; what comes back is a receipt that the page checks itself. So it is with what
+//! is read: `answers`, `statements` and `live` hand on what replicas signed. The other routes that
+//! read are this replica's word alone, for programs that trust it and for older pages.
 
 mod error;
 mod extract;
@@ -25,12 +26,18 @@ mod feed;
 mod heard;
 mod seats;
 
+mod answers;
+mod live;
+mod statements;
+
 mod page;
 mod upgrade;
 
+use answers::Answers;
 use axum::extract::DefaultBodyLimit;
 use gateway::Gateway;
 use outvote_node::{AppRoutes, NodeHandle};
+use statements::Statements;
 
 /// The chat's routes for this node; give this to `outvote_node::Node::routes`. Must be called
 /// inside a tokio runtime.
@@ -38,7 +45,17 @@ use outvote_node::{AppRoutes, NodeHandle};
 pub fn routes(handle: &NodeHandle) -> AppRoutes {
     let gateway = Gateway::new(handle);
     let feed = feed::Feed::start(handle);
+    let (answers, statements) = (Answers::new(handle, &gateway), Statements::new(handle, &gateway));
+    let live = live::Live::start(&feed, &gateway, &statements);
     upgrade::start(handle);
+    let signed = AppRoutes::new()
+        .get("/api/v1/answers", answers::about(), answers::answer)
+        .post("/api/v1/answers", answers::about_long(), answers::answer_long)
+        .with_state(answers)
+        .get("/api/v1/statements", statements::about(), statements::statements)
+        .with_state(statements)
+        .get("/api/v1/live", live::about(), live::live)
+        .with_state(live);
     let asking = AppRoutes::new()
         .get("/api/v1/ask", ask::about(), ask::ask)
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)
@@ -64,7 +81,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .with_state((gateway, handle.clone()));
     let events = AppRoutes::new().get("/api/v1/events", events::about(), events::events).with_state(feed);
     let page = AppRoutes::new().get("/", page::about(), page::page);
-    asking.merge(acting).merge(proofs).merge(events).merge(page).map(|router| {
+    asking.merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {
         router
             // The files that the page is made of.
             .fallback(page::page)

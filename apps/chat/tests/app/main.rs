@@ -1,5 +1,7 @@
 //! The chat: its rules, its page and its API.
 
+#[cfg(feature = "routes")]
+mod answer_vectors;
 mod anything;
 #[cfg(feature = "routes")]
 mod closed;
@@ -18,6 +20,8 @@ mod rules;
 mod secrecy;
 #[cfg(feature = "routes")]
 mod served;
+#[cfg(feature = "routes")]
+mod signed_answers;
 #[cfg(feature = "routes")]
 mod subscribers;
 mod terminals;

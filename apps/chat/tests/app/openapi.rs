@@ -147,16 +147,17 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
         let query = match route.path.as_str() {
             "/api/v1/receipts" => format!("?{place}"),
             // Which rules hold.
-            "/api/v1/ask" => "?question=08".into(),
+            "/api/v1/ask" | "/api/v1/answers" => "?question=08".into(),
             _ => String::new(),
         };
-        return cluster.get(0, &format!("{path}{query}")).await;
+        // On a busy machine the others may sign later than they are waited for.
+        return cluster.get_until(0, &format!("{path}{query}"), |answer| answer.status != 503).await;
     }
     let body = match route.path.as_str() {
         "/api/v1/submit" => {
             submission(&ada.sign(cluster, &ChatOperation::Post { room: "lobby".into(), text: "more".into() }))
         }
-        "/api/v1/ask" => json!({"question": "08"}),
+        "/api/v1/ask" | "/api/v1/answers" => json!({"question": "08"}),
         "/api/v1/traitor" => json!({"replica": 3, "behaviour": "honest"}),
         // These replicas have no `outvote demo` above them that would do it.
         "/api/v1/start-over" => {
@@ -181,7 +182,11 @@ async fn every_documented_route_answers_as_documented() {
         let (kind, schema) = route.answer();
         if kind == "text/event-stream" {
             // It never ends; that an event comes says that it is served.
-            let event = if route.path == "/api/v1/heard" { "heard" } else { "status" };
+            let event = match route.path.as_str() {
+                "/api/v1/heard" => "heard",
+                "/api/v1/live" => "statements",
+                _ => "status",
+            };
             assert!(!cluster.listen_at(0, &route.path).await.next(event).await.is_empty(), "{name}");
             continue;
         }
@@ -269,7 +274,11 @@ async fn the_document_says_exactly_what_is_refused() {
             let is_short = !["/api/v1/events", "/api/v1/receipts"].contains(&route.path.as_str());
             let taken = taken.into_iter().filter(|_| is_short).map(|value| (value, false));
             for (value, is_refused) in taken.chain(refused.into_iter().map(|value| (value, true))) {
-                let others = if route.path.ends_with("receipts") { "&sequence=0&position=0" } else { "" };
+                let others = match route.path.as_str() {
+                    "/api/v1/receipts" => "&sequence=0&position=0",
+                    "/api/v1/answers" => "&question=08",
+                    _ => "",
+                };
                 let others = others.replace(&format!("&{name}=0"), "");
                 let path = if parameter["in"] == "path" {
                     of_path(&value)

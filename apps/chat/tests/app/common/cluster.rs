@@ -168,7 +168,7 @@ impl Cluster {
         let mut stream = TcpStream::connect(self.pages[id]).await.unwrap();
         let text = format!("GET {path} HTTP/1.1\r\nhost: {}\r\n\r\n", self.pages[id]);
         stream.write_all(text.as_bytes()).await.unwrap();
-        Events { stream, heard: String::new() }
+        Events { stream, heard: String::new(), all: String::new() }
     }
 }
 
@@ -212,6 +212,8 @@ impl Response {
 pub struct Events {
     stream: TcpStream,
     heard: String,
+    /// All that came so far.
+    all: String,
 }
 
 impl Events {
@@ -224,6 +226,12 @@ impl Events {
                 return json;
             }
         }
+    }
+
+    /// All that the stream brought, of any kind, up to such an event.
+    pub async fn all_until(&mut self, name: &str, is_wanted: impl Fn(&Value) -> bool) -> String {
+        self.wait(name, is_wanted).await;
+        self.all.clone()
     }
 
     /// The first line of the next event of this name.
@@ -244,7 +252,9 @@ impl Events {
                 let mut bytes = vec![0; 65_536];
                 let count = self.stream.read(&mut bytes).await.unwrap();
                 assert!(count > 0, "the stream ended");
-                self.heard.push_str(std::str::from_utf8(&bytes[..count]).unwrap());
+                let text = std::str::from_utf8(&bytes[..count]).unwrap();
+                self.heard.push_str(text);
+                self.all.push_str(text);
             }
         };
         tokio::time::timeout(PATIENCE, waiting).await.expect("the event comes in time")

@@ -1,0 +1,107 @@
+//! `GET /api/v1/statements`: what each replica says of itself, under its own signature.
+
+use super::answers::{in_one_of, json_response};
+use super::error::stopping;
+use super::extract::Asked;
+use super::gateway::Gateway;
+use axum::extract::State;
+use axum::response::Response;
+use futures_util::future::join_all;
+use outvote_client::Client;
+use outvote_node::schema::{hexadecimal, list, object, text};
+use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_types::{Challenge, ReplicaId};
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Mutex, Semaphore};
+use tokio::time::{Instant, timeout};
+
+/// How long a replica's statement is waited for: the others' grow old meanwhile.
+const PATIENCE: Duration = Duration::from_millis(400);
+/// For so long after they were asked for, statements without a challenge serve everybody.
+const SHARED_FOR: Duration = Duration::from_millis(450);
+/// Challenges that are out with the replicas at once (B1).
+const UNDER_WAY_MAX: usize = 128;
+
+pub(crate) fn about() -> Route {
+    let statement = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
+    let about = "What each replica that answers says of itself, under its own signature";
+    Route::new(about, object(&[("statements", list(statement))])).query(
+        "challenge",
+        "16 random bytes in hexadecimal: statements that hold them are no older than your question",
+        text(),
+    )
+}
+
+/// The query for statements.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct StatementsQuery {
+    challenge: Option<String>,
+}
+
+/// `GET /api/v1/statements?challenge=HEX`
+pub(crate) async fn statements(
+    State(statements): State<Statements>,
+    Asked(query): Asked<StatementsQuery>,
+) -> Result<Response, ApiError> {
+    let Some(digits) = query.challenge else {
+        return Ok(json_response(statements.shared().await?.into()));
+    };
+    let mut challenge = Challenge::default();
+    hex::decode_to_slice(digits, &mut challenge.0).map_err(|error| {
+        ApiError::bad_input(format!("challenge: {error}"), "a challenge has 32 hexadecimal digits")
+    })?;
+    let places = Arc::clone(&statements.places);
+    let asking =
+        async move { Ok(statements.collect(&statements.gateway.client_for_one().await?, challenge).await) };
+    Ok(json_response(in_one_of(&places, asking).await?.into()))
+}
+
+/// Collects statements.
+#[derive(Clone)]
+pub(crate) struct Statements {
+    handle: NodeHandle,
+    gateway: Gateway,
+    places: Arc<Semaphore>,
+    /// The last ones without a challenge, and when they were asked for.
+    latest: Arc<Mutex<Option<(Instant, String)>>>,
+}
+
+impl Statements {
+    pub(crate) fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
+        let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+        Self { handle: handle.clone(), gateway: gateway.clone(), places, latest: Arc::default() }
+    }
+
+    /// New ones without a challenge, as JSON. One round serves all who ask meanwhile.
+    pub(super) async fn shared(&self) -> Result<String, ApiError> {
+        let mut latest = Arc::clone(&self.latest).lock_owned().await;
+        if let Some((_, json)) = latest.as_ref().filter(|(asked_at, _)| asked_at.elapsed() < SHARED_FOR) {
+            return Ok(json.clone());
+        }
+        let (client, statements) = (self.gateway.client_for_all().await?, self.clone());
+        // The round goes on when its caller hangs up: else a crowd that does so would leave the
+        // listeners without any.
+        let round = tokio::spawn(async move {
+            let (asked_at, json) = (Instant::now(), statements.collect(&client, Challenge::default()).await);
+            *latest = Some((asked_at, json.clone()));
+            json
+        });
+        round.await.map_err(|_| stopping())
+    }
+
+    /// The statements of all who give one in time, as JSON. Each of them holds: the client checks
+    /// them, so that no liar makes this replica look like one.
+    async fn collect(&self, client: &Client, challenge: Challenge) -> String {
+        let members = (0..).map(ReplicaId).take(client.committee().committee.members.len());
+        let others = members.filter(|replica| *replica != self.handle.me());
+        let told = join_all(others.map(|other| timeout(PATIENCE, client.statement(other, challenge)))).await;
+        // Its own takes no link, so a replica that is cut off can say so.
+        let all: Vec<_> =
+            told.into_iter().flatten().flatten().chain(self.handle.statement(challenge)).collect();
+        json!({"statements": all}).to_string()
+    }
+}

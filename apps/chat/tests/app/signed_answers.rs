@@ -1,0 +1,234 @@
+//! Signed answers, statements and the stream of both, from four real replicas.
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
+use crate::cluster::{Cluster, Person, Response};
+use crate::served::{create, post, register};
+use outvote_chat::{Access, ChatAnswer, ChatError, ChatQuestion, Content};
+use outvote_client::{AnswerError, Answered, SignedAnswer, SignedStatement};
+use outvote_crypto::{Keyring, Verifier, check_outcome};
+use outvote_types::{
+    Answer, BoundedVec, Challenge, Committee, Digest, Outcome, ReplicaId, Sequence, Signature, Signed,
+    StatusStatement,
+};
+use serde_json::{Value, json};
+
+pub(crate) fn entries(room: &str, after: Option<u64>, limit: u32) -> ChatQuestion {
+    ChatQuestion::Entries { room: room.into(), before: None, after, limit }
+}
+
+pub(crate) fn path(question: &[u8], from: &Value) -> String {
+    format!("/api/v1/answers?question={}&from={from}", hex::encode(question))
+}
+
+fn signed(response: &Response) -> SignedAnswer {
+    assert_eq!(response.status, 200, "{}", response.json());
+    SignedAnswer::from_json(&response.json().to_string()).unwrap()
+}
+
+/// What a replica hands on, checked as a page does.
+async fn proven(cluster: &Cluster, id: usize, question: &[u8], from: &Value) -> Answered {
+    // On a busy machine the others may take longer than they are waited for.
+    let response = cluster.get_until(id, &path(question, from), |response| response.status != 503).await;
+    let answered = signed(&response).verify(&cluster.committee.committee, question).unwrap();
+    assert!(answered.sequence.0 >= from.as_u64().unwrap());
+    answered
+}
+
+fn texts(answer: &Answer) -> Vec<String> {
+    let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(answer).unwrap() else { panic!("entries") };
+    let said = entries.iter().filter(|entry| entry.is_message());
+    said.map(|entry| Content::as_text(&entry.content)).collect()
+}
+
+fn statements(committee: &Committee, told: &Value) -> Vec<StatusStatement> {
+    let each = told["statements"].as_array().unwrap().iter();
+    each.map(|one| SignedStatement::from_json(&one.to_string()).unwrap().verify(committee).unwrap()).collect()
+}
+
+/// An `entries` event as the signed answer that it is, and its question.
+fn in_event(event: &Value) -> (SignedAnswer, Vec<u8>) {
+    let mut fields = event.as_object().unwrap().clone();
+    let [room, after, limit] = ["room", "after", "limit"].map(|name| fields.remove(name).unwrap());
+    let limit = u32::try_from(limit.as_u64().unwrap()).unwrap();
+    let question = entries(room.as_str().unwrap(), after.as_u64(), limit).encode();
+    (SignedAnswer::from_json(&json!(fields).to_string()).unwrap(), question)
+}
+
+/// Ada has said "hello" in the public room "hall", in this block.
+async fn hall(cluster: &Cluster) -> (Person, Value) {
+    let mut ada = Person::new();
+    ada.does(cluster, 0, register("ada")).await;
+    ada.does(cluster, 0, create("hall", Access::Public)).await;
+    let block = ada.does(cluster, 0, post("hall", "hello")).await["sequence"].clone();
+    (ada, block)
+}
+
+// R7
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn any_one_replica_hands_on_an_answer_that_two_signed_and_no_change_of_it_holds() {
+    let cluster = Cluster::start().await;
+    let (mut ada, block) = hall(&cluster).await;
+    let (committee, question) = (&cluster.committee.committee, entries("hall", None, 50).encode());
+    for id in 0..4 {
+        assert_eq!(texts(&proven(&cluster, id, &question, &block).await.answer), ["hello"]);
+    }
+    // What was kept does not serve who asks for a later block.
+    let later = ada.does(&cluster, 1, post("hall", "again")).await["sequence"].clone();
+    let answered = proven(&cluster, 0, &question, &later).await;
+    assert_eq!(texts(&answered.answer), ["hello", "again"]);
+
+    let good = answered.signed().unwrap();
+    let changes: [fn(&mut SignedAnswer); 6] = [
+        |answer| *answer.answer.0.last_mut().unwrap() ^= 1,
+        |answer| answer.signatures[0].sequence += 1,
+        |answer| answer.signatures[1].replica += 1,
+        |answer| answer.signatures[1] = answer.signatures[0],
+        |answer| answer.signatures.truncate(1),
+        |answer| answer.signatures.clear(),
+    ];
+    for change in changes {
+        let mut changed = good.clone();
+        change(&mut changed);
+        assert_eq!(changed.verify(committee, &question), Err(AnswerError::NotSigned { needed: 2 }));
+    }
+    let other = entries("hall", None, 51).encode();
+    assert_eq!(good.verify(committee, &other), Err(AnswerError::OtherQuestion));
+    let mut renamed = good.clone();
+    renamed.question.0 = Digest::of(&other).0;
+    assert_eq!(renamed.verify(committee, &other), Err(AnswerError::NotSigned { needed: 2 }));
+
+    assert_eq!(cluster.get(0, &path(&question, &json!(1 << 20))).await.error(), (503, "unavailable".into()));
+    let long = cluster.post(0, "/api/v1/answers", &json!({"question": "00".repeat(65 << 10)})).await;
+    assert_eq!(long.error(), (400, "bad-input".into()));
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_answer_that_is_still_current_serves_all_without_a_word_of_the_others() {
+    let mut cluster = Cluster::start().await;
+    let (_, block) = hall(&cluster).await;
+    let question = entries("hall", None, 50).encode();
+    // Two of four can still answer, and no block can come any more.
+    cluster.stop_replica(3).await;
+    cluster.stop_replica(2).await;
+    let asked = format!("/api/v1/answers?question={}", hex::encode(&question));
+    proven(&cluster, 0, &question, &block).await;
+    let first = signed(&cluster.get_until(0, &asked, |response| response.status == 200).await);
+    cluster.stop_replica(1).await;
+    assert_eq!(signed(&cluster.get(0, &asked).await), first);
+    let other = path(&entries("hall", None, 51).encode(), &block);
+    assert_eq!(cluster.get(0, &other).await.error(), (503, "unavailable".into()), "its own word is none");
+    let alone = |told: &Response| statements(&cluster.committee.committee, &told.json()).len() == 1;
+    cluster.get_until(0, "/api/v1/statements", alone).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_is_for_members_goes_to_who_signed_the_question_and_a_refusal_is_signed_too() {
+    let cluster = Cluster::start().await;
+    let (mut ada, _) = hall(&cluster).await;
+    ada.does(&cluster, 0, create("attic", Access::InviteOnly)).await;
+    let mine = ada.question(&cluster, &ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 1 });
+    let mut member = cluster.listen_at(0, &format!("/api/v1/live?question={mine}")).await;
+    let mut stranger = cluster.listen_at(0, "/api/v1/live").await;
+    member.next("statements").await;
+    stranger.next("statements").await;
+    let block = ada.does(&cluster, 1, post("attic", "a secret")).await["sequence"].clone();
+    let is_of_it = |hint: &Value| hint["room"] == "attic" && hint["sequence"].as_u64() >= block.as_u64();
+    let hint = member.wait("room", is_of_it).await;
+
+    let question = entries("attic", None, 50);
+    let hers = hex::decode(ada.question(&cluster, &question)).unwrap();
+    assert_eq!(texts(&proven(&cluster, 0, &hers, &hint["sequence"]).await.answer), ["a secret"]);
+    for asked in [question.encode(), hex::decode(Person::new().question(&cluster, &question)).unwrap()] {
+        let refusal = ChatAnswer::parse(&proven(&cluster, 0, &asked, &block).await.answer);
+        assert!(matches!(refusal, Err(ChatError::Refused { code, .. }) if code == "no-such-room"));
+    }
+    let last = ada.does(&cluster, 1, post("hall", "for all")).await["sequence"].as_u64();
+    let heard =
+        stranger.all_until("entries", |event| event["signatures"][0]["sequence"].as_u64() >= last).await;
+    assert!(!heard.contains("attic") && !heard.contains(&hex::encode("a secret")), "{heard}");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn live_lines_come_signed_and_a_flood_comes_as_its_latest_hundred() {
+    let cluster = Cluster::start().await;
+    let (mut ada, _) = hall(&cluster).await;
+    let committee = &cluster.committee.committee;
+    let mut live = cluster.listen_at(2, "/api/v1/live").await;
+    live.next("statements").await;
+    let mut lines_up_to = async |last: &str| loop {
+        let (answer, question) = in_event(&live.wait("entries", |event| event["room"] == "hall").await);
+        let lines = texts(&answer.verify(committee, &question).unwrap().answer);
+        if lines.last().is_some_and(|line| line == last) {
+            return lines;
+        }
+    };
+    ada.does(&cluster, 0, post("hall", "one")).await;
+    lines_up_to("one").await;
+    ada.does(&cluster, 0, post("hall", "two")).await;
+    assert_eq!(lines_up_to("two").await, ["two"]);
+    let flood: Vec<_> = (0..150).map(|line| post("hall", &line.to_string())).collect();
+    cluster.submit(0, &ada.sign_all(&cluster, &flood)).await;
+    assert_eq!(lines_up_to("149").await, (50..150).map(|line| line.to_string()).collect::<Vec<_>>());
+    cluster.stop().await;
+}
+
+// R9
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn statements_go_on_while_no_block_is_made_and_answer_a_challenge() {
+    let cluster = Cluster::start().await;
+    let (_, block) = hall(&cluster).await;
+    let (committee, block) = (&cluster.committee.committee, Sequence(block.as_u64().unwrap()));
+    let is_settled = |told: &Value| {
+        let all = statements(committee, told);
+        all.len() == 4 && all.iter().all(|one| one.executed >= block && one.hears.len() == 4)
+    };
+    let mut live = cluster.listen_at(1, "/api/v1/live").await;
+    let before = statements(committee, &live.wait("statements", is_settled).await);
+    let is_later = |told: &Value| is_settled(told) && statements(committee, told)[0].time > before[0].time;
+    live.wait("statements", is_later).await;
+
+    let asked = format!("/api/v1/statements?challenge={}", "a5".repeat(16));
+    let told = cluster.get_until(3, &asked, |told| is_settled(&told.json())).await.json();
+    for statement in statements(committee, &told) {
+        assert_eq!((statement.challenge, &statement.behaviour[..]), (Challenge([0xa5; 16]), &b"honest"[..]));
+        assert!(statement.may_vote && statement.locked >= block, "{statement:?}");
+    }
+    // Nobody speaks for another.
+    let mut renamed = SignedStatement::from_json(&told["statements"][0].to_string()).unwrap();
+    renamed.body.0[0] ^= 1;
+    assert_eq!(renamed.verify(committee), Err(AnswerError::NotSigned { needed: 1 }));
+    assert_eq!(cluster.get(3, "/api/v1/statements?challenge=a5").await.error(), (400, "bad-input".into()));
+    cluster.stop().await;
+}
+
+// Faults: F-R20
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_corrupts_answers_signs_its_lie_alone_and_the_others_hand_on_the_truth() {
+    let cluster = Cluster::start().await;
+    let (mut ada, block) = hall(&cluster).await;
+    let (committee, question) = (&cluster.committee.committee, entries("hall", None, 50).encode());
+    let mut live = cluster.listen_at(3, "/api/v1/live").await;
+    let wish = json!({"replica": 3, "behaviour": "corrupt-answers"});
+    while cluster.post(0, "/api/v1/traitor", &wish).await.status != 200 {}
+    let lies = |told: &Response| told.status == 200 && signed(told).verify(committee, &question).is_err();
+    let lie = signed(&cluster.get_until(3, &path(&question, &block), lies).await);
+    let own = lie.signatures.iter().find(|signature| signature.replica == 3).unwrap();
+    let (sequence, answer) = (Sequence(own.sequence), Digest::of(&lie.answer.0));
+    let body = Outcome { question: Digest::of(&question), sequence, answer, replica: ReplicaId(3) };
+    let outcome = Signed { body, signature: Signature(own.signature.0) };
+    assert!(check_outcome(&Verifier::default(), &Keyring::new(committee.clone()), &outcome));
+    for id in 0..3 {
+        let truth = proven(&cluster, id, &question, &block).await;
+        assert_eq!(texts(&truth.answer), ["hello"]);
+    }
+    ada.does(&cluster, 0, post("hall", "live")).await;
+    let is_a_lie = |event: &Value| {
+        let (answer, question) = in_event(event);
+        answer.verify(committee, &question).is_err()
+    };
+    live.wait("entries", is_a_lie).await;
+    cluster.stop().await;
+}
