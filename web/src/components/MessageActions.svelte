@@ -25,7 +25,7 @@
       <Icon name="reply" />
     </button>
   {/if}
-  <button class="icon" tabindex="-1" aria-label="Proof" onclick={() => (view.dialog = { kind: 'proof', ...place })}>
+  <button class="icon" tabindex="-1" aria-label="Info" onclick={() => (view.dialog = { kind: 'proof', ...place })}>
     <Icon name="proof" />
   </button>
   <button class="icon" tabindex="-1" aria-label="More" onclick={() => (view.dialog = { kind: 'actions', ...place })}>

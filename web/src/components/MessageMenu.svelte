@@ -52,7 +52,7 @@
       </li>{/if}
     <li>
       <button class="grow" onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}>
-        <Icon name="proof" />Proof
+        <Icon name="proof" />Info
       </button>
     </li>
     {#if isNew && isOwn && Date.now() - item.timeUs / 1_000 < DAY_MS}

@@ -144,7 +144,7 @@
               tabindex={isActive ? 0 : -1}
               onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}
             >
-              <Icon name="check" small />Agreed
+              <Icon name="check" small />Sent
             </button>
           {/if}
           <time datetime={machineTime(item.timeUs)}>{clock(item.timeUs)}</time>

@@ -47,15 +47,15 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
     const spoken = n === 1 ? 'The machine is here' : `All ${number(n)} machines agree`;
     return { words: n === 1 ? 'Here' : 'All agree', short: '', spoken, isEnough: true };
   }
-  const liars = `${lying} liar${lying === 1 ? '' : 's'}`;
+  const liars = `${lying} ${lying === 1 ? 'machine lies' : 'machines lie'}`;
   const spokenLiars = `${capital(lying)} ${lying === 1 ? 'machine lies and is' : 'machines lie and are'}`;
   if (mode === 'federated' && lying > 0) {
-    return { words: liars, short: liars, spoken: `${spokenLiars} believed`, isEnough: lying + agreeing >= quorum };
+    return { words: liars, short: 'Careful', spoken: `${spokenLiars} believed`, isEnough: lying + agreeing >= quorum };
   }
   if (lying > f) {
     return {
       words: liars,
-      short: liars,
+      short: 'Careful',
       spoken: `${spokenLiars} too many to be outvoted. New lines may wait, or the chat may split`,
       isEnough: false,
     };
@@ -65,7 +65,7 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
     return { words: `Waiting for a ${ordinal(quorum)}`, short: 'Waits', spoken, isEnough: false };
   }
   if (lying > 0) {
-    return { words: `${liars}, outvoted`, short: liars, spoken: `${spokenLiars} outvoted`, isEnough: true };
+    return { words: `${liars}, outvoted`, short: 'Outvoted', spoken: `${spokenLiars} outvoted`, isEnough: true };
   }
   const isAbout = on('away') > 0 ? 'here' : 'vote';
   const spoken = `${capital(agreeing)} of ${number(n)} machines ${isAbout === 'here' ? 'are here' : 'vote'}, all is well`;

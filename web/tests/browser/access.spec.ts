@@ -34,7 +34,7 @@ for (const colorScheme of ['light', 'dark'] as const) {
     await becomeMira(page, gateways, cluster, { 'Book club': 3, [ROOM]: 4 });
     await page.goto(`${gateways.url(0)}/#${encodeURIComponent(ROOM)}`);
     await expect(lines(page, 'Sixty metres')).toBeVisible();
-    await expect(page.getByRole('button', { name: 'Agreed' })).toBeVisible();
+    await expect(page.getByRole('button', { name: 'Sent' })).toBeVisible();
     for (const width of [320, 390, 800, 1000, 1440, 1920]) {
       await page.setViewportSize({ width, height: 844 });
       expect(await complaints(page), `${width} pixels`).toEqual([]);
@@ -42,7 +42,7 @@ for (const colorScheme of ['light', 'dark'] as const) {
     const open: Record<string, () => Promise<void>> = {
       machines: () => page.locator('.chip').click(),
       details: () => title(page).click(),
-      proof: () => page.getByRole('button', { name: 'Agreed' }).click(),
+      proof: () => page.getByRole('button', { name: 'Sent' }).click(),
       search: () => page.keyboard.press('Control+k'),
       room: () => page.getByRole('button', { name: 'New room' }).click(),
       invite: () => page.getByRole('button', { name: 'Invite', exact: true }).first().click(),

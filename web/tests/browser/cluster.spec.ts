@@ -41,7 +41,7 @@ test('from nothing to a first message: one name, one key, and the cursor where o
   await page.keyboard.press('Enter');
   await expect(texts(page)).toHaveText('Hello, anybody here?');
   expect(Date.now() - from).toBeLessThan(10_000);
-  await expect(page.getByRole('button', { name: 'Agreed' })).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Sent' })).toBeVisible();
   await expect(page.locator('.slot')).toContainText(/^(Four|Three) machines agreed on your line, \d+ ms after you sent it\./);
   expect(await page.evaluate(() => (window as unknown as { shift: number }).shift)).toBeLessThanOrEqual(0.02);
 });
@@ -62,7 +62,7 @@ test('a message is agreed, checked in the browser, and its saved receipt holds f
 }) => {
   const page = await person(0, 'ada');
   await post(page, 'good morning');
-  await page.getByRole('button', { name: 'Agreed' }).click();
+  await page.getByRole('button', { name: 'Sent' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('Agreed by three of four');
   await expect(dialog.locator('[data-vote=signed]')).toHaveCount(3);

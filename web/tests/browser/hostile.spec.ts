@@ -62,7 +62,7 @@ for (const version of [1, 2]) {
     await ada(page);
     await post(page, 'hello');
     await expect(checked(page)).toHaveCount(1);
-    await page.getByRole('button', { name: 'Agreed' }).click();
+    await page.getByRole('button', { name: 'Sent' }).click();
     await expect(page.getByRole('dialog')).toContainText('Agreed by three of four');
     await expect(page.locator('[data-vote=signed]')).toHaveText([/Replica 1/, /Replica 2/, /Replica 3/]);
   });
@@ -78,7 +78,7 @@ test('a forged receipt for a message of one’s own is not believed', async ({ p
   });
   await write(page, 'is this agreed?');
   await expect(waiting(page)).toContainText('cannot prove it');
-  await expect(page.getByRole('button', { name: 'Agreed' })).toHaveCount(0);
+  await expect(page.getByRole('button', { name: 'Sent' })).toHaveCount(0);
   await expectCaught(page, 0, 'without a proof that holds');
 });
 

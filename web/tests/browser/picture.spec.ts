@@ -19,7 +19,7 @@ test('a lively evening fits into one picture', async ({ browser }) => {
   await becomeMira(page, gateways, cluster, { 'Book club': 3, 'Hut weekend': 12, [ROOM]: 4 });
   await openPage(page, `${gateways.url(0)}/#${encodeURIComponent(ROOM)}`);
   await expect(lines(page, 'Sixty metres')).toBeVisible();
-  await expect(page.getByRole('button', { name: 'Agreed' })).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Sent' })).toBeVisible();
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
   await expect(page.locator('.room-row')).toHaveCount(5);
   await page.screenshot(PICTURE === undefined ? {} : { path: PICTURE });

@@ -147,7 +147,7 @@ test('the page itself breaches its policy nowhere', async ({ page, demo }) => {
   await openPage(page, demo.url(0));
   await register(page, 'ada');
   await post(page, 'hello');
-  await page.getByRole('button', { name: 'Agreed' }).click();
+  await page.getByRole('button', { name: 'Sent' }).click();
   await expect(page.getByRole('dialog')).toBeVisible();
   expect(breached).toEqual([]);
 });

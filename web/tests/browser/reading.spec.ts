@@ -288,7 +288,7 @@ test('on a phone there is the list, the room, and the way back; Enter breaks the
   await touch('touchStart', [{ x: x + 5, y: y + 5 }]);
   await expect(page.getByRole('dialog')).toBeVisible();
   await touch('touchEnd', []);
-  await page.getByRole('dialog').getByRole('button', { name: 'Proof' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Info' }).click();
   await expect(page.getByRole('dialog')).toContainText('Agreed by');
   await page.keyboard.press('Escape');
   await title(page).click();

@@ -191,7 +191,7 @@ test('the proof of a line leads to the votes on that very line', async ({ person
   const page = await person(3, 'Tove');
   const see = async (text: string) => {
     await lines(page, text).hover();
-    await lines(page, text).getByRole('button', { name: 'Proof' }).click();
+    await lines(page, text).getByRole('button', { name: 'Info' }).click();
     await button(page, 'See it in slow motion').click();
   };
   await post(page, 'Shall we bring cake?');

@@ -69,7 +69,7 @@ export function policy(origins: string): string {
   return (
     `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' ${origins}; ` +
     "manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; " +
-    'trusted-types svelte-trusted-html'
+    'trusted-types svelte-trusted-html outvote-worker'
   );
 }
 

@@ -37,10 +37,10 @@ test('the chip says in a few words how many agree', () => {
   assert.deepEqual(told({}), ['All agree', '', true]);
   assert.deepEqual(told({ 2: { reachable: false } }), ['3 of 4 here', '3 of 4', true]);
   assert.deepEqual(told({ 2: { behaviour: 'mute' } }), ['3 of 4 here', '3 of 4', true]);
-  assert.deepEqual(told({ 2: { behaviour: 'equivocate' } }), ['1 liar, outvoted', '1 liar', true]);
+  assert.deepEqual(told({ 2: { behaviour: 'equivocate' } }), ['1 machine lies, outvoted', 'Outvoted', true]);
   assert.deepEqual(told({ 1: { reachable: false }, 2: { reachable: false } }), ['Waiting for a third', 'Waits', false]);
   assert.deepEqual(told({ 1: { reachable: false }, 2: { behaviour: 'slow' } }), ['Waiting for a third', 'Waits', false]);
-  assert.deepEqual(told({ 1: { behaviour: 'slow' }, 2: { behaviour: 'slow' } }), ['2 liars', '2 liars', false]);
+  assert.deepEqual(told({ 1: { behaviour: 'slow' }, 2: { behaviour: 'slow' } }), ['2 machines lie', 'Careful', false]);
   const seven = { mode: 'byzantine', n: 7, f: 2, quorum: 5 } as const;
   assert.equal(trust(all().map(sideOf), seven).words, 'Waiting for a fifth');
 });

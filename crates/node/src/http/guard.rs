@@ -45,11 +45,11 @@ impl Guard {
     /// such as `http://127.0.0.1:4001`.
     pub(crate) fn new(hosts: &[String], origins: &[String]) -> Self {
         // Trusted types: what builds HTML from text has to be the page's own framework, which does
-        // so from its templates alone.
+        // so from its templates alone. The other one names the script that shows notifications.
         let policy = format!(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' {}; \
              manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; \
-             require-trusted-types-for 'script'; trusted-types svelte-trusted-html",
+             require-trusted-types-for 'script'; trusted-types svelte-trusted-html outvote-worker",
             origins.join(" ")
         );
         let policy = HeaderValue::from_str(&policy).unwrap_or(HeaderValue::from_static("default-src 'none'"));
