@@ -81,7 +81,7 @@ impl World {
         if let Some(status) = status {
             let machine = &mut self.machines[id.index()];
             machine.state = State::of(id, &status, machine.is_fetching());
-            self.checkers.on_start(id, &status, &machine.disk, machine.incarnation == 1);
+            self.checkers.on_start(id, &status, &machine.disk, machine.disk.found().first_start);
         }
         self.judge_words(id, &actions);
         let machine = &mut self.machines[id.index()];
@@ -105,7 +105,9 @@ impl World {
             return;
         }
         self.judge_signatures(id);
+        let promised = self.machines[id.index()].disk.promise().copied();
         self.machines[id.index()].crash(&mut self.random, torn, scattered);
+        self.judge_promise(id, promised);
         self.checkers.on_crash(id);
         for peer in self.quorum.members().filter(|peer| *peer != id) {
             self.schedule_link(peer, id, false);

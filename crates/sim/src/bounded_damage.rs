@@ -6,61 +6,74 @@
 //! ([`Plan::beyond_bound`](crate::Plan::beyond_bound)) a replica may stop for good, but it says
 //! what it lacks, and nothing ever diverges.
 
+use crate::disk::Rotten;
 use crate::machine::Machine;
+use crate::random::Random;
 use crate::world::World;
-use outvote_replica::Record;
+use outvote_replica::{Promise, Record};
 use outvote_types::ReplicaId;
 
+/// So often sectors are drawn to find some that may break.
+const DRAWS: usize = 12;
+/// Sectors that break in a row where the bound does not hold: the most take both copies of a
+/// promise.
+const BURSTS: [usize; 4] = [1, 1, 4, 12];
+
 impl World {
-    /// One record rots: the one that `number` names among those that may. False if there is none.
+    /// Sectors break that `number` chooses among those that may. False if none was found.
     pub(crate) fn rot(&mut self, id: ReplicaId, number: u64) -> bool {
-        let machine = &self.machines[id.index()];
-        let records = machine.disk.durable();
-        let may: Vec<usize> = (0..records.len()).filter(|index| self.may_rot(machine, *index)).collect();
-        let Some(index) = may.get(number as usize % may.len().max(1)).copied() else {
+        let (machine, mut random) = (&self.machines[id.index()], Random::new(number));
+        let is_unbounded = self.plan.beyond_bound || self.plan.lies(id);
+        let count = if is_unbounded { *random.pick(&BURSTS) } else { 1 };
+        let mut drawn = (0..DRAWS).filter_map(|_| machine.disk.rotten(&mut random, count));
+        let Some(rotten) = drawn.find(|rotten| is_unbounded || self.is_bounded(machine, rotten)) else {
             return false;
         };
-        let what = format!("{id}: {}", in_words(&records[index]));
+        let lost: Vec<String> = rotten.lost.iter().map(in_words).collect();
+        let what = format!("{id}: {}, with {lost:?}", rotten.sectors);
         self.trace.note(self.now_us, &"rot", id.0, &what, what.as_bytes());
-        self.machines[id.index()].disk.rot(index);
+        let promised = machine.disk.promise().copied();
+        self.machines[id.index()].disk.rot(rotten);
+        self.judge_promise(id, promised);
         true
     }
 
-    fn may_rot(&self, machine: &Machine, index: usize) -> bool {
-        if self.plan.beyond_bound || self.plan.lies(machine.id) {
-            return true;
-        }
-        let promise = machine.disk.promise();
+    fn is_bounded(&self, machine: &Machine, rotten: &Rotten) -> bool {
         // What rots in the last write is taken for never written, and what was said under it is
         // forgotten.
-        index < machine.disk.last_write()
-            && match &machine.disk.durable()[index] {
-                Record::Block(block) => {
-                    let id = block.header.body.id();
-                    // Its log, from which peers get it as well (C9), and nothing else: what was
-                    // executed and not flushed, a crash takes, and the archive above it.
-                    self.others_have(machine, |other| other.disk.has_block(&id))
-                }
-                Record::Certificate(own) => {
-                    let is_lock = promise.is_some_and(|p| (p.high_rank, p.high_id) == (own.rank(), own.id));
-                    let is_same = |record: &Record| match record {
-                        Record::Certificate(held) => {
-                            (held.phase, held.rank(), held.id) == (own.phase, own.rank(), own.id)
-                        }
-                        _ => false,
-                    };
-                    !is_lock && self.others_have(machine, |other| other.disk.durable().iter().any(is_same))
-                }
-                Record::Stable(own) => self.others_have(machine, |other| {
-                    other.disk.stable().is_some_and(|held| held.sequence >= own.sequence)
-                }),
-                Record::Justification(own) => self.others_have(machine, |other| {
-                    other.disk.promise().is_some_and(|promise| promise.view >= own.view())
-                }),
-                Record::Promise(own) => promise.is_some_and(|latest| latest.counter > own.counter),
-                Record::Evidence(_) => true,
-                Record::Installed { .. } | Record::Retired => false,
+        !rotten.looks_torn
+            && !rotten.takes_promise
+            && rotten.lost.iter().all(|record| self.is_elsewhere(machine, record))
+    }
+
+    fn is_elsewhere(&self, machine: &Machine, record: &Record) -> bool {
+        match record {
+            // Its log, from which peers get it as well (C9), and nothing else: what was executed
+            // and not flushed, a crash takes, and the archive above it.
+            Record::Block(block) => {
+                let id = block.header.body.id();
+                self.others_have(machine, |other| other.disk.has_block(&id))
             }
+            Record::Certificate(own) => {
+                let is_lock = |promise: Promise| (promise.high_rank, promise.high_id) == (own.rank(), own.id);
+                let is_same = |record: &Record| match record {
+                    Record::Certificate(held) => {
+                        (held.phase, held.rank(), held.id) == (own.phase, own.rank(), own.id)
+                    }
+                    _ => false,
+                };
+                !machine.disk.promises().any(is_lock)
+                    && self.others_have(machine, |other| other.disk.records().iter().any(is_same))
+            }
+            Record::Stable(own) => self.others_have(machine, |other| {
+                other.disk.stable().is_some_and(|held| held.sequence >= own.sequence)
+            }),
+            Record::Justification(own) => self.others_have(machine, |other| {
+                other.disk.promise().is_some_and(|promise| promise.view >= own.view())
+            }),
+            Record::Evidence(_) => true,
+            Record::Promise(_) | Record::Installed { .. } | Record::Retired => false,
+        }
     }
 
     fn others_have(&self, machine: &Machine, has: impl Fn(&Machine) -> bool) -> bool {

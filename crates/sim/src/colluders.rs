@@ -105,7 +105,7 @@ pub(crate) fn play(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     let is_forked = is_forked(&first, &sides.first, &second, &sides.second);
     let mut held = Held::default();
     for (world, honest) in [(&first, &sides.first), (&second, &sides.second)] {
-        honest.iter().for_each(|id| held.add(world.machines[id.index()].disk.durable()));
+        honest.iter().for_each(|id| held.add(&world.machines[id.index()].disk.records()));
     }
     judge(&mut outcome, &first, &held, &sides.liars, is_forked);
     let (a, text) = first.trace.finish();

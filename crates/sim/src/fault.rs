@@ -56,14 +56,14 @@ pub enum Fault {
     Unreadable(ReplicaId),
     /// It can be read again.
     Readable(ReplicaId),
-    /// Power loss, and one record in the log has rotted; the number says which, as far as the atlas
+    /// Power loss, and sectors of the log have broken; the number says which, as far as the bound
     /// allows it.
     Rot(ReplicaId, u64),
     /// Power loss, and the state database is gone.
     LoseState(ReplicaId),
-    /// The next write is reported as done and lands nowhere, or over an older record.
+    /// The next write is reported as done and lands nowhere, or over older sectors.
     LoseWrite(ReplicaId, Option<u64>),
-    /// Power loss, and the last records of the log are gone although they were flushed.
+    /// Power loss, and the last sectors of the log are gone although they were flushed.
     LoseSuffix(ReplicaId, u64),
     /// A replica of the liars changes its behaviour.
     Behave(ReplicaId, Behaviour),

@@ -2,6 +2,7 @@
 
 use crate::world::World;
 use outvote_ledger::Ledger;
+use outvote_replica::Promise;
 use outvote_types::ReplicaId;
 use std::collections::BTreeMap;
 
@@ -15,6 +16,16 @@ impl World {
         let brought_some = |peer: &ReplicaId| !self.plan.lies(*peer) && replica.bad_signatures(*peer) > 0;
         if let Some(peer) = self.quorum.members().find(brought_some) {
             self.checkers.report("signatures", format!("{peer} has brought {at} bad signatures"));
+        }
+    }
+
+    /// D12, D13: within the bound, a log that is read anew has the promise that it had, or a later
+    /// one.
+    pub(crate) fn judge_promise(&mut self, at: ReplicaId, before: Option<Promise>) {
+        let now = self.machines[at.index()].disk.promise().copied();
+        let counter = |promise: Option<Promise>| promise.map(|promise| promise.counter);
+        if counter(now) < counter(before) && !self.plan.lies(at) && !self.plan.beyond_bound {
+            self.checkers.report("log", format!("{at} had promised {before:?}, and its log has {now:?}"));
         }
     }
 

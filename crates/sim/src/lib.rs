@@ -16,7 +16,6 @@ pub mod client;
 mod digest_tables;
 pub mod disk;
 pub mod keys;
-mod shipped_log;
 
 pub mod session_client;
 

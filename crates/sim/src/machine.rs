@@ -25,8 +25,6 @@ use std::sync::Arc;
 
 /// A liar floods others with one in so many of its replica's messages.
 const BURDENS_EVERY: u64 = 4;
-/// Records that most logs of a campaign stay below.
-const RECORDS: usize = 1_024;
 /// Microseconds between the simulation's origin and the Unix epoch.
 const WALL_US: u64 = 1_700_000_000_000_000;
 
@@ -133,8 +131,6 @@ impl Machine {
             // A seed is over after a turn or two, so each begins with another one.
             adversary.lie(Box::new(Omitter::new(seed, TURN_US)));
         }
-        let mut disk = if plan.shipped_log { Disk::shipped(committee) } else { Disk::first(committee) };
-        disk.make_room(RECORDS);
         let backend = MemoryBackend::that_settles_after(plan.flush_lasts_blocks);
         Some(Self {
             id,
@@ -143,7 +139,7 @@ impl Machine {
             scheme,
             replica: None,
             adversary: adversary.sparing(BURDENS_EVERY),
-            disk,
+            disk: Disk::first(committee),
             archive: archive_of(&backend),
             ledger: None,
             inputs: VecDeque::new(),
@@ -212,11 +208,10 @@ impl Machine {
         // What was executed above the last flush comes again.
         self.applied.retain(|_, sequence| *sequence <= executed.0);
         let recovered = Recovered {
-            records: self.disk.records(),
             executed,
             executed_header: executor.executed_header().cloned(),
             voting: if self.voting == Voting::Allowed { self.disk.voting() } else { self.voting },
-            first_start: self.incarnation == 0,
+            ..self.disk.found().clone()
         };
         self.incarnation += 1;
         let config =

@@ -8,7 +8,7 @@ use crate::random::Random;
 use crate::world::World;
 use outvote_adversary::Behaviour;
 use outvote_ledger::MemoryBackend;
-use outvote_replica::{Action, Record, SharedFrame};
+use outvote_replica::{Action, SharedFrame};
 use outvote_types::{Message, ReplicaId, decode};
 
 /// Of the seeds that leave room for one more faulty replica, so many parts of a million put an old
@@ -17,7 +17,7 @@ const OLD_COPIES_PPM: u64 = 300_000;
 
 /// Everything that a backup of a data folder holds.
 pub struct Backup {
-    records: Vec<Record>,
+    disk: Disk,
     backend: MemoryBackend,
     applied: Applied,
 }
@@ -26,7 +26,7 @@ impl Machine {
     /// Copies the disk as it is; what is not flushed is not in the copy.
     pub fn copy_disk(&mut self) {
         self.backup = Some(Backup {
-            records: self.disk.records(),
+            disk: self.disk.copy(),
             backend: self.backend.copy(),
             applied: self.applied.clone(),
         });
@@ -35,7 +35,7 @@ impl Machine {
     /// Puts the copy in the place of the disk; false if there is none.
     fn put_copy_back(&mut self) -> bool {
         let Some(backup) = &self.backup else { return false };
-        self.disk = Disk::with(backup.records.clone());
+        self.disk = backup.disk.copy();
         self.backend = backup.backend.copy();
         self.archive = archive_of(&self.backend);
         self.applied = backup.applied.clone();

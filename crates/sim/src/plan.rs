@@ -93,7 +93,8 @@ pub struct Plan {
     pub torn_writes: bool,
     /// Whether of a write under way any sectors may have arrived, not only the first ones.
     pub scattered_writes: bool,
-    /// Whether the log as shipped says what a crash leaves.
+    /// Without effect: every seed writes the log as shipped.
+    #[doc(hidden)]
     pub shipped_log: bool,
     /// In which zone of the world each replica is, if they are far from each other; see
     /// [`crate::network::ZONES_US`].
@@ -150,7 +151,7 @@ impl Plan {
             real_signatures: false,
             torn_writes: true,
             scattered_writes: false,
-            shipped_log: false,
+            shipped_log: true,
             zones: Vec::new(),
             clog_max: 16,
             waits_for_absent: false,
@@ -206,7 +207,6 @@ impl Plan {
         plan.add_old_copy();
         // Where blocks are given up, a laggard depends on snapshots. A stream of its own again.
         plan.gives_up_blocks = Random::new(seed ^ 0x6769_7665_735f_7570).chance(500_000);
-        plan.shipped_log = Random::new(seed ^ 0x7368_6970_5f6c_6f67).chance(250_000);
         // Done as fast as may be, all work is over when half of the faults have yet to strike.
         if Random::new(seed ^ 0x6c61_7374_696e_6721).chance(150_000) {
             plan.think_us = (plan.heal_us - START_US) / plan.requests_per_client;

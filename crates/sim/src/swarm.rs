@@ -312,7 +312,7 @@ fn lost_writes(plan: &mut Plan, random: &mut Random) {
     match random.below(4) {
         0 => plan.faults.push((at, Fault::LoseWrite(victim, None))),
         1 => plan.faults.push((at, Fault::LoseWrite(victim, Some(random.number())))),
-        2 => plan.faults.push((at, Fault::LoseSuffix(victim, random.between(1, 30)))),
+        2 => plan.faults.push((at, Fault::LoseSuffix(victim, random.between(1, 120)))),
         // Of one of the faulty any record may rot, the latest promise too.
         _ => plan.faults.push((at, Fault::Rot(victim, random.number()))),
     }

@@ -62,7 +62,7 @@ pub(crate) fn play(seed: u64, keep_text: bool) -> Outcome {
     let accused = world.checkers.found().iter().filter(|found| found.name == "honest-accused");
     outcome.violations.extend(accused.cloned());
     let mut held = Held::default();
-    world.correct().for_each(|index| held.add(world.machines[index].disk.durable()));
+    world.correct().for_each(|index| held.add(&world.machines[index].disk.records()));
     colluders::judge(&mut outcome, &world, &held, &BTreeSet::from([LIAR]), is_forked);
     outcome.simulated_us = world.now_us - START_US;
     outcome.coverage = std::mem::take(&mut world.coverage);

@@ -91,6 +91,12 @@ impl<D: Disk> ReplicaLog<D> {
         Ok(())
     }
 
+    /// The disk, for copying.
+    #[must_use]
+    pub fn disk(&self) -> &D {
+        self.log.disk()
+    }
+
     /// The disk, for injecting faults.
     pub fn disk_mut(&mut self) -> &mut D {
         self.log.disk_mut()

@@ -1,13 +1,158 @@
-//! What befalls a log beside crashes: records rot, writes are lost or go astray.
+//! What befalls a disk beside crashes: sectors break, writes are lost or land elsewhere. Only bytes
+//! are changed here. The log as shipped says what is left.
 
-use super::{Disk, NextWrite};
-use outvote_replica::{Promise, Record, Ticket};
-use outvote_types::Digest;
+use super::{Disk, new_log, sound, write};
+use crate::digest_tables::id_of;
+use crate::random::Random;
+use outvote_replica::{Promise, Record, Voting};
+use outvote_storage::{Disk as _, SECTOR_BYTES, SimDisk};
+use outvote_types::{Digest, encode};
+use std::collections::BTreeSet;
+
+/// A file, and a sector of it.
+pub(super) type Sector = (String, usize);
+
+/// A write is reported as done and lands nowhere, or over older sectors that the number chooses.
+#[derive(Clone, Copy)]
+pub(super) struct Astray(Option<u64>);
+
+/// What a disk would be with some sectors broken.
+pub(crate) struct Rotten {
+    disk: Disk,
+    /// Which, in words.
+    pub(crate) sectors: String,
+    /// The records that cannot be read any more, promises apart.
+    pub(crate) lost: Vec<Record>,
+    /// Whether the log takes the damage for a write that was never finished (D13).
+    pub(crate) looks_torn: bool,
+    /// Whether the last copy of a promise that counts is among them.
+    pub(crate) takes_promise: bool,
+}
+
+/// All sectors with their bytes, in the order in which they were written.
+fn sectors(files: &SimDisk) -> Vec<(Sector, &[u8])> {
+    let of = |file: String| {
+        let sectors = files.content(&file).unwrap_or_default().chunks(SECTOR_BYTES).enumerate();
+        sectors.map(move |(sector, bytes)| ((file.clone(), sector), bytes))
+    };
+    sound(files.list()).into_iter().flat_map(of).collect()
+}
+
+/// The sectors that hold a copy of this promise.
+fn copies(files: &SimDisk, promise: &Promise) -> Vec<Sector> {
+    let wanted = encode(promise);
+    let holds = |(_, bytes): &(Sector, &[u8])| bytes.windows(wanted.len()).any(|window| window == wanted);
+    sectors(files).into_iter().filter(holds).map(|(sector, _)| sector).collect()
+}
+
+/// Zeros stand for a broken sector: a second flip would mend the first.
+fn erase(files: &mut SimDisk, (file, sector): &Sector) {
+    let mut bytes = files.content(file).unwrap_or_default().to_vec();
+    bytes.chunks_mut(SECTOR_BYTES).nth(*sector).unwrap_or_default().fill(0);
+    files.plant(file, &bytes);
+}
+
+/// The segment that is being written, and its bytes.
+fn last_file(files: &SimDisk) -> (String, Vec<u8>) {
+    let file = sound(files.list()).pop().unwrap_or_default();
+    let bytes = files.content(&file).unwrap_or_default().to_vec();
+    (file, bytes)
+}
 
 impl Disk {
-    /// From now on only the log here goes on: the one as shipped knows nothing of the damage.
-    fn leave_shipped(&mut self) {
-        (self.shipped, self.shipped_voting) = (None, None);
+    /// A log with the last of these promises, and each other record in a write of its own. So a
+    /// sector that breaks takes one record: the first sector of those that are hit is broken.
+    pub(super) fn laid_out(records: Vec<Record>, mut is_hit: impl FnMut(&Record) -> bool) -> Self {
+        let mut log = new_log(records.iter().rev().find_map(|record| match record {
+            Record::Promise(promise) => Some(promise),
+            _ => None,
+        }));
+        for record in records.iter().filter(|record| !matches!(record, Record::Promise(_))) {
+            let (file, before) = last_file(log.disk());
+            sound(write(&mut log, [record]));
+            if is_hit(record) {
+                erase(log.disk_mut(), &(file, before.len() / SECTOR_BYTES));
+            }
+        }
+        sound(log.seal());
+        sound(Self::open(log.into_disk()))
+    }
+
+    /// The promises that a start rests on: the latest, and the one before a gap (D13).
+    pub(crate) fn promises(&self) -> impl Iterator<Item = Promise> {
+        let before = match self.voting() {
+            Voting::AllowedAfterGap { before } => Some(before),
+            _ => None,
+        };
+        self.promise.into_iter().chain(before)
+    }
+
+    /// Draws so many sectors in a row, of a disk that is not running. They have a bit flipped, read
+    /// as zeros, or cannot be read. `None` if the log then refuses to open.
+    pub(crate) fn rotten(&self, random: &mut Random, count: usize) -> Option<Rotten> {
+        let before = self.log.disk();
+        let all = sectors(before);
+        // Most sectors only keep two copies of a promise apart: the fuller one, the likelier.
+        let weight = |bytes: &[u8]| bytes.iter().filter(|byte| **byte != 0).count() as u64;
+        let drawn = (0..8).map(|_| random.below(all.len() as u64) as usize);
+        let first = drawn.max_by_key(|at| all.get(*at).map_or(0, |(_, bytes)| weight(bytes)))?;
+        let hit: Vec<&Sector> = all.iter().skip(first).take(count).map(|(sector, _)| sector).collect();
+        let (mut files, how) = (before.clone(), *random.pick(&["flipped", "erased", "unreadable"]));
+        for (file, sector) in &hit {
+            let offset = (sector * SECTOR_BYTES) as u64 + random.below(SECTOR_BYTES as u64);
+            match how {
+                "flipped" => drop(files.flip(file, offset, 1 << random.below(8))),
+                "erased" => erase(&mut files, &(file.clone(), *sector)),
+                _ => files.set_unreadable_sector(file, *sector as u64),
+            }
+        }
+        let disk = Self::open(files).ok()?;
+        let left: BTreeSet<Vec<u8>> = disk.found.records.iter().map(encode).collect();
+        let is_lost =
+            |record: &&Record| !matches!(record, Record::Promise(_)) && !left.contains(&encode(*record));
+        let is_gone = |sector: &Sector| hit.contains(&sector) || self.broken.contains(sector);
+        let (file, sector) = hit.first()?;
+        Some(Rotten {
+            sectors: format!("{count} from sector {sector} of {file} {how}"),
+            lost: self.found.records.iter().filter(is_lost).cloned().collect(),
+            looks_torn: disk.torn_tail != self.torn_tail,
+            takes_promise: self.promises().any(|promise| copies(before, &promise).iter().all(is_gone)),
+            disk: Self { broken: hit.into_iter().cloned().collect(), ..disk },
+        })
+    }
+
+    /// Makes it so.
+    pub(crate) fn rot(&mut self, mut rotten: Rotten) {
+        self.note_rotted(&rotten.lost);
+        self.broken.append(&mut rotten.disk.broken);
+        self.replace(rotten.disk);
+    }
+
+    /// Exactly the records that are hit cannot be read any more, of a disk that is not running.
+    /// Says how many they are. Promises are kept twice, so this is for the other records.
+    pub fn rot_all(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
+        let mut lost = Vec::new();
+        let rotten = Self::laid_out(self.records(), |record| {
+            let is_hit = is_hit(record);
+            lost.extend(is_hit.then(|| record.clone()));
+            is_hit
+        });
+        self.note_rotted(&lost);
+        self.broken.clear();
+        self.replace(rotten);
+        lost.len()
+    }
+
+    /// All copies of this promise break; the next start finds out.
+    pub fn rot_promise(&mut self, promise: &Promise) {
+        copies(self.log.disk(), promise).iter().for_each(|sector| erase(self.log.disk_mut(), sector));
+    }
+
+    fn note_rotted(&mut self, lost: &[Record]) {
+        self.rotted.extend(lost.iter().filter_map(|record| match record {
+            Record::Block(block) => Some(id_of(&block.header.body)),
+            _ => None,
+        }));
     }
 
     /// Whether this block was on the disk and rotted.
@@ -16,101 +161,38 @@ impl Disk {
         self.rotted.contains(id)
     }
 
-    /// The next write is reported as done and lands nowhere, or over an older record.
-    pub fn lose_next_write(&mut self, over: Option<u64>) {
-        self.leave_shipped();
-        self.next_write = NextWrite::Goes(over);
+    /// The next write is reported as done and lands nowhere, or over older sectors.
+    pub const fn lose_next_write(&mut self, over: Option<u64>) {
+        self.next_write = Some(Astray(over));
     }
 
-    pub(super) fn lose_write(&mut self, over: Option<u64>) -> Option<Ticket> {
-        let mut last = None;
-        for _ in 0..std::mem::take(&mut self.flushing) {
-            let (ticket, records) = self.waiting.pop_front()?;
-            last = Some(ticket);
-            // Later writes show that a promise was made here (D14); until one comes, this is an old
-            // copy of a disk.
-            for record in &records {
-                if let Record::Promise(promise) = record {
-                    self.shown_next = self.shown_next.max(promise.counter);
-                }
-            }
+    pub(super) fn write_astray(&mut self, records: &[Record], Astray(over): Astray) {
+        let (file_before, before) = last_file(self.log.disk());
+        sound(write(&mut self.log, records));
+        let (file, mut bytes) = last_file(self.log.disk());
+        let written = bytes.split_off(if file == file_before { before.len() } else { 0 });
+        if let Some(number) = over.filter(|_| !bytes.is_empty()) {
+            let at = number as usize % bytes.len() / SECTOR_BYTES * SECTOR_BYTES;
+            bytes.splice(at..bytes.len().min(at + written.len()), written);
         }
-        if let (Some(number), false) = (over, self.durable.is_empty()) {
-            self.rot(number as usize % self.durable.len());
-        }
-        last
+        self.log.disk_mut().plant(&file, &bytes);
     }
 
-    /// This record cannot be read any more. The log tells its reader so, and goes on behind it; in
-    /// the last write it takes that for the end of a write that was never finished, behind which
-    /// only a promise counts (D13).
-    pub fn rot(&mut self, index: usize) {
-        if index >= self.durable.len() {
-            return;
-        }
-        self.leave_shipped();
-        let behind = if index < self.last_write { Vec::new() } else { self.durable.split_off(index + 1) };
-        let record = self.durable.remove(index);
-        self.without_blocks = self.without_blocks.min(index);
-        if let Record::Block(block) = &record {
-            let id = block.header.body.id();
-            self.blocks.remove(&id);
-            self.rotted.insert(id);
-        }
-        let is_latest = |record: &Record, held: Option<Promise>| match record {
-            Record::Promise(promise) => held.is_some_and(|latest| latest.counter == promise.counter),
-            _ => false,
-        };
-        if index < self.last_write {
-            self.last_write -= 1;
-            self.is_promise_lost |= is_latest(&record, self.promise);
-            return;
-        }
-        let promise = behind.into_iter().rfind(|record| matches!(record, Record::Promise(_)));
-        let rest = Self::with(std::mem::take(&mut self.durable));
-        let before = std::mem::replace(self, rest);
-        (self.rotted, self.next_write) = (before.rotted, before.next_write);
-        (self.is_promise_lost, self.shown_next) = (before.is_promise_lost, before.shown_next);
-        (self.shown, self.shown_before) = (before.shown_before, before.shown_before);
-        self.after_gap = before.after_gap;
-        if let Some(record) = promise {
-            self.keep_after_gap(record);
-        }
-    }
-
-    /// The last records are gone although they were flushed.
+    /// The last sectors are gone although they were flushed, of a disk that is not running.
     pub fn lose_suffix(&mut self, count: usize) {
-        let kept = self.durable.len().saturating_sub(count).max(1).min(self.durable.len());
-        let records = self.durable.drain(..kept).collect();
-        *self = Self::with(records);
-    }
-
-    /// Rot in many places of the middle of the log: the records that are hit cannot be read any
-    /// more, and what lies behind them can. Says how many they are. Promises are kept twice, so
-    /// this is for the other records.
-    pub fn rot_all(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
-        self.leave_shipped();
-        let mut is_kept = |record: &Record| matches!(record, Record::Promise(_)) || !is_hit(record);
-        let (before, mut last_write) = (self.durable.len(), self.last_write);
-        self.without_blocks = 0;
-        for (index, record) in std::mem::take(&mut self.durable).into_iter().enumerate() {
-            if is_kept(&record) {
-                self.durable.push(record);
-                continue;
-            }
-            last_write -= usize::from(index < self.last_write);
-            if let Record::Block(block) = &record {
-                let id = block.header.body.id();
-                self.blocks.remove(&id);
-                self.rotted.insert(id);
-            }
+        let mut files = self.log.disk().clone();
+        for ((file, sector), _) in sectors(self.log.disk()).into_iter().rev().take(count) {
+            let kept = files.content(&file).unwrap_or_default()[..sector * SECTOR_BYTES].to_vec();
+            if kept.is_empty() { files.lose(&file) } else { files.plant(&file, &kept) }
         }
-        self.last_write = last_write;
-        before - self.durable.len()
+        // The log refuses to open if its end cannot be read; that is no fault that a seed mends.
+        if let Ok(opened) = Self::open(files) {
+            self.replace(opened);
+        }
     }
 
     /// Loses everything, as a wiped disk does.
     pub fn wipe(&mut self) {
-        *self = Self::default();
+        *self = sound(Self::open(SimDisk::new()));
     }
 }

@@ -7,10 +7,9 @@ use outvote_replica::{Note, Promise, Record, Ticket, Voting};
 use outvote_sim::disk::Disk;
 use outvote_sim::plan::START_US;
 use outvote_sim::random::Random;
-use outvote_sim::{Fault, Mode, Options, Plan, campaign};
-use outvote_types::{
-    Block, BoundedVec, Data, Digest, Epoch, Fetch, Header, Rank, Sequence, Signature, Signed, View, WallTime,
-};
+use outvote_sim::{Fault, Mode, Options, Plan, World, campaign};
+use outvote_types::{Data, Digest, Epoch, Fetch, Rank, Sequence, View};
+use std::collections::BTreeSet;
 
 // Faults: F-S01
 #[test]
@@ -60,7 +59,7 @@ fn a_record_that_rots_in_the_middle_of_the_log_is_repaired_from_peers() {
         converges(&mut world);
         assert!(!status(&world, 2).observer, "it lost nothing that it promised");
         repaired += u64::from(
-            world.machines[2].disk.durable().iter().any(|record| matches!(record, Record::Block(_))),
+            world.machines[2].disk.records().iter().any(|record| matches!(record, Record::Block(_))),
         );
     }
     assert!(repaired > 0);
@@ -79,9 +78,7 @@ fn a_block_that_rotted_is_durable_again_before_commit_rests_on_it() {
     let locked = disk.promise().unwrap().high_id;
     let is_locked =
         |record: &Record| matches!(record, Record::Block(block) if block.header.body.id() == locked);
-    let place = disk.durable().iter().position(is_locked).unwrap();
-    assert!(place < disk.last_write(), "what follows it was written later");
-    disk.rot(place);
+    assert!(disk.rot_all(is_locked) > 0 && !disk.has_block(&locked));
     restart(&mut world, 2);
     world.run_for(3 * SECOND);
     converges(&mut world);
@@ -100,7 +97,7 @@ fn a_block_that_only_the_log_has_is_found_for_peers() {
         Record::Block(block) => Some(block.header.body.id()),
         _ => None,
     };
-    let wanted = machine.disk.durable().iter().find_map(of_block).unwrap();
+    let wanted = machine.disk.records().iter().find_map(of_block).unwrap();
     let fetch = Fetch::Block { id: wanted, replica: id(3) };
     machine.hide_archive();
     assert!(
@@ -217,16 +214,13 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
     let mut lost = None;
     for index in 0..4 {
         crash(&mut world, index);
-        let disk = &mut world.machines[index].disk;
-        // Not in the last write: that would be taken for one that was never finished.
-        let place = disk
-            .durable()
-            .iter()
-            .position(|record| matches!(record, Record::Block(block) if block.header.body.sequence.0 == 4));
-        if let Some(Record::Block(block)) = place.map(|place| disk.durable()[place].clone()) {
-            lost = Some(block.header.body.id());
-        }
-        disk.rot(place.unwrap());
+        world.machines[index].disk.rot_all(|record| match record {
+            Record::Block(block) if block.header.body.sequence.0 == 4 => {
+                lost = Some(block.header.body.id());
+                true
+            }
+            _ => false,
+        });
     }
     (0..4).for_each(|index| restart(&mut world, index));
     world.clients[0].want(1);
@@ -253,15 +247,15 @@ fn beyond_the_bound_all_is_repaired_or_named_and_nothing_diverges() {
     assert!(count("repaired") > 0 && count("halted_and_named") > 0, "{:?}", report.faults);
 }
 
-fn promise(counter: u64, sequence: u64) -> Record {
-    Record::Promise(Promise {
+fn promise(counter: u64) -> Promise {
+    Promise {
         counter,
         epoch: Epoch(0),
         view: View(0),
         lease: Sequence(256),
-        high_rank: Rank { view: View(0), sequence: Sequence(sequence) },
+        high_rank: Rank { view: View(0), sequence: Sequence(counter + 2) },
         high_id: Digest::of(b"block"),
-    })
+    }
 }
 
 // D13, D23: old damage does not bind a replica to a lock that nobody ever acted upon: what was
@@ -273,22 +267,21 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
     let torn = |rots: u64| {
         let mut found = Vec::new();
         for dice in 0..64 {
-            let mut disk = Disk::with(vec![promise(1, 0)]);
+            let mut disk = Disk::with(vec![Record::Promise(promise(1))]);
             for (ticket, records) in [
-                (1, vec![promise(2, 4)]),
+                (1, vec![Record::Promise(promise(2))]),
                 (2, vec![Record::Retired]),
-                (3, vec![Record::Retired, promise(3, 5)]),
+                (3, vec![Record::Retired, Record::Promise(promise(3))]),
             ] {
                 disk.append(Ticket(ticket), records);
                 if ticket < 3 {
                     disk.end_flush();
                 }
             }
-            let is_hit = |record: &Record| matches!(record, Record::Promise(p) if p.counter == rots);
-            let hit = disk.durable().iter().position(is_hit);
-            disk.rot(hit.unwrap_or(usize::MAX));
+            disk.rot_promise(&promise(rots));
             disk.crash(&mut Random::new(dice), true, true);
-            if disk.is_after_gap() {
+            // The last promise is there, and the record before it is not.
+            if disk.records() == [Record::Retired, Record::Promise(promise(3))] {
                 found.push(disk.voting());
             }
         }
@@ -301,46 +294,32 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
     assert!(torn(2).iter().all(|voting| *voting == Voting::Allowed), "promise one was not the last");
 }
 
-fn block(sequence: u64) -> Record {
-    let header = Header {
-        epoch: Epoch(0),
-        view: View(0),
-        sequence: Sequence(sequence),
-        parent: Digest::ZERO,
-        time: WallTime(0),
-        leader: id(0),
-        batches: BoundedVec::default(),
-        payload_root: Digest::ZERO,
-        new_view_digest: None,
-        control: None,
-    };
-    let header = Signed::new(header, Signature::default());
-    Record::Block(std::sync::Arc::new(Block { header, batches: BoundedVec::default() }))
-}
-
-/// Blocks are dropped wherever they lie in the log, whatever was dropped or has rotted before.
+/// The faults change bytes, and the log as shipped loses by them what they are meant to take.
+// Faults: F-S07, F-S09, F-S10
 #[test]
-fn a_log_drops_all_blocks_below_a_sequence() {
-    let held = |disk: &Disk| {
-        let blocks = disk.durable().iter().filter_map(|record| match record {
+fn broken_sectors_and_lost_writes_take_records_from_the_log() {
+    let blocks = |world: &World| {
+        let records = world.machines[3].disk.records();
+        let blocks = records.iter().filter_map(|record| match record {
             Record::Block(block) => Some(block.header.body.sequence.0),
             _ => None,
         });
-        (blocks.collect::<Vec<_>>(), disk.last_write())
+        blocks.collect::<BTreeSet<u64>>().len()
     };
-    let mut disk = Disk::with(vec![Record::Retired, promise(1, 0), block(1), block(3), block(2)]);
-    disk.retain_from(Sequence(2));
-    assert_eq!(held(&disk), (vec![3, 2], 4));
-    disk.append(Ticket(1), vec![block(2), promise(2, 3), block(4), block(5)]);
-    disk.end_flush();
-    disk.retain_from(Sequence(3));
-    assert_eq!(held(&disk), (vec![3, 4, 5], 3), "of two that are the same, one is in the last write");
-    disk.rot(1);
-    disk.retain_from(Sequence(4));
-    assert_eq!(held(&disk), (vec![4, 5], 1));
-    assert_eq!(disk.rot_all(|record| matches!(record, Record::Retired)), 1);
-    disk.retain_from(Sequence(5));
-    assert_eq!(held(&disk), (vec![5], 0));
-    disk.retain_from(Sequence(6));
-    assert_eq!(held(&disk), (vec![], 0));
+    let lacks_blocks = |faults: &[Fault]| {
+        let mut world = with_liars(4, &[(3, outvote_adversary::Behaviour::Honest)]);
+        commits(&mut world, 8);
+        converges(&mut world);
+        faults.iter().for_each(|fault| world.strike(fault));
+        if world.status(3).is_some() {
+            commits(&mut world, 1);
+            world.run_for(SECOND);
+        }
+        blocks(&world) < usize::try_from(status(&world, 0).committed.0).unwrap()
+    };
+    assert!(!lacks_blocks(&[]));
+    assert!(lacks_blocks(&Vec::from_iter((0..8).map(|number| Fault::Rot(id(3), number)))));
+    assert!(lacks_blocks(&[Fault::LoseWrite(id(3), None)]));
+    assert!(lacks_blocks(&[Fault::LoseWrite(id(3), Some(20_000))]));
+    assert!(lacks_blocks(&[Fault::LoseSuffix(id(3), 40)]));
 }
