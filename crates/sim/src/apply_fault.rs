@@ -91,9 +91,10 @@ impl World {
     }
 
     pub(crate) fn connect_all(&mut self) {
-        for a in self.quorum.members() {
-            for b in self.quorum.members().filter(|b| *b != a) {
-                self.feed(a, Event::Link { peer: b, up: true });
+        for at in self.addresses() {
+            let id = self.machines[at.index()].id;
+            for peer in self.quorum.members().filter(|peer| *peer != id) {
+                self.feed(at, Event::Link { peer, up: true });
             }
         }
     }

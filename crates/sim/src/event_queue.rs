@@ -114,6 +114,13 @@ impl EventQueue {
         }
     }
 
+    /// Whether anything will happen but replicas' timers.
+    pub(crate) fn has_work(&self) -> bool {
+        let is_timer =
+            |happening: &Happening| matches!(happening, Happening::Local { what: Local::Wake, .. });
+        !self.waiting.iter().flatten().all(is_timer)
+    }
+
     /// When the next thing happens.
     pub(crate) fn next_at(&self) -> Option<u64> {
         self.soon.last().map(|key| at_us(*key))

@@ -332,7 +332,7 @@ fn halt_or_repair(world: &mut World) -> Option<String> {
     None
 }
 
-fn describe(world: &World, what: &str) -> String {
+pub(crate) fn describe(world: &World, what: &str) -> String {
     let waiting = world.requests_waiting();
     let statuses: Vec<String> = (0..world.machines.len())
         .map(|index| {

@@ -1,10 +1,11 @@
 //! What one seed does to a cluster: sizes, tunables, the network's moods, and a list of faults.
 
 pub use crate::fault::{Fault, Step, Trap, lie};
+use crate::keys;
 use crate::random::Random;
 use outvote_adversary::Behaviour;
 use outvote_replica::Tunables;
-use outvote_types::{Mode, Parameters, ReplicaId};
+use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, Quorum, ReplicaId};
 
 /// The network's mood.
 #[derive(Clone, Copy, Debug)]
@@ -52,6 +53,8 @@ pub struct Plan {
     pub trust: Mode,
     /// Who lies, and how at first.
     pub liars: Vec<(ReplicaId, Behaviour)>,
+    /// Liars that run a second instance with their key. Faults strike only the first.
+    pub twins: Vec<ReplicaId>,
     /// What the members agree on.
     pub parameters: Parameters,
     /// Executed blocks between two flushes of the state, besides those at checkpoints; what came
@@ -132,6 +135,7 @@ impl Plan {
             replicas,
             trust: Mode::Byzantine,
             liars: Vec::new(),
+            twins: Vec::new(),
             parameters: Parameters { checkpoint_interval: 64, ..Parameters::default() },
             flush_blocks: u64::MAX,
             flush_lasts_blocks: 0,
@@ -304,6 +308,27 @@ impl Plan {
         self.faults.push((until, end));
     }
 
+    /// The members, with the keys of this seed.
+    pub(crate) fn committee(&self) -> (Committee, Quorum) {
+        let member = |index: u64| {
+            let consensus_key = keys::scheme(self.seed, index, self.real_signatures).public_key();
+            let link_key = keys::scheme(self.seed, index + 500, self.real_signatures).public_key();
+            Member { consensus_key, link_key }
+        };
+        let mut genesis_salt = [0; 32];
+        genesis_salt[..8].copy_from_slice(&self.seed.to_le_bytes());
+        let committee = Committee {
+            genesis_salt,
+            epoch: Epoch(0),
+            mode: self.trust,
+            demo: false,
+            parameters: self.parameters,
+            members: BoundedVec::truncated((0..self.replicas as u64).map(member).collect()),
+        };
+        let Ok(quorum) = committee.quorum() else { unreachable!("a plan has enough replicas") };
+        (committee, quorum)
+    }
+
     /// How many replicas may lie, or have lost what their disk had promised.
     pub(crate) const fn liars_max(&self) -> usize {
         match self.trust {
@@ -312,10 +337,10 @@ impl Plan {
         }
     }
 
-    /// Whether this replica lies.
+    /// Whether the machine at this address lies; beyond the members are second instances.
     #[must_use]
     pub fn lies(&self, replica: ReplicaId) -> bool {
-        self.liars.iter().any(|(liar, _)| *liar == replica)
+        replica.index() >= self.replicas || self.liars.iter().any(|(liar, _)| *liar == replica)
     }
 }
 

@@ -59,7 +59,7 @@ impl World {
         self.judge_words(at, &actions);
         let machine = &mut self.machines[at.index()];
         let actions = machine.adversary.act(now, actions);
-        machine.state = State::of(at, &status, machine.is_fetching());
+        machine.state = State::of(machine.id, &status, machine.is_fetching());
         self.checkers.on_step(at, &status, &sizes);
         self.carry_out(at, actions);
     }
@@ -185,21 +185,17 @@ impl World {
             self.checkers.on_checkpoint(from, &vote.body, durable);
         }
         let mixed = mix(frame);
-        match to {
-            Recipients::Myself => {}
-            Recipients::One(peer) => self.send_one(from, peer, frame, mixed),
-            Recipients::Others => {
-                for peer in self.quorum.members().filter(|peer| *peer != from) {
-                    self.send_one(from, peer, frame, mixed);
-                }
+        // Instances of one member have no link to each other, and both get what is sent to it.
+        let me = self.machines[from.index()].id;
+        for at in self.addresses() {
+            let peer = self.machines[at.index()].id;
+            if peer != me && (to == Recipients::Others || to == Recipients::One(peer)) {
+                self.send_one(from, at, frame, mixed);
             }
         }
     }
 
     fn send_one(&mut self, from: ReplicaId, to: ReplicaId, frame: &Arc<SharedFrame>, mixed: u64) {
-        if to.index() >= self.machines.len() || to == from {
-            return;
-        }
         self.frames += 1;
         match self.links.fate(&mut self.random, self.now_us, from, to, frame) {
             Fate::Held => self.held.push((from, to, Arc::clone(frame))),

@@ -101,7 +101,7 @@ impl World {
         for (request, to_all) in self.clients[client].act(self.now_us) {
             self.submit(&request, to_all);
         }
-        self.wake_client(client);
+        self.wake(client);
     }
 
     /// Sends a request to `f + 1` replicas, or to all.
@@ -132,7 +132,7 @@ impl World {
         let request = who.sign(nonce, payload);
         who.track(request.clone(), now_us);
         self.submit_to(&request, targets);
-        self.wake_client(client);
+        self.wake(client);
         request
     }
 }

@@ -13,7 +13,7 @@ use crate::session_client::SessionClient;
 use crate::trace::{Trace, mix};
 use outvote_ledger::HashMemo;
 use outvote_replica::{Action, Event, SharedFrame, Status};
-use outvote_types::{BoundedVec, Committee, Epoch, FromLedger, Member, Nonce, PublicKey, Quorum, ReplicaId};
+use outvote_types::{Committee, FromLedger, Nonce, PublicKey, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -27,7 +27,8 @@ pub struct World {
     pub quorum: Quorum,
     /// The time.
     pub now_us: u64,
-    /// The replicas.
+    /// The members in order, then the second instances of twins. A machine's address is its place
+    /// here, as a [`ReplicaId`]; links and rules go by addresses.
     pub machines: Vec<Machine>,
     /// The clients.
     pub clients: Vec<Client>,
@@ -56,7 +57,7 @@ pub struct World {
     /// Steps at which whoever takes them dies.
     pub(crate) traps: Vec<Trap>,
     pub(crate) random: Random,
-    agenda: EventQueue,
+    pub(crate) agenda: EventQueue,
     /// Where the next step's actions are put. Empty between two steps.
     pub(crate) spare: Vec<Action>,
     /// Whether a process was ever stopped: only then does anything wait at one.
@@ -75,12 +76,15 @@ impl World {
     /// The same; `prepare` changes each machine before it starts.
     #[must_use]
     pub fn prepared(plan: Plan, prepare: impl FnMut(&mut Machine)) -> Self {
-        let (committee, quorum) = committee_of(&plan);
+        let (committee, quorum) = plan.committee();
         let liars = plan.liars.iter().map(|(liar, _)| *liar).collect();
         let memo = HashMemo::shared();
+        let ids = quorum.members().chain(plan.twins.iter().copied());
         let mut machines: Vec<Machine> =
-            quorum.members().filter_map(|id| Machine::new(&plan, &committee, id, &memo)).collect();
-        assert_eq!(machines.len(), plan.replicas, "each replica has a machine");
+            ids.filter_map(|id| Machine::new(&plan, &committee, id, &memo)).collect();
+        assert_eq!(machines.len(), plan.replicas + plan.twins.len(), "each replica has a machine");
+        // Its clock is a little ahead, so the first blocks of two instances of a leader differ.
+        machines[plan.replicas..].iter_mut().for_each(|second| second.clock_us = 1);
         machines.iter_mut().for_each(prepare);
         let mut world = Self {
             checkers: Checkers::new(plan.trust, plan.replicas, committee.genesis_id(), liars, &plan.tunables),
@@ -143,10 +147,13 @@ impl World {
             self.coverage.begin(word);
             *self.faults.entry(word).or_default() += 1;
         }
-        for id in self.quorum.members() {
-            self.start(id);
-        }
+        self.addresses().for_each(|at| self.start(at));
         self.connect_all();
+    }
+
+    /// Those of all machines.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = ReplicaId> + use<> {
+        (0..self.machines.len() as u16).map(ReplicaId)
     }
 
     /// Adds a client that wants to submit so many requests.
@@ -204,7 +211,7 @@ impl World {
                 for accepted in self.clients[client].weigh(reply, bundle) {
                     self.checkers.on_accepted(&accepted);
                 }
-                self.wake_client(client);
+                self.wake(client);
             }
             Happening::ClientWake { client } => {
                 self.client_wakes[client] = None;
@@ -244,6 +251,7 @@ impl World {
         }
         // Nothing else is held on to: whoever hears a frame last takes what was read as it lies.
         let reminder = (kind == Some(Kind::Reminder)).then(|| Arc::clone(&frame));
+        let from = self.machines[from.index()].id;
         self.feed(to, Event::Shared { from, frame });
         if let Some(reminder) = reminder {
             self.judge_reminder(from, to, &reminder);
@@ -270,18 +278,13 @@ impl World {
     }
 
     /// Lets the client's timer ring when it wants to.
-    pub(crate) fn wake_client(&mut self, client: usize) {
+    pub fn wake(&mut self, client: usize) {
         let Some(at_us) = self.clients[client].wake_at() else { return };
         let at_us = at_us.max(self.now_us);
         if self.client_wakes[client].is_none_or(|scheduled| at_us < scheduled) {
             self.client_wakes[client] = Some(at_us);
             self.schedule(at_us, Happening::ClientWake { client });
         }
-    }
-
-    /// Lets a client look at what it wants now.
-    pub fn wake(&mut self, client: usize) {
-        self.wake_client(client);
     }
 
     /// Runs for so long.
@@ -329,6 +332,10 @@ impl World {
     /// Lifts all rules; what was held is delivered.
     pub fn lift_rules(&mut self) {
         self.links.rules.clear();
+        self.deliver_held();
+    }
+
+    pub(crate) fn deliver_held(&mut self) {
         for (from, to, frame) in std::mem::take(&mut self.held) {
             self.deliver(from, to, frame);
         }
@@ -381,24 +388,4 @@ impl World {
     pub fn correct(&self) -> impl Iterator<Item = usize> + '_ {
         (0..self.machines.len()).filter(|index| !self.plan.lies(ReplicaId(*index as u16)))
     }
-}
-
-pub(crate) fn committee_of(plan: &Plan) -> (Committee, Quorum) {
-    let member = |index: u64| {
-        let consensus_key = keys::scheme(plan.seed, index, plan.real_signatures).public_key();
-        let link_key = keys::scheme(plan.seed, index + 500, plan.real_signatures).public_key();
-        Member { consensus_key, link_key }
-    };
-    let mut genesis_salt = [0; 32];
-    genesis_salt[..8].copy_from_slice(&plan.seed.to_le_bytes());
-    let committee = Committee {
-        genesis_salt,
-        epoch: Epoch(0),
-        mode: plan.trust,
-        demo: false,
-        parameters: plan.parameters,
-        members: BoundedVec::truncated((0..plan.replicas as u64).map(member).collect()),
-    };
-    let Ok(quorum) = committee.quorum() else { unreachable!("a plan has enough replicas") };
-    (committee, quorum)
 }

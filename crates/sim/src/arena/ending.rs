@@ -1,7 +1,9 @@
 //! How a game ends: everything is mended, and work must be done.
 
 use super::Arena;
+use crate::outcome::describe;
 use crate::panics;
+use outvote_replica::Replica;
 use outvote_types::Sequence;
 
 /// How a game ended.
@@ -9,9 +11,11 @@ use outvote_types::Sequence;
 pub struct Ending {
     /// What is wrong, if anything: a checker's name, or `stall`, and in words.
     pub failure: Option<(String, String)>,
+    /// Blocks committed.
+    pub blocks: u64,
     /// Accusations by correct replicas.
     pub accusations: u64,
-    /// Frames delivered.
+    /// Frames sent.
     pub frames: u64,
     /// How long it took to mend, in the game.
     pub recovery_us: u64,
@@ -27,33 +31,47 @@ pub(crate) fn failure_of(play: impl FnOnce()) -> Option<(String, String)> {
 impl Arena<'_> {
     /// Nothing was found so far.
     pub(crate) fn is_sound(&self) -> bool {
-        self.checkers.found().is_empty()
+        self.world.checkers.found().is_empty()
     }
 
-    /// The end of a game that began to be mended at this time.
-    pub(crate) fn ending(&mut self, mended_us: u64, stalled: bool) -> Ending {
-        let failure = match self.checkers.found().first() {
+    /// Mends everything and lets `ask` hand in requests. They must be done within this time.
+    pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> Ending {
+        self.say("MENDED");
+        let (mended_us, height) = (self.world.now_us, self.height());
+        if self.is_sound() {
+            self.mend();
+            self.deliver_late();
+            self.world.connect_all();
+            ask(&mut self);
+            self.run_until(patience_us, |arena| arena.is_done(height));
+            self.pause(0);
+            self.world.judge_end();
+        }
+        let failure = match self.world.checkers.found().first() {
             Some(found) => Some((found.name.to_owned(), found.detail.clone())),
-            None => stalled.then(|| (String::from("stall"), self.in_words())),
+            None if self.is_done(height) => None,
+            None => Some((String::from("stall"), describe(&self.world, "work is left"))),
         };
+        let (blocks, world) = (self.height().0, self.world);
         Ending {
             failure,
-            accusations: self.accusations,
-            frames: self.frames,
-            recovery_us: self.now_us - mended_us,
-            text: self.text.take(),
+            blocks,
+            accusations: world.accused.iter().filter(|(by, ..)| !world.plan.lies(*by)).count() as u64,
+            frames: world.frames,
+            recovery_us: world.now_us - mended_us,
+            text: world.trace.finish().1,
         }
     }
 
     /// Whether all correct replicas have nothing left to do and stand at one height, which has
     /// grown.
-    pub(crate) fn is_done(&self, before: Sequence) -> bool {
-        let mut standing = self.correct().map(|seat| seat.replica.status());
+    fn is_done(&self, before: Sequence) -> bool {
+        let mut standing = self.correct().map(Replica::status);
         let Some(first) = standing.next() else { return false };
         let is_ahead = first.committed > before && first.pending == 0;
         is_ahead
             && standing.all(|status| status.pending == 0 && status.committed == first.committed)
             // Nor does anything wait with the next leader that only others see to.
-            && self.correct().all(|seat| seat.replica.sizes().rules.relayed_of_one == 0)
+            && self.correct().all(|replica| replica.sizes().rules.relayed_of_one == 0)
     }
 }

@@ -2,14 +2,16 @@
 //! by every thread.
 
 use crate::keys;
+use crate::plan::{Network, Plan};
 use outvote_crypto::{RequestChecker, Scheme, sign_body, sign_request};
-use outvote_replica::Tunables;
 use outvote_types::{
-    Blob, BoundedVec, Committee, Digest, Domain, Epoch, Member, Message, Mode, Nonce, Operation, Parameters,
-    Quorum, ReplicaId, Request, RequestBody, Suspect, TimeoutCertificate, Verified, View, encode,
+    Blob, BoundedVec, Committee, Domain, Message, Mode, Nonce, Operation, Quorum, ReplicaId, Request,
+    RequestBody, Suspect, TimeoutCertificate, Verified, View, encode,
 };
 use std::sync::Arc;
 
+/// How long a message takes.
+const HOP_US: u64 = 50;
 /// The number of the first client's key.
 const FIRST_CLIENT: u64 = 1_000;
 /// All games are played with the keys of this seed: nothing in them depends on which keys they are.
@@ -21,11 +23,10 @@ pub struct Kit {
     pub committee: Committee,
     /// Its arithmetic.
     pub quorum: Quorum,
-    /// Tuning, the same for all.
-    pub tunables: Tunables,
-    schemes: Vec<Arc<dyn Scheme>>,
+    /// What all games begin with.
+    pub plan: Plan,
     /// Per client, in the order of their nonces.
-    requests: Vec<Vec<(Verified<Request>, Digest)>>,
+    requests: Vec<Vec<Verified<Request>>>,
     domain: Domain,
 }
 
@@ -40,53 +41,46 @@ impl Kit {
         requests_each: u64,
         checkpoint_interval: u64,
     ) -> Result<Self, String> {
-        let schemes: Vec<Arc<dyn Scheme>> =
-            (0..replicas as u64).map(|actor| keys::scheme(KEY_SEED, actor, false)).collect();
-        let member = |scheme: &Arc<dyn Scheme>| {
-            let key = scheme.public_key();
-            Member { consensus_key: key, link_key: key }
+        Quorum::of(Mode::Byzantine, replicas).map_err(|error| error.to_string())?;
+        let plan = Plan {
+            network: Network { delay_min_us: HOP_US, delay_max_us: HOP_US, ..Network::calm() },
+            disk_us: 0,
+            execute_us: 0,
+            gives_up_blocks: false,
+            ..Plan::with_checkpoints(KEY_SEED, replicas, checkpoint_interval)
         };
-        let committee = Committee {
-            genesis_salt: [9; 32],
-            epoch: Epoch(0),
-            mode: Mode::Byzantine,
-            demo: false,
-            parameters: Parameters { checkpoint_interval, ..Parameters::default() },
-            members: BoundedVec::truncated(schemes.iter().map(member).collect()),
-        };
-        let quorum = committee.quorum().map_err(|error| error.to_string())?;
+        let (committee, quorum) = plan.committee();
         let clients = 0..clients as u64;
         let requests = clients.map(|client| requests(&committee, client, requests_each)).collect();
-        let tunables = Tunables { lease_slots: 16, ..Tunables::default() };
-        Ok(Self { quorum, tunables, schemes, requests, domain: committee.domain(), committee })
+        Ok(Self { quorum, plan, requests, domain: committee.domain(), committee })
     }
 
     /// A member's key.
     #[must_use]
     pub fn scheme(&self, id: ReplicaId) -> Arc<dyn Scheme> {
-        Arc::clone(&self.schemes[id.index()])
+        keys::scheme(KEY_SEED, u64::from(id.0), false)
     }
 
-    /// A client's request by its place in the client's own order, and its identity.
+    /// A client's request by its place in the client's own order.
     #[must_use]
-    pub fn request(&self, client: usize, place: u64) -> Option<&(Verified<Request>, Digest)> {
+    pub fn request(&self, client: usize, place: u64) -> Option<&Verified<Request>> {
         self.requests.get(client)?.get(usize::try_from(place).ok()?)
     }
 
     /// The certificate that ends `view`: a quorum's suspicions, as they would sign them.
     #[must_use]
-    pub fn timeout(&self, view: View) -> Arc<[u8]> {
+    pub fn timeout(&self, view: View) -> Vec<u8> {
         let signer = |replica: ReplicaId| {
             let suspect = Suspect { view, replica };
-            (replica, sign_body(&*self.schemes[replica.index()], &self.domain, suspect).signature)
+            (replica, sign_body(&*self.scheme(replica), &self.domain, suspect).signature)
         };
         let votes = self.quorum.members().take(self.quorum.quorum()).map(signer).collect();
         let timeout = TimeoutCertificate { view, votes: BoundedVec::truncated(votes) };
-        Arc::from(encode(&Message::Timeout(timeout)))
+        encode(&Message::Timeout(timeout))
     }
 }
 
-fn requests(committee: &Committee, client: u64, count: u64) -> Vec<(Verified<Request>, Digest)> {
+fn requests(committee: &Committee, client: u64, count: u64) -> Vec<Verified<Request>> {
     let scheme = keys::scheme(KEY_SEED, FIRST_CLIENT + client, false);
     let domain = Domain::clients(&committee.cluster_id());
     let signed = (1..=count).map(|nonce| {
@@ -96,6 +90,5 @@ fn requests(committee: &Committee, client: u64, count: u64) -> Vec<(Verified<Req
         sign_request(&*scheme, &domain, body)
     });
     let checker = RequestChecker::new(committee.clone(), Arc::clone(&scheme));
-    let checked = checker.check(signed.collect()).into_iter().filter_map(Result::ok);
-    checked.map(|request| (request.clone(), request.digest())).collect()
+    checker.check(signed.collect()).into_iter().filter_map(Result::ok).collect()
 }

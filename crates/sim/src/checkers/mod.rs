@@ -33,6 +33,7 @@ pub struct Violation {
 
 /// All checkers of one run.
 pub struct Checkers {
+    members: usize,
     liars: BTreeSet<ReplicaId>,
     now_us: u64,
     bounds: bounds::Bounds,
@@ -70,6 +71,7 @@ impl Checkers {
         let is_federated = trust == Mode::Federated;
         let survived = if is_federated { 0 } else { (n - 1) / 3 };
         Self {
+            members: n,
             bounds: bounds::Bounds::new(n, tunables),
             chain: chain::Chain::new((n, survived), liars.len(), genesis),
             is_federated,
@@ -130,8 +132,9 @@ impl Checkers {
         }
     }
 
+    /// Beyond the members are the second instances of twins.
     fn is_correct(&self, replica: ReplicaId) -> bool {
-        !self.liars.contains(&replica)
+        replica.index() < self.members && !self.liars.contains(&replica)
     }
 
     /// A client signed a request.
@@ -276,7 +279,7 @@ impl Checkers {
 
     /// A replica accuses another.
     pub fn on_accused(&mut self, by: ReplicaId, accused: ReplicaId, rule: &str) {
-        if self.is_correct(by) && self.is_correct(accused) {
+        if self.is_correct(by) && !self.liars.contains(&accused) {
             self.report("honest-accused", format!("{by} accuses {accused}, which is correct, of {rule}"));
         }
     }

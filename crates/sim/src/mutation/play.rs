@@ -1,6 +1,6 @@
 //! One game with mutators, as a seed says.
 
-use crate::arena::{Arena, Ending, Kinds, Kit, failure_of};
+use crate::arena::{Arena, Ending, Kit, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
 use outvote_adversary::mutator::{Habits, Mutator, Scope, Tally};
@@ -96,7 +96,7 @@ pub fn kit(replicas: usize, has_checkpoints: bool) -> Result<Kit, String> {
     let mut kit = Kit::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
     // N2: no time passes between the requests that an exile misses, and a leader that waited for
     // company would put them into one block.
-    kit.tunables.batch_growth = 1;
+    kit.plan.tunables.batch_growth = 1;
     Ok(kit)
 }
 
@@ -107,7 +107,7 @@ pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> Verdict {
     let failure = failure_of(|| {
         let mut arena = arena(kit, game, tally);
         if keep_text {
-            arena.text = Some(String::new());
+            arena.world.trace.keep_text();
         }
         let mut stage = Stage { arena, game, view: View(0), asked: 0 };
         let mut random = Random::new(game.seed ^ 0x726f_756e_6473);
@@ -132,14 +132,14 @@ pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> Verdict {
 
 fn arena<'k>(kit: &'k Kit, game: &Game, tally: &Tally) -> Arena<'k> {
     let mut arena = Arena::new(kit, &[], false, &game.liars);
-    for seat in arena.seats.iter_mut().filter(|seat| seat.lies) {
-        let seed = game.seed ^ u64::from(seat.id.0) << 48;
-        let scheme = kit.scheme(seat.id);
-        let adversary = Adversary::new(Behaviour::Honest, scheme, &kit.committee, seat.id, seed);
-        seat.adversary = adversary.ok().map(|mut adversary| {
+    for id in &game.liars {
+        let seed = game.seed ^ u64::from(id.0) << 48;
+        if let Ok(mut adversary) =
+            Adversary::new(Behaviour::Honest, kit.scheme(*id), &kit.committee, *id, seed)
+        {
             adversary.lie(Box::new(Mutator::new(game.habits, tally.clone())));
-            adversary
-        });
+            arena.world.machines[id.index()].adversary = adversary;
+        }
     }
     arena
 }
@@ -155,9 +155,8 @@ struct Stage<'k> {
 impl Stage<'_> {
     /// The others go on without this one, further than single blocks are asked for.
     fn banish(&mut self, exile: usize) {
-        let split: Vec<u8> = (0..self.arena.seats.len()).map(|seat| u8::from(seat == exile)).collect();
+        let split: Vec<u8> = (0..self.arena.seats()).map(|seat| u8::from(seat == exile)).collect();
         self.arena.divide(&split);
-        self.arena.start();
         for _ in 0..EXILE_REQUESTS {
             for seat in (0..split.len()).filter(|seat| *seat != exile) {
                 self.arena.ask(seat, self.asked as usize, 0);
@@ -165,20 +164,19 @@ impl Stage<'_> {
             self.asked += 1;
             self.arena.settle();
         }
-        self.arena.judge();
+        self.arena.pause(0);
     }
 
     fn round(&mut self, random: &mut Random) {
-        if !self.arena.checkers.found().is_empty() {
+        if !self.arena.is_sound() {
             return;
         }
         self.divide(random);
-        self.arena.start();
         if self.game.knows(random, 5, 200_000) {
             self.arena.deliver_late();
         }
         if self.game.knows(random, 6, 300_000) {
-            self.arena.connect();
+            self.arena.world.connect_all();
         }
         let moves = random.chance(500_000);
         let requests = random.between(1, 4);
@@ -194,28 +192,23 @@ impl Stage<'_> {
             let us = *random.pick(&[20_000, 300_000, 1_200_000]);
             self.arena.run_until(us, |_| false);
         }
-        self.arena.judge();
-        self.arena.now_us += 500;
+        self.arena.pause(500);
     }
 
     fn divide(&mut self, random: &mut Random) {
-        let seats = self.arena.seats.len();
+        let seats = self.arena.seats();
         let is_whole = !self.game.knows(random, 0, 600_000);
         let split: Vec<u8> = (0..seats).map(|_| u8::from(!is_whole && random.chance(250_000))).collect();
         self.arena.divide(&split);
         while self.game.knows(random, 1, 400_000) {
             self.arena.deafen(random.below(seats as u64) as usize, random.below(seats as u64) as usize);
         }
-        let lost = if self.game.knows(random, 2, 300_000) {
-            Kinds::of(&[*random.pick(&LOSABLE)])
-        } else {
-            Kinds::default()
-        };
-        let scarce = self.game.knows(random, 3, 300_000).then(|| {
-            let kind = *random.pick(&LOSABLE);
-            (Kinds::of(&[kind]), random.below(1 << seats) as u32)
-        });
-        self.arena.lose(lost, scarce);
+        if self.game.knows(random, 2, 300_000) {
+            self.arena.restrict(*random.pick(&LOSABLE), 0);
+        }
+        if self.game.knows(random, 3, 300_000) {
+            self.arena.restrict(*random.pick(&LOSABLE), random.below(1 << seats) as u32);
+        }
     }
 
     /// A new client's request becomes known to one replica or to several.
@@ -223,8 +216,8 @@ impl Stage<'_> {
         if self.asked + 1 >= CLIENTS {
             return;
         }
-        let ears = random.number() | 1 << random.below(self.arena.seats.len() as u64);
-        for seat in (0..self.arena.seats.len()).filter(|seat| ears >> seat & 1 == 1) {
+        let ears = random.number() | 1 << random.below(self.arena.seats() as u64);
+        for seat in (0..self.arena.seats()).filter(|seat| ears >> seat & 1 == 1) {
             self.arena.ask(seat, self.asked as usize, 0);
         }
         self.asked += 1;
@@ -247,27 +240,13 @@ impl Stage<'_> {
         self.arena.enter(self.view, ears);
     }
 
-    fn end(mut self, verdict: &mut Verdict) {
-        self.arena.say("MENDED");
-        let mended_us = self.arena.now_us;
-        let stalled = self.arena.is_sound() && !self.recovers();
-        verdict.blocks = self.arena.height().0;
-        verdict.end = self.arena.ending(mended_us, stalled);
-    }
-
-    fn recovers(&mut self) -> bool {
-        let height = self.arena.height();
-        self.arena.mend();
-        self.arena.deliver_late();
-        self.arena.connect();
+    fn end(self, verdict: &mut Verdict) {
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        for seat in 0..self.arena.seats.len() {
-            for client in (0..self.asked).chain([CLIENTS - 1]) {
-                self.arena.ask(seat, client as usize, 0);
+        verdict.end = self.arena.end(PATIENCE_US, |arena| {
+            for seat in 0..arena.seats() {
+                (0..self.asked).chain([CLIENTS - 1]).for_each(|client| arena.ask(seat, client as usize, 0));
             }
-        }
-        self.arena.run_until(PATIENCE_US, |arena| arena.is_done(height));
-        self.arena.judge();
-        self.arena.is_sound() && self.arena.is_done(height)
+        });
+        verdict.blocks = verdict.end.blocks;
     }
 }

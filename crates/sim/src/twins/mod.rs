@@ -5,8 +5,7 @@
 //! round, who leads and who hears whom. Short ones are played completely, one for each class of
 //! those that differ only in names ([`Orbits`]); longer and less regular ones are drawn by seeds
 //! ([`sample`]). All of them are played on the [`crate::arena`] by [`play()`], on several threads
-//! by [`campaign()`]; [`whole`] plays a few on the whole [`crate::World`], with disks, execution
-//! and delays.
+//! by [`campaign()`]; [`whole`] plays a few in which time passes, and views end by themselves.
 //!
 //! Leaders follow from views (Q6), so a scenario chooses them by choosing views: a round begins
 //! with a certificate that a quorum has given up the view before the next one of the wanted leader.

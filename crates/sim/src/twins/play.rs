@@ -1,7 +1,7 @@
 //! Plays one scenario.
 
 use super::scenario::{Lead, Round, Scenario};
-use crate::arena::{Arena, Ending, Kinds, Kit, failure_of};
+use crate::arena::{Arena, Ending, Kit, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
 use outvote_types::{ReplicaId, View};
@@ -63,7 +63,7 @@ impl<'k> Game<'k> {
     fn new(kit: &'k Kit, scenario: &'k Scenario, keep_text: bool) -> Self {
         let mut arena = Arena::new(kit, &scenario.twins, scenario.fenced, &BTreeSet::new());
         if keep_text {
-            arena.text = Some(String::new());
+            arena.world.trace.keep_text();
         }
         let mut order = scenario.order.map(Random::new);
         if let Some(order) = &mut order {
@@ -77,7 +77,7 @@ impl<'k> Game<'k> {
     fn play(&mut self) {
         for (place, round) in self.scenario.rounds.iter().take(ROUNDS_MAX).enumerate() {
             self.round(place, round);
-            if !self.arena.checkers.found().is_empty() {
+            if !self.arena.is_sound() {
                 return;
             }
         }
@@ -100,14 +100,17 @@ impl<'k> Game<'k> {
             arena.deafen(usize::from(*from), usize::from(*to));
         }
         // Views end when the scenario says so, and only then.
-        let views = Kinds::of(&[Kind::Suspect, Kind::Timeout]);
-        let commits = if round.no_commits { Kinds::of(&[Kind::Commit]) } else { Kinds::default() };
-        let scarce = round.prepares_to.map(|ears| (Kinds::of(&[Kind::Prepare]), ears));
-        arena.lose(views.and(commits), scarce);
+        arena.restrict(Kind::Suspect, 0);
+        arena.restrict(Kind::Timeout, 0);
+        if round.no_commits {
+            arena.restrict(Kind::Commit, 0);
+        }
+        if let Some(ears) = round.prepares_to {
+            arena.restrict(Kind::Prepare, ears);
+        }
         if self.order.as_mut().is_some_and(|order| order.chance(300_000)) {
             arena.deliver_late();
         }
-        self.arena.start();
         let view = self.next_view(place, round.lead);
         let leader = self.arena.kit.quorum.leader(view);
         self.ask_leaders(leader);
@@ -121,49 +124,31 @@ impl<'k> Game<'k> {
             // N2: with slots in flight a batch lingers, and so needs time.
             self.arena.run_until(LINGER_US, |_| false);
         }
-        self.arena.judge();
-        self.arena.now_us += PAUSE_US;
+        self.arena.pause(PAUSE_US);
     }
 
     /// Each instance of the leader gets work of its own, so that two of them propose two different
     /// blocks.
     fn ask_leaders(&mut self, leader: ReplicaId) {
-        for seat in 0..self.arena.seats.len() {
-            if self.arena.seats[seat].id == leader {
+        for seat in 0..self.arena.seats() {
+            if self.arena.world.machines[seat].id == leader {
                 self.arena.ask(seat, seat, self.asked[seat]);
                 self.asked[seat] += 1;
             }
         }
     }
 
-    fn end(mut self, verdict: &mut Verdict) {
-        verdict.committed = self.arena.height().0;
-        verdict.views = self.view.0;
-        self.arena.say("MENDED");
-        let mended_us = self.arena.now_us;
-        let stalled = self.arena.is_sound() && !self.recovers();
-        verdict.end = self.arena.ending(mended_us, stalled);
-    }
-
     /// Both instances go on: together they are one liar, which is not too many.
-    fn recovers(&mut self) -> bool {
-        let arena = &mut self.arena;
-        let height = arena.height();
-        arena.mend();
-        if self.scenario.order.is_some() {
-            arena.deliver_late();
-        }
-        arena.connect();
+    fn end(self, verdict: &mut Verdict) {
+        (verdict.committed, verdict.views) = (self.arena.height().0, self.view.0);
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        let client = arena.seats.len();
-        for seat in 0..arena.seats.len() {
-            for (asker, count) in self.asked.iter().enumerate() {
-                (0..*count).for_each(|place| arena.ask(seat, asker, place));
+        verdict.end = self.arena.end(PATIENCE_US, |arena| {
+            for seat in 0..arena.seats() {
+                for (asker, count) in self.asked.iter().enumerate() {
+                    (0..*count).for_each(|place| arena.ask(seat, asker, place));
+                }
+                arena.ask(seat, arena.seats(), 0);
             }
-            arena.ask(seat, client, 0);
-        }
-        arena.run_until(PATIENCE_US, |arena| arena.is_done(height));
-        arena.judge();
-        arena.is_done(height)
+        });
     }
 }
