@@ -1,7 +1,7 @@
 //! `cargo xtask faults`: the table of faults, who plays each, and what came of it when it last ran.
 
 use crate::fault_book::{Fault, Faults, Player, Players, State};
-use crate::results::{Results, Verdict};
+use crate::results::{Results, TestResult};
 use std::io::{self, Write};
 
 /// Which rows are shown.
@@ -83,13 +83,13 @@ fn print_row(row: &Fault, tests: &[Player], results: &Results, out: &mut impl Wr
 /// skipped.
 fn last_result(row: &Fault, tests: &[Player], results: &Results) -> Option<&'static str> {
     let nights = results.nights.get(&row.number).into_iter().flatten().map(|night| night.verdict);
-    let known: Vec<Verdict> =
+    let known: Vec<TestResult> =
         tests.iter().filter_map(|test| results.of(test)).map(|(verdict, _)| verdict).chain(nights).collect();
-    if known.contains(&Verdict::Failed) {
-        return Some(Verdict::Failed.word());
+    if known.contains(&TestResult::Failed) {
+        return Some(TestResult::Failed.word());
     }
-    if known.contains(&Verdict::Passed) {
-        return Some(Verdict::Passed.word());
+    if known.contains(&TestResult::Passed) {
+        return Some(TestResult::Passed.word());
     }
     match known.first() {
         Some(verdict) => Some(verdict.word()),
@@ -103,7 +103,7 @@ fn sums(book: &Faults, players: &Players, results: &Results) -> String {
         |is_counted: fn(&State) -> bool| book.rows.iter().filter(|row| is_counted(&row.state)).count();
     let failed = book.rows.iter().filter(|row| {
         let tests = players.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
-        last_result(row, tests, results) == Some(Verdict::Failed.word())
+        last_result(row, tests, results) == Some(TestResult::Failed.word())
     });
     format!(
         "{} rows: {} tested, {} tested in part, {} open, {} later, {} by design; {} failed when they last ran",

@@ -51,7 +51,7 @@ pub use nightly::judges_coverage;
 pub use programs::{Program, programs_in};
 pub use quick::folders_of;
 pub use report::{Report, Sums};
-pub use results::{Dated, Night, Outcome, Results, Verdict, libtest_results, page_results, spec_results};
+pub use results::{Dated, Night, Outcome, Results, TestResult, libtest_results, page_results, spec_results};
 pub use rule_book::{Book, Citations, cited_in, coverage, read_book, unknown};
 pub use rust_source::{Function, Line, functions, lines};
 pub use scenario_book::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};

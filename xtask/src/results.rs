@@ -19,7 +19,7 @@ const VALUE_OPENS: &str = "${";
 
 /// What became of a test, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verdict {
+pub enum TestResult {
     /// It failed.
     Failed,
     /// It was not run, or found that this host cannot do what it needs.
@@ -28,7 +28,7 @@ pub enum Verdict {
     Passed,
 }
 
-impl Verdict {
+impl TestResult {
     /// Its word in files and tables.
     #[must_use]
     pub const fn word(self) -> &'static str {
@@ -52,7 +52,7 @@ pub struct Outcome {
     /// The test's name as the runner prints it.
     pub name: String,
     /// What became of it.
-    pub verdict: Verdict,
+    pub verdict: TestResult,
 }
 
 /// What became of tests that ran together, and when.
@@ -74,7 +74,7 @@ pub struct Night {
     /// What was run.
     pub test: String,
     /// What became of it.
-    pub verdict: Verdict,
+    pub verdict: TestResult,
     /// The figure or the reason, in the command's words.
     pub detail: String,
 }
@@ -114,7 +114,7 @@ impl Results {
                 Some(Outcome {
                     target: test["target"].as_str()?.to_owned(),
                     name: test["name"].as_str()?.to_owned(),
-                    verdict: Verdict::of(test["verdict"].as_str()?)?,
+                    verdict: TestResult::of(test["verdict"].as_str()?)?,
                 })
             });
             let dated = Dated {
@@ -133,7 +133,7 @@ impl Results {
         let Ok(value) = serde_json::from_str::<Value>(text) else { return };
         let rows = value["rows"].as_object().into_iter().flatten();
         for (row, found) in rows {
-            let Some(verdict) = found["result"].as_str().and_then(Verdict::of) else { continue };
+            let Some(verdict) = found["result"].as_str().and_then(TestResult::of) else { continue };
             let test = found["test"].as_str().or(value["command"].as_str()).unwrap_or_default();
             self.nights.entry(with_prefix(row)).or_default().push(Night {
                 date: text_of(found.get("date").unwrap_or(&value["date"])),
@@ -147,7 +147,7 @@ impl Results {
     /// What became of a test when it last ran: the worst of all that bear its name, and the day and
     /// commit.
     #[must_use]
-    pub fn of(&self, player: &Player) -> Option<(Verdict, &Dated)> {
+    pub fn of(&self, player: &Player) -> Option<(TestResult, &Dated)> {
         let found = self.parts.values().flat_map(|dated| {
             dated.tests.iter().filter(|test| is_same(player, test)).map(move |test| (test.verdict, dated))
         });
@@ -267,9 +267,9 @@ pub fn libtest_results(stdout: &str, stderr: &str) -> Vec<Outcome> {
             line.strip_prefix("test ").and_then(|rest| rest.rsplit_once(" ... "))
         {
             let verdict = match words.split(',').next() {
-                Some("ok") => Verdict::Passed,
-                Some("FAILED") => Verdict::Failed,
-                Some("ignored") => Verdict::Skipped,
+                Some("ok") => TestResult::Passed,
+                Some("FAILED") => TestResult::Failed,
+                Some("ignored") => TestResult::Skipped,
                 _ => continue,
             };
             let name = name.strip_suffix(" - should panic").unwrap_or(name).to_owned();
@@ -299,9 +299,10 @@ fn target_of(line: &str) -> Option<&str> {
 pub fn spec_results(stdout: &str) -> Vec<Outcome> {
     let read = |line: &str| {
         let line = line.trim_start();
-        let (verdict, rest) = [("✔ ", Verdict::Passed), ("✖ ", Verdict::Failed), ("﹣ ", Verdict::Skipped)]
-            .into_iter()
-            .find_map(|(sign, verdict)| Some((verdict, line.strip_prefix(sign)?)))?;
+        let (verdict, rest) =
+            [("✔ ", TestResult::Passed), ("✖ ", TestResult::Failed), ("﹣ ", TestResult::Skipped)]
+                .into_iter()
+                .find_map(|(sign, verdict)| Some((verdict, line.strip_prefix(sign)?)))?;
         let (name, _) = rest.rsplit_once(" (")?;
         Some(Outcome { target: String::new(), name: name.to_owned(), verdict })
     };
@@ -328,9 +329,9 @@ fn suites(value: &Value, found: &mut Vec<Outcome>) {
             let is_skipped = statuses.clone().count() > 0
                 && statuses.into_iter().all(|test| test["status"].as_str() == Some("skipped"));
             let verdict = match (is_skipped, spec["ok"].as_bool()) {
-                (true, _) => Verdict::Skipped,
-                (false, Some(true)) => Verdict::Passed,
-                (false, _) => Verdict::Failed,
+                (true, _) => TestResult::Skipped,
+                (false, Some(true)) => TestResult::Passed,
+                (false, _) => TestResult::Failed,
             };
             found.push(Outcome { target: text_of(&spec["file"]), name: text_of(&spec["title"]), verdict });
         }

@@ -3,7 +3,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_torture::{Answer, Call, Entry, Nemesis, Played, Round, RoundError, Verdict, all_nemeses, play};
+use outvote_torture::{
+    Answer, Call, HistoryOperation, Nemesis, Played, Round, RoundError, RoundResult, all_nemeses, play,
+};
 use outvote_types::Mode;
 use std::fs;
 use std::path::Path;
@@ -30,7 +32,7 @@ async fn a_cluster_that_is_killed_whole_again_and_again_loses_nothing_that_was_a
     let _turn = TURN.lock().await;
     let folder = tempfile::tempdir().unwrap();
     let outcome = play(&kill_all(), 4, 1, Path::new(PROGRAM), folder.path().join("net")).await;
-    assert!(matches!(outcome.verdict, Verdict::Passed), "{}", outcome.in_words());
+    assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.in_words());
     assert!(outcome.operations > 100, "{}", outcome.in_words());
 }
 
@@ -43,7 +45,7 @@ async fn replicas_that_trust_each_other_lose_nothing_either_whoever_is_killed_or
         let mut nemesis = named(name);
         nemesis.setting.mode = Mode::Federated;
         let outcome = play(&nemesis, n, 1, Path::new(PROGRAM), folder.path().join("net")).await;
-        assert!(matches!(outcome.verdict, Verdict::Passed), "{}", outcome.in_words());
+        assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.in_words());
         assert!(outcome.operations > 100, "{}", outcome.in_words());
     }
 }
@@ -59,7 +61,8 @@ fn hears_a_lie(round: &mut Round) -> Played<'_> {
         if held <= 0.0 || counted < held {
             return Err(RoundError::failed(format!("{counted} of {held} MiB count when they are gone")));
         }
-        let read = Entry { client: 99, key: u64::MAX, call: Call::Get, invoked: 0, returned: None };
+        let read =
+            HistoryOperation { client: 99, key: u64::MAX, call: Call::Get, invoked: 0, returned: None };
         let number = round.record.invoked(read);
         round.record.returned(number, Instant::now(), Answer::Value(Some(7)));
         Err(RoundError::Skipped("way to go on".into()))
@@ -72,7 +75,7 @@ async fn a_round_that_ends_early_is_judged_by_what_was_heard_until_then() {
     let folder = tempfile::tempdir().unwrap();
     let nemesis = Nemesis { name: "hears-a-lie", play: hears_a_lie, ..kill_all() };
     let outcome = play(&nemesis, 4, 2, Path::new(PROGRAM), folder.path().join("net")).await;
-    let Verdict::Failed(problems) = &outcome.verdict else { panic!("{}", outcome.in_words()) };
+    let RoundResult::Failed(problems) = &outcome.verdict else { panic!("{}", outcome.in_words()) };
     let has = |words: &str| problems[0].contains(words);
     assert!(has("no order explains") && has("host has no way to go on"), "{problems:?}");
 }

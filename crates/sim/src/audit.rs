@@ -56,12 +56,12 @@ pub enum Proof {
 }
 
 /// Compared field by field: the ordering of ranks is part of what is judged.
-type Place = (View, Sequence);
+type RankFields = (View, Sequence);
 
 struct Audit<'a> {
     keyring: &'a Keyring,
     scheme: &'a dyn Scheme,
-    votes: BTreeMap<(ReplicaId, Phase, Place), (Digest, Signature)>,
+    votes: BTreeMap<(ReplicaId, Phase, RankFields), (Digest, Signature)>,
     /// The highest COMMIT of each member in each view.
     commits: BTreeMap<ReplicaId, BTreeMap<View, Signed<Vote>>>,
     openings: BTreeMap<View, Signed<NewViewBody>>,
@@ -142,7 +142,7 @@ impl Audit<'_> {
     }
 
     fn read_head(&mut self, head: &Signed<ViewChangeHead>) {
-        let claimed: Place = (head.body.rank.view, head.body.rank.sequence);
+        let claimed: RankFields = (head.body.rank.view, head.body.rank.sequence);
         let below = self.commits.get(&head.body.replica).and_then(|of_view| {
             let (_, commit) = of_view.range(..head.body.view).next_back()?;
             ((commit.body.view, commit.body.sequence) > claimed).then(|| commit.clone())

@@ -75,14 +75,14 @@ impl Scheme for TagScheme {
 const TOGETHER_MAX: usize = 8;
 
 /// By key, bytes and signature of all that were judged together.
-type Verdicts = BTreeMap<Vec<(PublicKey, [u8; 65], [u8; 64])>, Vec<bool>>;
+type SignatureCache = BTreeMap<Vec<(PublicKey, [u8; 65], [u8; 64])>, Vec<bool>>;
 
 thread_local! {
     /// What became of signatures. A vote goes to all other replicas, and the arithmetic was two
     /// thirds of a seed with real signatures, which took six times as long as others. Several are
     /// judged by one equation, whose verdict must not depend on the company: in another company
     /// they are judged anew.
-    static VERDICTS: RefCell<Verdicts> = const { RefCell::new(Verdicts::new()) };
+    static VERDICTS: RefCell<SignatureCache> = const { RefCell::new(SignatureCache::new()) };
 }
 
 /// Ed25519 as shipped.

@@ -66,8 +66,11 @@ pub mod campaign;
 
 pub use campaign::{Options, Report, campaign};
 pub use checkers::Violation;
-pub use network::{Kind, Verdict};
+pub use network::{Kind, RuleEffect};
 pub use outcome::{Mode, Outcome, Run, replay, run, run_plan};
 pub use plan::{Fault, Network, Plan, Step, Trap};
 pub use shrink::{Reduction, shrink};
 pub use world::World;
+// The name that released programs know.
+#[doc(hidden)]
+pub use RuleEffect as Verdict;

@@ -113,7 +113,7 @@ impl Kind {
 
 /// What a rule does with the messages that it fits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RuleEffect {
     /// They are lost.
     Drop,
     /// They wait until the rule is lifted.
@@ -121,6 +121,10 @@ pub enum Verdict {
     /// The first copy of each is lost, later ones pass.
     DropFirst,
 }
+
+// The name that released programs know.
+#[doc(hidden)]
+pub use RuleEffect as Verdict;
 
 /// A rule for some messages.
 #[derive(Clone, Copy, Debug)]
@@ -132,7 +136,7 @@ pub struct Rule {
     /// Only of this kind.
     pub kind: Option<Kind>,
     /// What becomes of them.
-    pub verdict: Verdict,
+    pub verdict: RuleEffect,
 }
 
 impl Rule {
@@ -152,7 +156,7 @@ pub struct Links {
     last: Vec<Vec<u64>>,
     /// The rules of a scenario.
     pub rules: Vec<Rule>,
-    /// What was lost once already, for [`Verdict::DropFirst`].
+    /// What was lost once already, for [`RuleEffect::DropFirst`].
     seen: BTreeSet<(ReplicaId, ReplicaId, Digest)>,
     /// Messages lost to mood or cuts.
     pub lost: u64,
@@ -274,12 +278,12 @@ impl Links {
     ) -> Fate {
         if let Some(rule) = self.rules.iter().find(|rule| rule.fits(from, to, frame)) {
             match rule.verdict {
-                Verdict::Drop => return Fate::Arrives([None, None]),
-                Verdict::Hold => return Fate::Held,
-                Verdict::DropFirst if self.seen.insert((from, to, Digest::of(frame))) => {
+                RuleEffect::Drop => return Fate::Arrives([None, None]),
+                RuleEffect::Hold => return Fate::Held,
+                RuleEffect::DropFirst if self.seen.insert((from, to, Digest::of(frame))) => {
                     return Fate::Arrives([None, None]);
                 }
-                Verdict::DropFirst => {}
+                RuleEffect::DropFirst => {}
             }
         }
         if self.is_silent || self.cuts.contains(&(from, to)) || random.chance(self.mood.loss) {

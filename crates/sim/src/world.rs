@@ -6,7 +6,7 @@ use crate::coverage::Coverage;
 use crate::event_queue::{EventQueue, Happening, Local};
 use crate::keys;
 use crate::machine::Machine;
-use crate::network::{Kind, Links, Rule, Verdict};
+use crate::network::{Kind, Links, Rule, RuleEffect};
 use crate::plan::{Plan, START_US, Trap, lie};
 use crate::random::Random;
 use crate::session_client::SessionClient;
@@ -324,7 +324,7 @@ impl World {
     }
 
     /// Adds a rule for messages.
-    pub fn rule(&mut self, from: Option<usize>, to: Option<usize>, kind: Option<Kind>, verdict: Verdict) {
+    pub fn rule(&mut self, from: Option<usize>, to: Option<usize>, kind: Option<Kind>, verdict: RuleEffect) {
         let name = |index: usize| ReplicaId(index as u16);
         self.links.rules.push(Rule { from: from.map(name), to: to.map(name), kind, verdict });
     }

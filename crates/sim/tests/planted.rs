@@ -10,7 +10,7 @@ mod stage;
 use outvote_adversary::{Behaviour, Liar, Toolkit};
 use outvote_replica::{Action, Recipients};
 use outvote_sim::twins::whole::{play, scenarios};
-use outvote_sim::{Fault, Kind, Mode, Plan, Run, Verdict, World};
+use outvote_sim::{Fault, Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 use outvote_types::planted::{Bug, plant};
 use outvote_types::{Blob, BoundedVec, Data, Digest, Instant, Message, Vote, decode, encode};
@@ -74,7 +74,7 @@ fn a_vote_for_a_block_of_an_earlier_view_is_caught() {
 /// The first copy of every VIEWCHANGE is lost.
 fn the_first_view_changes_are_lost() -> Option<String> {
     let mut world = cluster(4);
-    world.rule(None, None, Some(Kind::ViewChange), Verdict::DropFirst);
+    world.rule(None, None, Some(Kind::ViewChange), RuleEffect::DropFirst);
     crash(&mut world, 0);
     verdict(&mut world, 3, 60 * SECOND)
 }
@@ -87,8 +87,8 @@ fn a_view_change_sent_once_is_caught() {
 /// The first copy of every vote is lost.
 fn the_first_votes_are_lost() -> Option<String> {
     let mut world = cluster(4);
-    world.rule(None, None, Some(Kind::Prepare), Verdict::DropFirst);
-    world.rule(None, None, Some(Kind::Commit), Verdict::DropFirst);
+    world.rule(None, None, Some(Kind::Prepare), RuleEffect::DropFirst);
+    world.rule(None, None, Some(Kind::Commit), RuleEffect::DropFirst);
     verdict(&mut world, 3, 60 * SECOND)
 }
 
@@ -224,7 +224,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
     }
     // For a while only the liar is heard.
     for from in [1, 2] {
-        world.rule(Some(from), Some(3), Some(Kind::Data), Verdict::Drop);
+        world.rule(Some(from), Some(3), Some(Kind::Data), RuleEffect::Drop);
     }
     world.links.mend();
     world.run_for(5 * SECOND);

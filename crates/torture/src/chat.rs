@@ -2,7 +2,7 @@
 
 use crate::chat_oracle::{Heard, Posted, Removal, Shown, text_of, wrong_in};
 use crate::error::RoundError;
-use crate::history::{Answer, Call, Entry};
+use crate::history::{Answer, Call, HistoryOperation};
 use crate::load::{Clients, LoadPlan, connected};
 use crate::record::{Record, Recorded};
 use outvote_bench::cluster::Cluster;
@@ -153,8 +153,13 @@ impl Person {
     async fn post(&self, number: u64, intended: Instant) -> Result<(), RoundError> {
         let room = if number.is_multiple_of(2) { LOBBY } else { CLUB };
         let call = Call::Put(number);
-        let entry =
-            Entry { client: self.number, key: u64::from(self.number), call, invoked: 0, returned: None };
+        let entry = HistoryOperation {
+            client: self.number,
+            key: u64::from(self.number),
+            call,
+            invoked: 0,
+            returned: None,
+        };
         let recorded = self.record.invoked(entry);
         let invoked = self.record.now();
         let at = {

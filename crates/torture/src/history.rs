@@ -35,7 +35,7 @@ pub enum Answer {
 
 /// One operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct HistoryOperation {
     /// Of which client.
     pub client: u32,
     /// On which key.
@@ -49,7 +49,7 @@ pub struct Entry {
     pub returned: Option<(u64, Answer)>,
 }
 
-impl fmt::Display for Entry {
+impl fmt::Display for HistoryOperation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ms = |ns: u64| ns as f64 / 1e6;
         write!(f, "client {} key {} {:?} at {:.3} ms", self.client, self.key, self.call, ms(self.invoked))?;

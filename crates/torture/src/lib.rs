@@ -25,12 +25,12 @@ mod report;
 
 pub use chat_oracle::{Heard, Posted, Removal, Shown, text_of, wrong_in};
 pub use error::RoundError;
-pub use history::{Answer, Call, Entry};
+pub use history::{Answer, Call, HistoryOperation};
 pub use host::{NAMESPACE_VARIABLE, Need, clock_library, is_apart};
 pub use linearizability::{Anomaly, anomalies};
 pub use load::{Load, LoadPlan};
 pub use nemeses::all as all_nemeses;
-pub use play::{Outcome, Verdict, judged, play};
+pub use play::{Outcome, RoundResult, judged, play};
 pub use record::{CertifiedRead, Record, Recorded};
 pub use report::{rows_of, write as write_results};
 pub use round::{Nemesis, Played, Round, Setting};

@@ -4,7 +4,7 @@
 //! is linearizable exactly if each of its keys is (P-compositionality). An operation of unknown
 //! outcome may take its place at any time after it was asked, or never.
 
-use crate::history::{Answer, Call, Entry};
+use crate::history::{Answer, Call, HistoryOperation};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
@@ -20,7 +20,7 @@ pub enum Anomaly {
         /// Which key.
         key: u64,
         /// What happened to it around the first answer that no order explains.
-        around: Vec<Entry>,
+        around: Vec<HistoryOperation>,
     },
     /// The search was given up.
     Undecided {
@@ -47,8 +47,8 @@ impl fmt::Display for Anomaly {
 
 /// Every key whose answers no order explains.
 #[must_use]
-pub fn anomalies(history: &[Entry]) -> Vec<Anomaly> {
-    let mut keys: BTreeMap<u64, Vec<Entry>> = BTreeMap::new();
+pub fn anomalies(history: &[HistoryOperation]) -> Vec<Anomaly> {
+    let mut keys: BTreeMap<u64, Vec<HistoryOperation>> = BTreeMap::new();
     for entry in history {
         // What a read of unknown outcome would have said proves nothing.
         if !(entry.call == Call::Get && entry.returned.is_none()) {
@@ -86,7 +86,7 @@ const EDGE: usize = 0;
 
 struct Search {
     key: u64,
-    entries: Vec<Entry>,
+    entries: Vec<HistoryOperation>,
     nodes: Vec<Node>,
     /// Which operations have their place, a bit each.
     placed: Vec<u64>,
@@ -96,7 +96,7 @@ struct Search {
 }
 
 impl Search {
-    fn new(key: u64, entries: Vec<Entry>) -> Self {
+    fn new(key: u64, entries: Vec<HistoryOperation>) -> Self {
         // At the same instant calls come first: what may have overlapped is taken as overlapping.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (operation, entry) in entries.iter().enumerate() {
@@ -214,7 +214,8 @@ impl Search {
         let (from, to) = (culprit.invoked, culprit.returned.map_or(u64::MAX, |(at, _)| at));
         let mut around = self.entries.clone();
         around.sort_by_key(|entry| entry.invoked);
-        let overlaps = |entry: &Entry| entry.invoked <= to && entry.returned.is_none_or(|(at, _)| at >= from);
+        let overlaps =
+            |entry: &HistoryOperation| entry.invoked <= to && entry.returned.is_none_or(|(at, _)| at >= from);
         let first = around.iter().position(overlaps).unwrap_or(0).saturating_sub(SHOWN / 3);
         around.retain(|entry| entry.invoked <= to);
         around.drain(..first.min(around.len()));

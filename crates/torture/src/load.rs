@@ -5,7 +5,7 @@
 //! asked for until it is known or the load is given up.
 
 use crate::error::RoundError;
-use crate::history::{Answer, Call, Entry};
+use crate::history::{Answer, Call, HistoryOperation};
 use crate::record::{CertifiedRead, Record};
 use outvote_bench::load::{connect, loops, open_sessions, outcome};
 use outvote_chaos::Random;
@@ -150,7 +150,7 @@ impl Worker {
         let is_count = self.turns.is_multiple_of(COUNTS_EVERY);
         self.turns += 1;
         let (key, call) = if is_count { self.count() } else { self.next() };
-        let entry = Entry { client: self.number, key, call, invoked: 0, returned: None };
+        let entry = HistoryOperation { client: self.number, key, call, invoked: 0, returned: None };
         let number = self.record.invoked(entry);
         let submission = self.client.start(vec![operation(key, call)]);
         let flight = Flight {

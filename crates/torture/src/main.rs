@@ -3,7 +3,9 @@
 use clap::Parser;
 use outvote_bench::cluster::told_to_end;
 use outvote_bench::document::today;
-use outvote_torture::{Nemesis, Outcome, RoundError, Verdict, all_nemeses, is_apart, play, write_results};
+use outvote_torture::{
+    Nemesis, Outcome, RoundError, RoundResult, all_nemeses, is_apart, play, write_results,
+};
 use outvote_types::Mode;
 use std::io::Write as _;
 use std::os::unix::process::CommandExt as _;
@@ -132,13 +134,13 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
             break;
         }
     }
-    let count = |word: fn(&Verdict) -> bool| outcomes.iter().filter(|one| word(&one.verdict)).count();
-    let passed = count(|verdict| matches!(verdict, Verdict::Passed));
-    let failed = count(|verdict| matches!(verdict, Verdict::Failed(_)));
+    let count = |word: fn(&RoundResult) -> bool| outcomes.iter().filter(|one| word(&one.verdict)).count();
+    let passed = count(|verdict| matches!(verdict, RoundResult::Passed));
+    let failed = count(|verdict| matches!(verdict, RoundResult::Failed(_)));
     let operations: usize = outcomes.iter().map(|one| one.operations).sum();
     say(&format!(
         "{passed} passed, {failed} failed, {} skipped; {operations} operations judged",
-        count(|verdict| matches!(verdict, Verdict::Skipped(_)))
+        count(|verdict| matches!(verdict, RoundResult::Skipped(_)))
     ));
     // Where nothing could be played nothing was shown.
     Ok(failed == 0 && passed > 0)

@@ -25,7 +25,7 @@ const CLIENTS: usize = 12;
 
 /// How a round ended.
 #[derive(Clone, Debug)]
-pub enum Verdict {
+pub enum RoundResult {
     /// As expected.
     Passed,
     /// Not as expected; each reason.
@@ -48,7 +48,7 @@ pub struct Outcome {
     /// The seed.
     pub seed: u64,
     /// How it ended.
-    pub verdict: Verdict,
+    pub verdict: RoundResult,
     /// Figures in words.
     pub detail: String,
     /// Operations whose outcome is known.
@@ -93,7 +93,7 @@ pub async fn play(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder
         mode: nemesis.setting.mode,
         n,
         seed,
-        verdict: Verdict::Passed,
+        verdict: RoundResult::Passed,
         detail: String::new(),
         operations: 0,
         took: Duration::ZERO,
@@ -103,13 +103,13 @@ pub async fn play(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder
         Err(error) => Err(error),
     };
     outcome.verdict = match done {
-        Ok(problems) if problems.is_empty() => Verdict::Passed,
-        Ok(problems) => Verdict::Failed(problems),
-        Err(RoundError::Skipped(why)) => Verdict::Skipped(format!("host has no {why}")),
-        Err(RoundError::Failed(why)) => Verdict::Failed(vec![why]),
+        Ok(problems) if problems.is_empty() => RoundResult::Passed,
+        Ok(problems) => RoundResult::Failed(problems),
+        Err(RoundError::Skipped(why)) => RoundResult::Skipped(format!("host has no {why}")),
+        Err(RoundError::Failed(why)) => RoundResult::Failed(vec![why]),
     };
     outcome.took = begun.elapsed();
-    if let Verdict::Failed(problems) = &mut outcome.verdict {
+    if let RoundResult::Failed(problems) = &mut outcome.verdict {
         left.is_kept = true;
         problems.push(format!("all that was left is in {}", left.folder.display()));
     }

@@ -1,6 +1,6 @@
 //! What all clients of a load record into.
 
-use crate::history::{Answer, Entry};
+use crate::history::{Answer, HistoryOperation};
 use outvote_bench::attack::figures::{Span, latency_ms};
 use outvote_bench::load::recorder::{Recorder, Sample};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -23,7 +23,7 @@ pub struct CertifiedRead {
 #[derive(Clone, Debug, Default)]
 pub struct Recorded {
     /// Every operation, those of unknown outcome too.
-    pub history: Vec<Entry>,
+    pub history: Vec<HistoryOperation>,
     /// When those that ended should have started, and when they ended.
     pub samples: Vec<Sample>,
     /// The certified reads.
@@ -59,7 +59,7 @@ impl Record {
     }
 
     /// An operation is asked for; its number.
-    pub fn invoked(&self, mut entry: Entry) -> usize {
+    pub fn invoked(&self, mut entry: HistoryOperation) -> usize {
         let mut kept = self.kept();
         entry.invoked = self.now();
         kept.history.push(entry);

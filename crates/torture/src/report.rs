@@ -2,7 +2,7 @@
 
 use crate::error::RoundError;
 use crate::nemeses;
-use crate::play::{Outcome, Verdict};
+use crate::play::{Outcome, RoundResult};
 use outvote_types::Mode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -25,9 +25,9 @@ impl Outcome {
             )
         };
         match &self.verdict {
-            Verdict::Passed => format!("{}{}", head("passed"), self.detail),
-            Verdict::Skipped(why) => format!("{}{why}", head("skipped")),
-            Verdict::Failed(problems) => {
+            RoundResult::Passed => format!("{}{}", head("passed"), self.detail),
+            RoundResult::Skipped(why) => format!("{}{why}", head("skipped")),
+            RoundResult::Failed(problems) => {
                 let problems = problems.join("\n    ");
                 format!("{}{}\n    {problems}\n    again: {}", head("FAILED"), self.detail, self.again())
             }
@@ -43,17 +43,17 @@ impl Outcome {
 
     fn word(&self) -> &'static str {
         match self.verdict {
-            Verdict::Passed => "passed",
-            Verdict::Failed(_) => "failed",
-            Verdict::Skipped(_) => "skipped",
+            RoundResult::Passed => "passed",
+            RoundResult::Failed(_) => "failed",
+            RoundResult::Skipped(_) => "skipped",
         }
     }
 
     fn said(&self) -> String {
         let what = match &self.verdict {
-            Verdict::Passed => self.detail.clone(),
-            Verdict::Skipped(why) => why.clone(),
-            Verdict::Failed(problems) => problems.join("; "),
+            RoundResult::Passed => self.detail.clone(),
+            RoundResult::Skipped(why) => why.clone(),
+            RoundResult::Failed(problems) => problems.join("; "),
         };
         format!("{} {} n={} seed={}: {what}", self.name, self.mode.name(), self.n, self.seed)
     }

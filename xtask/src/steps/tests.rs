@@ -4,7 +4,7 @@ use crate::libtest::{self, Ignored, SKIPPED_VARIABLE};
 use crate::process::{cargo, is_ci, run as run_program};
 use crate::programs::{self, Pace, Played, Program};
 use crate::report::Report;
-use crate::results::{self, Outcome, Verdict, libtest_results};
+use crate::results::{self, Outcome, TestResult, libtest_results};
 use crate::tree::Tree;
 use std::collections::BTreeMap;
 use std::fs;
@@ -139,7 +139,7 @@ fn outcomes_of(mut outcomes: Vec<Outcome>, skipped: &[Ignored]) -> Vec<Outcome> 
     for outcome in &mut outcomes {
         let name = outcome.name.rsplit("::").next().unwrap_or(&outcome.name);
         if skipped.iter().any(|test| test.name == outcome.name || test.name == name) {
-            outcome.verdict = Verdict::Skipped;
+            outcome.verdict = TestResult::Skipped;
         }
     }
     outcomes

@@ -1,7 +1,7 @@
 //! The book of faults, how tests name its rows, and what is found wrong between the two.
 
 use xtask::{
-    Faults, Outcome, Player, Results, Shown, State, Verdict, fault_coverage, players_in, read_faults,
+    Faults, Outcome, Player, Results, Shown, State, TestResult, fault_coverage, players_in, read_faults,
 };
 
 const BOOK: &str = "# Faults\n\n| row | fault | expected | measure | state |\n| --- | --- | --- | --- | --- |\n\
@@ -189,18 +189,18 @@ fn a_result_counts_for_the_test_of_its_file_alone() {
     };
     let mut results = Results::default();
     results.parts.entry("tests".to_owned()).or_default().tests = vec![
-        outcome("tests/disks.rs", "a_disk_fails", Verdict::Passed),
-        outcome("tests/cluster/main.rs", "liars::a_liar_lies", Verdict::Failed),
-        outcome("", "axe finds nothing in the dark page", Verdict::Skipped),
+        outcome("tests/disks.rs", "a_disk_fails", TestResult::Passed),
+        outcome("tests/cluster/main.rs", "liars::a_liar_lies", TestResult::Failed),
+        outcome("", "axe finds nothing in the dark page", TestResult::Skipped),
     ];
     let of = |path: &str, name: &str| results.of(&player(path, name)).map(|(verdict, _)| verdict);
-    assert_eq!(of("crates/a/tests/disks.rs", "a_disk_fails"), Some(Verdict::Passed));
+    assert_eq!(of("crates/a/tests/disks.rs", "a_disk_fails"), Some(TestResult::Passed));
     assert_eq!(of("crates/a/tests/other.rs", "a_disk_fails"), None);
-    assert_eq!(of("crates/a/tests/cluster/liars.rs", "a_liar_lies"), Some(Verdict::Failed));
+    assert_eq!(of("crates/a/tests/cluster/liars.rs", "a_liar_lies"), Some(TestResult::Failed));
     assert_eq!(of("crates/a/tests/cluster/disks.rs", "a_liar_lies"), None);
     assert_eq!(
         of("web/tests/browser/a.spec.ts", "axe finds nothing in the ${scheme} page"),
-        Some(Verdict::Skipped)
+        Some(TestResult::Skipped)
     );
     assert_eq!(of("web/tests/browser/a.spec.ts", "axe finds everything in the ${scheme} page"), None);
 }

@@ -1,9 +1,9 @@
 //! What the runners print, read back as what became of each test.
 
 use serde_json::{Map, Value, json};
-use xtask::{Outcome, Results, Verdict, fuzz_record, libtest_results, page_results, spec_results};
+use xtask::{Outcome, Results, TestResult, fuzz_record, libtest_results, page_results, spec_results};
 
-fn outcome(target: &str, name: &str, verdict: Verdict) -> Outcome {
+fn outcome(target: &str, name: &str, verdict: TestResult) -> Outcome {
     Outcome { target: target.to_owned(), name: name.to_owned(), verdict }
 }
 
@@ -18,9 +18,9 @@ fn each_test_of_libtest_comes_with_its_file() {
     assert_eq!(
         libtest_results(STDOUT, stderr),
         [
-            outcome("src/lib.rs", "a::works", Verdict::Passed),
-            outcome("src/lib.rs", "fails", Verdict::Failed),
-            outcome("tests/b.rs", "waits", Verdict::Skipped),
+            outcome("src/lib.rs", "a::works", TestResult::Passed),
+            outcome("src/lib.rs", "fails", TestResult::Failed),
+            outcome("tests/b.rs", "waits", TestResult::Skipped),
         ]
     );
 }
@@ -37,9 +37,9 @@ fn the_spec_reporter_is_read() {
     assert_eq!(
         spec_results(text),
         [
-            outcome("", "numbers keep their digits", Verdict::Passed),
-            outcome("", "text (with brackets) is text", Verdict::Failed),
-            outcome("", "later", Verdict::Skipped),
+            outcome("", "numbers keep their digits", TestResult::Passed),
+            outcome("", "text (with brackets) is text", TestResult::Failed),
+            outcome("", "later", TestResult::Skipped),
         ]
     );
 }
@@ -53,9 +53,9 @@ fn playwrights_report_is_read_with_its_nested_suites() {
     assert_eq!(
         page_results(report),
         [
-            outcome("a.spec.ts", "one", Verdict::Passed),
-            outcome("a.spec.ts", "two", Verdict::Failed),
-            outcome("a.spec.ts", "three", Verdict::Skipped),
+            outcome("a.spec.ts", "one", TestResult::Passed),
+            outcome("a.spec.ts", "two", TestResult::Failed),
+            outcome("a.spec.ts", "three", TestResult::Skipped),
         ]
     );
     assert_eq!(page_results("no JSON"), []);
@@ -78,7 +78,7 @@ fn a_run_of_one_fuzzing_target_leaves_what_is_known_of_the_others() {
         let night = &results.nights[row][0];
         (night.verdict, night.date.clone(), night.test.clone())
     };
-    assert_eq!(known("F-M01"), (Verdict::Passed, "2026-12-19".to_owned(), "fuzz frames".to_owned()));
-    assert_eq!(known("F-M02"), (Verdict::Failed, "2026-12-19".to_owned(), "fuzz frames, http".to_owned()));
+    assert_eq!(known("F-M01"), (TestResult::Passed, "2026-12-19".to_owned(), "fuzz frames".to_owned()));
+    assert_eq!(known("F-M02"), (TestResult::Failed, "2026-12-19".to_owned(), "fuzz frames, http".to_owned()));
     assert!(results.nights["F-M02"][0].detail.contains("http: 7 executions, 2026-12-20"), "{results:?}");
 }

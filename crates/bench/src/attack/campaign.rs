@@ -3,7 +3,7 @@
 use super::attackers::ProcessorShare;
 use super::experiment;
 use super::figures::{Span, goodput};
-use super::report::{AttackReport, RowReport, Verdict};
+use super::report::{AttackReport, GoalResult, RowReport};
 use super::rows::Row;
 use super::rows::fault_numbers;
 use super::users::Users;
@@ -119,7 +119,7 @@ async fn one(row: &Row, fresh: experiment::Fresh<'_>, setting: &Setting<'_>) -> 
     match experiment::run(row, fresh, setting, &mut report).await {
         Ok(()) => report.judge(&row.goal),
         Err(error) => {
-            report.verdict = Verdict::Failed;
+            report.verdict = GoalResult::Failed;
             report.remarks.push(error.to_string());
         }
     }

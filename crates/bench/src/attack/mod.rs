@@ -25,4 +25,7 @@ pub(crate) use campaign::saturation;
 pub(crate) use users::Users;
 
 pub use campaign::{Plan, run};
-pub use report::{AttackReport, RowReport, Verdict};
+pub use report::{AttackReport, GoalResult, RowReport};
+// The name that released programs know.
+#[doc(hidden)]
+pub use GoalResult as Verdict;

@@ -2,7 +2,7 @@
 //! they mean stands before them, and is written by people.
 
 use super::plots;
-use super::report::{AttackReport, RSS_MAX_MIB, RowReport, Verdict};
+use super::report::{AttackReport, GoalResult, RSS_MAX_MIB, RowReport};
 use super::rows::fault_numbers;
 use crate::document::{cell, replaced, table, wrapped};
 use crate::error::BenchError;
@@ -45,7 +45,7 @@ fn cells(row: &RowReport) -> Vec<String> {
         }
     };
     let kept = match row.verdict {
-        Verdict::Passed => percent(row.kept),
+        GoalResult::Passed => percent(row.kept),
         _ => format!("**{}**", percent(row.kept)),
     };
     vec![

@@ -1,6 +1,6 @@
 //! The plots: kept shares as bars with their goals, and throughput over time.
 
-use super::report::{AttackReport, RowReport, Verdict};
+use super::report::{AttackReport, GoalResult, RowReport};
 use super::rows::fault_numbers;
 use crate::svg::{Anchor, Svg};
 
@@ -40,9 +40,9 @@ pub(super) fn kept(report: &AttackReport) -> String {
         let name = format!("{} {}", fault_numbers(&row.ids), row.name);
         svg.text((LEFT - 8.0, top + 13.0), 12.0, Anchor::End, &name);
         let fill = match row.verdict {
-            Verdict::Passed => GOOD,
-            Verdict::Failed => BAD,
-            Verdict::Skipped => PLAIN,
+            GoalResult::Passed => GOOD,
+            GoalResult::Failed => BAD,
+            GoalResult::Skipped => PLAIN,
         };
         svg.rectangle((LEFT, top + 2.0), (place(row.kept * 100.0) - LEFT, BAR - 8.0), fill);
         if row.goal > 0.0 {

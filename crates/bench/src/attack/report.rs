@@ -11,7 +11,7 @@ pub const RSS_MAX_MIB: f64 = 256.0;
 /// Whether a row met its goal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Verdict {
+pub enum GoalResult {
     /// It did.
     Passed,
     /// It did not, or could not be measured.
@@ -21,7 +21,7 @@ pub enum Verdict {
     Skipped,
 }
 
-impl Verdict {
+impl GoalResult {
     /// The word for it.
     #[must_use]
     pub const fn in_words(self) -> &'static str {
@@ -45,7 +45,7 @@ pub struct RowReport {
     /// What holds against it.
     pub defence: &'static str,
     /// Whether the goals were met.
-    pub verdict: Verdict,
+    pub verdict: GoalResult,
     /// What was missed, or what could not be done.
     pub remarks: Vec<String>,
     /// The open loop's operations a second.
@@ -156,7 +156,7 @@ impl RowReport {
         if self.rss_mib > RSS_MAX_MIB {
             missed.push(format!("{:.0} MiB resident, above {RSS_MAX_MIB:.0}", self.rss_mib));
         }
-        self.verdict = if missed.is_empty() { Verdict::Passed } else { Verdict::Failed };
+        self.verdict = if missed.is_empty() { GoalResult::Passed } else { GoalResult::Failed };
         self.remarks.extend(missed);
     }
 
@@ -230,10 +230,10 @@ impl AttackReport {
         }
         let results = rows.into_iter().map(|(id, attacks)| {
             let find = |verdict| attacks.iter().any(|row| row.verdict == verdict);
-            let worst = [Verdict::Failed, Verdict::Skipped].into_iter().find(|verdict| find(*verdict));
+            let worst = [GoalResult::Failed, GoalResult::Skipped].into_iter().find(|verdict| find(*verdict));
             let details: Vec<String> = attacks.iter().map(|row| row.in_words()).collect();
             let tests: Vec<String> = attacks.iter().map(|row| format!("attack {}", row.name)).collect();
-            let result = worst.unwrap_or(Verdict::Passed).in_words();
+            let result = worst.unwrap_or(GoalResult::Passed).in_words();
             let record = serde_json::json!({
                 "result": result, "detail": details.join(" | "), "test": tests.join(", "),
             });

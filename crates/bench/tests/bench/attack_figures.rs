@@ -5,7 +5,7 @@ use outvote_bench::attack::figures::{
 };
 use outvote_bench::attack::report::RSS_MAX_MIB;
 use outvote_bench::attack::rows::{self, Attacker, Measure};
-use outvote_bench::attack::{AttackReport, RowReport, Verdict, crowd, page};
+use outvote_bench::attack::{AttackReport, GoalResult, RowReport, crowd, page};
 use outvote_bench::load::recorder::Sample;
 use outvote_bench::svg::{Anchor, Svg, escaped};
 use std::collections::BTreeSet;
@@ -113,23 +113,23 @@ fn a_row_fails_for_each_goal_that_it_misses_and_says_which() {
         report.judge(&row.goal);
         (report.verdict, report.remarks.join("; "))
     };
-    assert_eq!(judged(good.clone()), (Verdict::Passed, String::new()));
+    assert_eq!(judged(good.clone()), (GoalResult::Passed, String::new()));
     let (verdict, remarks) = judged(RowReport { kept: 0.9, ..good.clone() });
-    assert!(verdict == Verdict::Failed && remarks.contains("90.0 % of 95.0 %"), "{remarks}");
+    assert!(verdict == GoalResult::Failed && remarks.contains("90.0 % of 95.0 %"), "{remarks}");
     let (verdict, remarks) = judged(RowReport { accused: Vec::new(), ..good.clone() });
-    assert!(verdict == Verdict::Failed && remarks.contains("not proven guilty"), "{remarks}");
+    assert!(verdict == GoalResult::Failed && remarks.contains("not proven guilty"), "{remarks}");
     for missed in
         [RowReport { unproven: vec![2], ..good.clone() }, RowReport { liars: Vec::new(), ..good.clone() }]
     {
-        assert_eq!(judged(missed).0, Verdict::Failed, "proven in another round alone, or nobody lied");
+        assert_eq!(judged(missed).0, GoalResult::Failed, "proven in another round alone, or nobody lied");
     }
     let (verdict, remarks) = judged(RowReport { rss_mib: RSS_MAX_MIB + 1.0, ..good });
-    assert!(verdict == Verdict::Failed && remarks.contains("257 MiB"), "{remarks}");
+    assert!(verdict == GoalResult::Failed && remarks.contains("257 MiB"), "{remarks}");
 
     let row = rows::chosen(&["K07".to_owned()]).unwrap().remove(0);
     let mut report = RowReport { kept: 1.0, view_changes: 1, ..RowReport::of(&row, 1000.0) };
     report.judge(&row.goal);
-    assert_eq!(report.verdict, Verdict::Failed, "a leader was deposed");
+    assert_eq!(report.verdict, GoalResult::Failed, "a leader was deposed");
 
     let row = rows::chosen(&["X20".to_owned()]).unwrap().remove(0);
     let judged = |hangover_s| {
@@ -137,8 +137,12 @@ fn a_row_fails_for_each_goal_that_it_misses_and_says_which() {
         report.judge(&row.goal);
         report.verdict
     };
-    assert_eq!(judged(Some(2.0)), Verdict::Passed);
-    assert_eq!([judged(Some(31.0)), judged(None)], [Verdict::Failed; 2], "users never stopped noticing it");
+    assert_eq!(judged(Some(2.0)), GoalResult::Passed);
+    assert_eq!(
+        [judged(Some(31.0)), judged(None)],
+        [GoalResult::Failed; 2],
+        "users never stopped noticing it"
+    );
 }
 
 #[test]
@@ -173,10 +177,10 @@ fn report() -> AttackReport {
     let all = rows::all();
     let mut rows: Vec<RowReport> = all.iter().map(|row| RowReport::of(row, 1000.0)).collect();
     for row in &mut rows {
-        (row.kept, row.verdict) = (0.97, Verdict::Passed);
+        (row.kept, row.verdict) = (0.97, GoalResult::Passed);
         (row.series, row.series_attack) = (vec![1000.0, 400.0, 1000.0], (1, 2));
     }
-    rows[0].verdict = Verdict::Failed;
+    rows[0].verdict = GoalResult::Failed;
     rows[0].remarks.push("keeps 97.0 % of 99.0 % | or so".to_owned());
     AttackReport { n: 4, cores: 2, rows, ..AttackReport::default() }
 }
@@ -185,7 +189,7 @@ fn report() -> AttackReport {
 fn the_record_names_each_row_once_with_its_worst_result() {
     let mut report = report();
     let mine = report.rows.iter_mut().find(|row| row.name == "slow-10ms").unwrap();
-    mine.verdict = Verdict::Failed;
+    mine.verdict = GoalResult::Failed;
     let record = report.record();
     let of = |id: &str| record["rows"][id]["result"].as_str().unwrap().to_owned();
     assert_eq!((of("R01"), of("R25"), of("L04")), ("failed".into(), "passed".into(), "failed".into()));

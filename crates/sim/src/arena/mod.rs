@@ -11,7 +11,7 @@ pub use ending::Ending;
 pub(crate) use ending::failure_of;
 pub use kit::Kit;
 
-use crate::network::{Kind, Verdict};
+use crate::network::{Kind, RuleEffect};
 use crate::plan::{Network, Plan};
 use crate::random::Random;
 use crate::world::World;
@@ -34,7 +34,7 @@ pub struct Arena<'k> {
     /// Where it is played.
     pub world: World,
     /// What becomes of messages that may not pass.
-    barred: Verdict,
+    barred: RuleEffect,
 }
 
 impl<'k> Arena<'k> {
@@ -50,7 +50,7 @@ impl<'k> Arena<'k> {
                 machine.voting = Voting::Twin;
             }
         });
-        Self { kit, world, barred: Verdict::Drop }
+        Self { kit, world, barred: RuleEffect::Drop }
     }
 
     /// How many seats there are.
@@ -66,7 +66,7 @@ impl<'k> Arena<'k> {
 
     /// Keeps the messages that later divisions lose, so that they can come late.
     pub const fn keep_late(&mut self) {
-        self.barred = Verdict::Hold;
+        self.barred = RuleEffect::Hold;
     }
 
     /// What was lost comes after all.

@@ -1,7 +1,7 @@
 //! No table grows beyond its named bound (B1, B2). The bounds are stated here once more, so that a
 //! constant that is changed or forgotten over there is noticed.
 
-use super::Verdict;
+use super::CheckResult;
 use outvote_replica::{Sizes, Tunables};
 use outvote_types::ReplicaId;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
@@ -114,7 +114,7 @@ impl Bounds {
         ])
     }
 
-    pub(super) fn on_step(&self, replica: ReplicaId, sizes: &Sizes) -> Verdict {
+    pub(super) fn on_step(&self, replica: ReplicaId, sizes: &Sizes) -> CheckResult {
         // This is looked at after every step, so it comes down to comparing two rows of numbers.
         let held = held(sizes);
         let Some(row) = held.iter().zip(&self.0).position(|(size, bound)| size > bound) else {

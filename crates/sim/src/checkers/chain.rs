@@ -1,6 +1,6 @@
 //! One chain, sound certificates, equal results, durable commits.
 
-use super::Verdict;
+use super::CheckResult;
 use super::votes::Votes;
 use crate::client::Accepted;
 use crate::digest_tables::id_of;
@@ -66,7 +66,7 @@ impl Chain {
 
     /// W2: a committed time is no further ahead than the tolerance, by the clock of at least one
     /// correct replica.
-    pub(super) fn on_time(&self, block: &Ordered) -> Verdict {
+    pub(super) fn on_time(&self, block: &Ordered) -> CheckResult {
         let header = &block.block.header.body;
         if header.time.0 > self.latest_us + AHEAD_MAX_US {
             return Err(("time", format!("{} at {} is ahead of every clock", header.time, header.sequence)));
@@ -79,7 +79,7 @@ impl Chain {
         replica: ReplicaId,
         block: &Ordered,
         holders: impl Fn(&Digest) -> usize,
-    ) -> Verdict {
+    ) -> CheckResult {
         let header = &block.block.header.body;
         let (sequence, id) = (header.sequence, id_of(header));
         if id != block.id {
@@ -125,7 +125,7 @@ impl Chain {
         certificate: &Certificate,
         votes: &Votes,
         liars: &BTreeSet<ReplicaId>,
-    ) -> Verdict {
+    ) -> CheckResult {
         let place = (certificate.sequence, certificate.id);
         if !self.certified.insert(place) {
             return Ok(());
@@ -145,7 +145,7 @@ impl Chain {
         }
     }
 
-    pub(super) fn on_executed(&mut self, replica: ReplicaId, block: &ArchivedBlock) -> Verdict {
+    pub(super) fn on_executed(&mut self, replica: ReplicaId, block: &ArchivedBlock) -> CheckResult {
         let sequence = block.sequence();
         if *self.results.entry(sequence).or_insert(block.result_root) != block.result_root {
             return Err(("results", format!("{replica} executes {sequence} to other results")));
@@ -158,7 +158,7 @@ impl Chain {
         replica: ReplicaId,
         sequence: Sequence,
         state_root: Option<Digest>,
-    ) -> Verdict {
+    ) -> CheckResult {
         let root = *self.state_roots.entry(sequence).or_insert(state_root);
         if root.is_some() != state_root.is_some() {
             return Err(("checkpoints", format!("whether there is one at {sequence} is not agreed")));
@@ -170,7 +170,7 @@ impl Chain {
     }
 
     /// An acknowledged operation stands where the answer says, for ever.
-    pub(super) fn on_accepted(&self, accepted: &Accepted) -> Verdict {
+    pub(super) fn on_accepted(&self, accepted: &Accepted) -> CheckResult {
         let place = (self.blocks.get(&accepted.sequence), self.results.get(&accepted.sequence));
         if place != (Some(&accepted.id), Some(&accepted.result_root)) {
             return Err(("durability", format!("accepted at {}, but {place:?} is there", accepted.sequence)));

@@ -1,6 +1,6 @@
 //! What clients were promised: only what they signed, once, in their order, and never lost.
 
-use super::Verdict;
+use super::CheckResult;
 use crate::client::Accepted;
 use crate::digest_tables::Digests;
 use outvote_ledger::ArchivedBlock;
@@ -33,7 +33,7 @@ impl Clients {
         self.signed.insert(request);
     }
 
-    pub(super) fn on_ordered(&self, request: &Request) -> Verdict {
+    pub(super) fn on_ordered(&self, request: &Request) -> CheckResult {
         if !self.signed.contains(&request.digest()) {
             return Err((
                 "validity",
@@ -43,7 +43,7 @@ impl Clients {
         Ok(())
     }
 
-    pub(super) fn on_executed(&mut self, block: &ArchivedBlock) -> Verdict {
+    pub(super) fn on_executed(&mut self, block: &ArchivedBlock) -> CheckResult {
         let sequence = block.sequence();
         // All replicas' results of a block are equal (another checker sees to that), so the first
         // ones speak for all.
@@ -72,7 +72,7 @@ impl Clients {
         Ok(())
     }
 
-    pub(super) fn on_accepted(&self, accepted: &Accepted) -> Verdict {
+    pub(super) fn on_accepted(&self, accepted: &Accepted) -> CheckResult {
         let found = self.applied.get(&(accepted.session, accepted.nonce));
         let Accepted { nonce, sequence, request, kind, answer, .. } = *accepted;
         if found != Some(&Executed { sequence, request, kind, answer }) {
@@ -82,7 +82,7 @@ impl Clients {
     }
 
     /// R3: what a client takes for refused was executed and refused by the application.
-    pub(super) fn on_refused(&self, session: PublicKey, nonce: Nonce, request: Digest) -> Verdict {
+    pub(super) fn on_refused(&self, session: PublicKey, nonce: Nonce, request: Digest) -> CheckResult {
         let found = self.applied.get(&(session, nonce));
         if found.is_none_or(|found| found.request != request || found.kind != ResultKind::Refused) {
             return Err((

@@ -1,6 +1,6 @@
 //! Nothing that D1 to D5 name leaves before it is durable.
 
-use super::Verdict;
+use super::CheckResult;
 use crate::disk::Disk;
 use outvote_types::{Digest, Message, Phase, ReplicaId, Sequence, View, Vote};
 
@@ -11,7 +11,7 @@ pub(super) fn on_message(
     message: &Message,
     (disk, found): (&Disk, Option<u64>),
     has_block: impl Fn(&Digest) -> bool,
-) -> Verdict {
+) -> CheckResult {
     let (view, lease, what) = match message {
         Message::Propose(propose) if propose.header.body.leader == from => {
             (propose.header.body.view, Some(propose.header.body.sequence), "PROPOSE")
@@ -44,7 +44,7 @@ fn promised(
     slot: Option<Sequence>,
     (disk, found): (&Disk, Option<u64>),
     what: &str,
-) -> Verdict {
+) -> CheckResult {
     let Some(promise) = disk.promise() else {
         return Err(("send-before-durable", format!("{from} sends {what} and has promised nothing")));
     };
@@ -69,7 +69,7 @@ fn promised(
 }
 
 /// D1: the block is durable, and so is a lock at least as high.
-fn on_commit(from: ReplicaId, vote: &Vote, disk: &Disk, has_block: impl Fn(&Digest) -> bool) -> Verdict {
+fn on_commit(from: ReplicaId, vote: &Vote, disk: &Disk, has_block: impl Fn(&Digest) -> bool) -> CheckResult {
     if vote.phase == Phase::Commit && !has_block(&vote.id) {
         return Err((
             "send-before-durable",

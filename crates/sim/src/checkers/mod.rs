@@ -363,4 +363,4 @@ impl Checkers {
 }
 
 /// What one checker says.
-type Verdict = Result<(), (&'static str, String)>;
+type CheckResult = Result<(), (&'static str, String)>;

@@ -1,14 +1,14 @@
 //! Who has an old copy of its disk is shown what it forgot by those who relied upon it, and
 //! believes it; nobody else is ever silenced.
 
-use super::Verdict;
+use super::CheckResult;
 use crate::digest_tables::place_of;
 use crate::disk::Disk;
 use outvote_types::{Certificate, Message, Phase, Rank, Reminder, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
 /// Compared field by field: the ordering of `Rank` is part of what is judged.
-type Place = (View, Sequence);
+type RankFields = (View, Sequence);
 
 /// How long those who owe a reminder may take: some rounds of STATUS, of which the network loses a
 /// part.
@@ -24,7 +24,7 @@ struct OldCopy {
     since_us: Option<u64>,
     view: View,
     lease: Sequence,
-    lock: Place,
+    lock: RankFields,
     /// Whether the process has sent a PREPARE, a COMMIT, a VIEWCHANGE of its own since its disk was
     /// put back. What it is shown of such a kind it may then have said itself.
     has_spoken: [bool; 3],
@@ -34,12 +34,12 @@ struct OldCopy {
     /// Whether its process has said that it votes no more.
     is_found_out: bool,
     /// Who committed by a certificate with a forgotten COMMIT in it, and has run ever since.
-    owing: BTreeMap<ReplicaId, Place>,
+    owing: BTreeMap<ReplicaId, RankFields>,
 }
 
 impl OldCopy {
     /// Whether it has still time to judge what it was shown, if it was shown anything.
-    fn believes(&self, replica: ReplicaId, now_us: u64) -> Verdict {
+    fn believes(&self, replica: ReplicaId, now_us: u64) -> CheckResult {
         match self.shown {
             Some((by, at_us)) if now_us > at_us + JUDGED_US => {
                 Err(("rollback", format!("{replica} was shown by {by} what it forgot, and votes on")))
@@ -54,7 +54,7 @@ pub(super) struct Rollback {
     old: BTreeMap<ReplicaId, OldCopy>,
     /// For each replica, the highest COMMIT of each other that it has seen in a certificate in this
     /// life of it.
-    relied: Vec<Vec<Place>>,
+    relied: Vec<Vec<RankFields>>,
 }
 
 impl Rollback {
@@ -106,7 +106,7 @@ impl Rollback {
         }
     }
 
-    pub(super) fn on_spoken(&mut self, from: ReplicaId, message: &Message, now_us: u64) -> Verdict {
+    pub(super) fn on_spoken(&mut self, from: ReplicaId, message: &Message, now_us: u64) -> CheckResult {
         let Some(old) = self.old.get_mut(&from) else { return Ok(()) };
         let kind = match message {
             Message::Propose(propose) if propose.prepare.body.replica == from => 0,
@@ -167,7 +167,7 @@ impl Rollback {
     }
 
     /// Everything is mended and all links came up again.
-    pub(super) fn on_end(&self, now_us: u64) -> Verdict {
+    pub(super) fn on_end(&self, now_us: u64) -> CheckResult {
         self.old.iter().try_for_each(|(replica, old)| old.believes(*replica, now_us))?;
         let is_due = |old: &OldCopy| old.since_us.is_some_and(|at| now_us.saturating_sub(at) >= PATIENCE_US);
         for (replica, old) in self.old.iter().filter(|(_, old)| is_due(old)) {
@@ -179,6 +179,6 @@ impl Rollback {
     }
 }
 
-const fn fields(rank: Rank) -> Place {
+const fn fields(rank: Rank) -> RankFields {
     (rank.view, rank.sequence)
 }

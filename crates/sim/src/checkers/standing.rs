@@ -2,7 +2,7 @@
 //! and the committed sequence to the state that was put in place (C7). What a replica sent COMMIT
 //! for it claims to the leaders of all later views (V14).
 
-use super::Verdict;
+use super::CheckResult;
 use crate::digest_tables::place_of;
 use crate::disk::Disk;
 use outvote_replica::{Status, Voting};
@@ -10,12 +10,12 @@ use outvote_types::{Message, Rank, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
 /// View, lock and what is committed.
-type Place = (View, (View, Sequence), Sequence);
+type Progress = (View, (View, Sequence), Sequence);
 
 #[derive(Default)]
 pub(super) struct Standing {
     /// Where each replica stood after its last step, if it has taken one since it started.
-    last: Vec<Option<Place>>,
+    last: Vec<Option<Progress>>,
     /// Where the state lies that was just put in place.
     placed: BTreeMap<ReplicaId, Sequence>,
     /// The highest rank of each replica's COMMITs.
@@ -32,7 +32,7 @@ impl Standing {
 
     /// Whoever sends COMMIT is locked at least there (D1), and stays so (D21): a later view would
     /// else begin below what was agreed on.
-    pub(super) fn on_message(&mut self, from: ReplicaId, message: &Message) -> Verdict {
+    pub(super) fn on_message(&mut self, from: ReplicaId, message: &Message) -> CheckResult {
         match message {
             Message::Commit(vote) if vote.body.replica == from => {
                 let place = (vote.body.view, vote.body.sequence);
@@ -58,7 +58,7 @@ impl Standing {
         Ok(())
     }
 
-    pub(super) fn on_step(&mut self, replica: ReplicaId, status: &Status) -> Verdict {
+    pub(super) fn on_step(&mut self, replica: ReplicaId, status: &Status) -> CheckResult {
         // Compared field by field: the ordering of `Rank` is part of what is judged.
         let now = (status.view, fields(status.high_rank), status.committed);
         let mut last = place_of(&mut self.last, replica).replace(now).unwrap_or(now);
@@ -83,7 +83,7 @@ impl Standing {
         status: &Status,
         disk: &Disk,
         is_old: bool,
-    ) -> Verdict {
+    ) -> CheckResult {
         *place_of(&mut self.last, replica) = None;
         let Some(promise) = disk.promise() else { return Ok(()) };
         if status.observer {

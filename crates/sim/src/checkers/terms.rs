@@ -1,7 +1,7 @@
 //! What replicas that trust each other promise: the five guarantees by which Raft is known, under
 //! their names. A term is a view here, and a log a chain of blocks.
 
-use super::Verdict;
+use super::CheckResult;
 use crate::digest_tables::{ByDigest, id_of};
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::Record;
@@ -9,7 +9,7 @@ use outvote_types::{Digest, Header, Ordered, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
 /// A block's place and name.
-type Place = (Sequence, Digest);
+type BlockName = (Sequence, Digest);
 
 /// One view, as its leader has led it.
 struct Term {
@@ -17,15 +17,15 @@ struct Term {
     /// one has proposed.
     leader: (ReplicaId, u64),
     /// What it began on.
-    base: Place,
-    last: Place,
+    base: BlockName,
+    last: BlockName,
 }
 
 #[derive(Default)]
 pub(super) struct Terms {
     starts: BTreeMap<ReplicaId, u64>,
     terms: BTreeMap<View, Term>,
-    parents: ByDigest<Place>,
+    parents: ByDigest<BlockName>,
     /// The one block of each place in a view.
     logged: BTreeMap<(View, Sequence), Digest>,
     /// What a quorum committed in a view. A block that only a later one took along was not
@@ -40,7 +40,7 @@ impl Terms {
         *self.starts.entry(replica).or_default() += 1;
     }
 
-    pub(super) fn on_propose(&mut self, header: &Header) -> Verdict {
+    pub(super) fn on_propose(&mut self, header: &Header) -> CheckResult {
         let (view, leader) = (header.view, header.leader);
         let process = (leader, self.starts.get(&leader).copied().unwrap_or_default());
         let parent = (Sequence(header.sequence.0.saturating_sub(1)), header.parent);
@@ -65,7 +65,7 @@ impl Terms {
         Ok(())
     }
 
-    pub(super) fn on_write(&mut self, replica: ReplicaId, records: &[Record]) -> Verdict {
+    pub(super) fn on_write(&mut self, replica: ReplicaId, records: &[Record]) -> CheckResult {
         for record in records {
             let Record::Block(block) = record else { continue };
             let header = &block.header.body;
@@ -78,7 +78,7 @@ impl Terms {
         Ok(())
     }
 
-    pub(super) fn on_commit(&mut self, block: &Ordered) -> Verdict {
+    pub(super) fn on_commit(&mut self, block: &Ordered) -> CheckResult {
         let header = &block.block.header.body;
         let committed = (header.sequence, block.id);
         if block.certificate.is_none()
@@ -91,7 +91,7 @@ impl Terms {
         without.map_or(Ok(()), |(view, _)| Err(lacks(*view, committed)))
     }
 
-    pub(super) fn on_executed(&mut self, replica: ReplicaId, block: &ArchivedBlock) -> Verdict {
+    pub(super) fn on_executed(&mut self, replica: ReplicaId, block: &ArchivedBlock) -> CheckResult {
         let state = (block.id(), block.result_root);
         let known = *self.states.entry(block.sequence()).or_insert(state);
         if known != state {
@@ -102,7 +102,7 @@ impl Terms {
     }
 
     /// Whether the second block is on the first one's way to genesis.
-    fn extends(&self, mut top: Place, below: Place) -> bool {
+    fn extends(&self, mut top: BlockName, below: BlockName) -> bool {
         while top.0 > below.0 {
             let Some(parent) = self.parents.get(&top.1) else { return false };
             top = *parent;
@@ -111,6 +111,6 @@ impl Terms {
     }
 }
 
-fn lacks(view: View, committed: Place) -> (&'static str, String) {
+fn lacks(view: View, committed: BlockName) -> (&'static str, String) {
     ("a-leader-has-all-committed", format!("{view} begins without {committed:?}"))
 }

@@ -1,6 +1,6 @@
 //! No correct replica signs two different things for one slot or view, in all its lives.
 
-use super::Verdict;
+use super::CheckResult;
 use crate::digest_tables::id_of;
 use outvote_types::{Certificate, Digest, Message, Phase, ReplicaId, Sequence, Signable, View, Vote};
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ impl Votes {
         self.barred.insert(replica, (view, lease));
     }
 
-    pub(super) fn on_message(&mut self, from: ReplicaId, message: &Message) -> Verdict {
+    pub(super) fn on_message(&mut self, from: ReplicaId, message: &Message) -> CheckResult {
         match message {
             Message::Propose(propose) => {
                 let header = &propose.header.body;
@@ -94,7 +94,7 @@ impl Votes {
 
     /// N19: a leader that is believed may count its own COMMIT before it has told anybody of it,
     /// and tells of the highest alone.
-    pub(super) fn on_certificate(&mut self, from: ReplicaId, certificate: &Certificate) -> Verdict {
+    pub(super) fn on_certificate(&mut self, from: ReplicaId, certificate: &Certificate) -> CheckResult {
         let is_cast = |voter: ReplicaId| voter == from || self.has_spoken_for(voter, certificate);
         let cast: Vec<ReplicaId> =
             certificate.votes.iter().map(|(voter, _)| *voter).filter(|voter| is_cast(*voter)).collect();
@@ -111,7 +111,7 @@ impl Votes {
     }
 
     /// N6: who prepared the slot before in this view prepares only its child.
-    fn on_parent(&self, from: ReplicaId, header: &outvote_types::Header) -> Verdict {
+    fn on_parent(&self, from: ReplicaId, header: &outvote_types::Header) -> CheckResult {
         let before = (header.view, Sequence(header.sequence.0.saturating_sub(1)), Phase::Prepare, from);
         if self.cast(before).is_some_and(|id| id != header.parent) {
             return Err((
@@ -122,7 +122,7 @@ impl Votes {
         Ok(())
     }
 
-    fn on_vote(&mut self, from: ReplicaId, vote: &Vote) -> Verdict {
+    fn on_vote(&mut self, from: ReplicaId, vote: &Vote) -> CheckResult {
         if vote.replica != from {
             // A retransmission of somebody else's words.
             return Ok(());

@@ -5,7 +5,7 @@
 //! and so has been all that it stands on. The rest was sent by liars, and no checkpoint counts its
 //! bytes: a leader could have everybody write 4 MiB with each of its messages.
 
-use super::Verdict;
+use super::CheckResult;
 use super::votes::Votes;
 use crate::digest_tables::{id_of, place_of};
 use outvote_replica::Record;
@@ -40,7 +40,7 @@ impl Written {
         place_of(&mut self.0, replica).unvoted.clear();
     }
 
-    pub(super) fn on_write(&mut self, replica: ReplicaId, records: &[Record], votes: &Votes) -> Verdict {
+    pub(super) fn on_write(&mut self, replica: ReplicaId, records: &[Record], votes: &Votes) -> CheckResult {
         let log = place_of(&mut self.0, replica);
         for record in records {
             let Record::Block(block) = record else { continue };

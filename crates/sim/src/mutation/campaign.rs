@@ -1,6 +1,6 @@
 //! Many games with mutators on several threads.
 
-use super::play::{Game, Verdict, kit, play};
+use super::play::{Game, GameResult, kit, play};
 use crate::arena::Kit;
 use crate::worker_threads::in_order;
 use outvote_adversary::mutator::{Mutation, Tally, all_mutations};
@@ -75,13 +75,13 @@ impl Report {
         all_mutations().into_iter().filter(|mutation| !self.mutations.contains_key(mutation)).collect()
     }
 
-    fn count(&mut self, game: Game, verdict: Verdict) {
+    fn count(&mut self, game: Game, result: GameResult) {
         self.runs += 1;
-        self.with_accusations += u64::from(verdict.end.accusations > 0);
-        self.blocks += verdict.blocks;
-        self.frames += verdict.end.frames;
-        self.recovery_max_us = self.recovery_max_us.max(verdict.end.recovery_us);
-        if let Some((name, words)) = verdict.end.failure {
+        self.with_accusations += u64::from(result.end.accusations > 0);
+        self.blocks += result.blocks;
+        self.frames += result.end.frames;
+        self.recovery_max_us = self.recovery_max_us.max(result.end.recovery_us);
+        if let Some((name, words)) = result.end.failure {
             *(if name == "stall" { &mut self.stalls } else { &mut self.violations }) += 1;
             if self.failures.len() < FAILURES_MAX {
                 self.failures.push((game, name, words));
@@ -107,9 +107,9 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
     let mut report = Report { first_seed: options.first_seed, ..Report::default() };
     let one = |seed: u64| {
         let game = Game::of(seed, options.replicas);
-        let verdict =
+        let result =
             kits.get(&(game.replicas, game.has_checkpoints())).map(|kit| play(kit, &game, &tally, false));
-        verdict.map(|verdict| (game, verdict))
+        result.map(|result| (game, result))
     };
     let wanted = options.count.unwrap_or(u64::MAX);
     while report.runs < wanted && options.time.is_none_or(|time| started.elapsed() < time) {
@@ -120,8 +120,8 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
             options.jobs,
             |number| one(first.saturating_add(number)),
             |_, played| {
-                if let Some((game, verdict)) = played {
-                    report.count(game, verdict);
+                if let Some((game, result)) = played {
+                    report.count(game, result);
                 }
                 true
             },

@@ -12,4 +12,7 @@ mod play;
 
 pub use campaign::{Options, Report, campaign};
 pub use outvote_adversary::mutator::{Mutation, Tally};
-pub use play::{Game, Verdict, kit, play};
+pub use play::{Game, GameResult, kit, play};
+// The name that released programs know.
+#[doc(hidden)]
+pub use GameResult as Verdict;

@@ -78,7 +78,7 @@ impl Game {
 
 /// What came of a game.
 #[derive(Clone, Debug, Default)]
-pub struct Verdict {
+pub struct GameResult {
     /// How it ended.
     pub end: Ending,
     /// Blocks committed.
@@ -102,8 +102,8 @@ pub fn kit(replicas: usize, has_checkpoints: bool) -> Result<Kit, String> {
 
 /// Plays a game; what the liars change is added to the tally.
 #[must_use]
-pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> Verdict {
-    let mut verdict = Verdict::default();
+pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> GameResult {
+    let mut result = GameResult::default();
     let failure = failure_of(|| {
         let mut arena = arena(kit, game, tally);
         if keep_text {
@@ -122,12 +122,12 @@ pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> Verdict {
         for _ in 0..game.rounds {
             stage.round(&mut random);
         }
-        stage.end(&mut verdict);
+        stage.end(&mut result);
     });
     if failure.is_some() {
-        verdict.end.failure = failure;
+        result.end.failure = failure;
     }
-    verdict
+    result
 }
 
 fn arena<'k>(kit: &'k Kit, game: &Game, tally: &Tally) -> Arena<'k> {
@@ -240,13 +240,13 @@ impl Stage<'_> {
         self.arena.enter(self.view, ears);
     }
 
-    fn end(self, verdict: &mut Verdict) {
+    fn end(self, result: &mut GameResult) {
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        verdict.end = self.arena.end(PATIENCE_US, |arena| {
+        result.end = self.arena.end(PATIENCE_US, |arena| {
             for seat in 0..arena.seats() {
                 (0..self.asked).chain([CLIENTS - 1]).for_each(|client| arena.ask(seat, client as usize, 0));
             }
         });
-        verdict.blocks = verdict.end.blocks;
+        result.blocks = result.end.blocks;
     }
 }

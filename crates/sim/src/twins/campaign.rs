@@ -1,7 +1,7 @@
 //! Many scenarios on several threads.
 
 use super::orbits::{Alphabet, Orbits};
-use super::play::{ROUNDS_MAX, Verdict, kit, play};
+use super::play::{GameResult, ROUNDS_MAX, kit, play};
 use super::sample::sample;
 use super::scenario::Scenario;
 use crate::arena::Kit;
@@ -88,14 +88,14 @@ impl Report {
         self.violations + self.stalls == 0
     }
 
-    fn count(&mut self, scenario: Scenario, verdict: Verdict) {
+    fn count(&mut self, scenario: Scenario, result: GameResult) {
         self.scenarios += 1;
-        self.with_commits += u64::from(verdict.committed > 0);
-        self.with_accusations += u64::from(verdict.end.accusations > 0);
-        self.blocks += verdict.committed;
-        self.frames += verdict.end.frames;
-        self.recovery_max_us = self.recovery_max_us.max(verdict.end.recovery_us);
-        if let Some((name, words)) = verdict.end.failure {
+        self.with_commits += u64::from(result.committed > 0);
+        self.with_accusations += u64::from(result.end.accusations > 0);
+        self.blocks += result.committed;
+        self.frames += result.end.frames;
+        self.recovery_max_us = self.recovery_max_us.max(result.end.recovery_us);
+        if let Some((name, words)) = result.end.failure {
             *(if name == "stall" { &mut self.stalls } else { &mut self.violations }) += 1;
             if self.failures.len() < FAILURES_MAX {
                 self.failures.push((scenario, name, words));
@@ -140,11 +140,11 @@ impl Source {
         }
     }
 
-    fn play(&self, number: u64) -> Option<(Scenario, Verdict)> {
+    fn play(&self, number: u64) -> Option<(Scenario, GameResult)> {
         let scenario = self.scenario(number)?;
         let kit = self.kits.get(&(scenario.replicas, scenario.seats()))?;
-        let verdict = play(kit, &scenario, false);
-        Some((scenario, verdict))
+        let result = play(kit, &scenario, false);
+        Some((scenario, result))
     }
 }
 
@@ -178,8 +178,8 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
             options.jobs,
             |number| source.play(first + number),
             |_, played| {
-                if let Some((scenario, verdict)) = played {
-                    report.count(scenario, verdict);
+                if let Some((scenario, result)) = played {
+                    report.count(scenario, result);
                 }
                 true
             },

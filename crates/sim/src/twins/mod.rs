@@ -21,6 +21,9 @@ pub mod whole;
 
 pub use campaign::{Options, Report, What, campaign};
 pub use orbits::{Alphabet, Orbits, divisions};
-pub use play::{ROUNDS_MAX, Verdict, kit, play};
+pub use play::{GameResult, ROUNDS_MAX, kit, play};
 pub use sample::sample;
 pub use scenario::{Lead, Round, Scenario, Split};
+// The name that released programs know.
+#[doc(hidden)]
+pub use GameResult as Verdict;

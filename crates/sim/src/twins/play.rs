@@ -18,7 +18,7 @@ const PAUSE_US: u64 = 1_000;
 
 /// What came of a scenario.
 #[derive(Clone, Debug, Default)]
-pub struct Verdict {
+pub struct GameResult {
     /// How it ended.
     pub end: Ending,
     /// Blocks that some correct replica committed before everything was mended.
@@ -37,17 +37,17 @@ pub fn kit(replicas: usize, seats: usize) -> Result<Kit, String> {
 
 /// Plays a scenario: the rounds, then everything is mended and work must be done.
 #[must_use]
-pub fn play(kit: &Kit, scenario: &Scenario, keep_text: bool) -> Verdict {
-    let mut verdict = Verdict::default();
+pub fn play(kit: &Kit, scenario: &Scenario, keep_text: bool) -> GameResult {
+    let mut result = GameResult::default();
     let failure = failure_of(|| {
         let mut game = Game::new(kit, scenario, keep_text);
         game.play();
-        game.end(&mut verdict);
+        game.end(&mut result);
     });
     if failure.is_some() {
-        verdict.end.failure = failure;
+        result.end.failure = failure;
     }
-    verdict
+    result
 }
 
 struct Game<'k> {
@@ -139,10 +139,10 @@ impl<'k> Game<'k> {
     }
 
     /// Both instances go on: together they are one liar, which is not too many.
-    fn end(self, verdict: &mut Verdict) {
-        (verdict.committed, verdict.views) = (self.arena.height().0, self.view.0);
+    fn end(self, result: &mut GameResult) {
+        (result.committed, result.views) = (self.arena.height().0, self.view.0);
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        verdict.end = self.arena.end(PATIENCE_US, |arena| {
+        result.end = self.arena.end(PATIENCE_US, |arena| {
             for seat in 0..arena.seats() {
                 for (asker, count) in self.asked.iter().enumerate() {
                     (0..*count).for_each(|place| arena.ask(seat, asker, place));

@@ -1,5 +1,6 @@
 //! Twins in rounds of real time: views end by themselves, a client retries, and links, disks and
-//! execution take their time. Few scenarios, each as close to a real cluster as the simulator comes.
+//! execution take their time. Few scenarios, each as close to a real cluster as the simulator
+//! comes.
 //!
 //! The scenarios are not random: all ways to divide the replicas and the second instance into sets,
 //! round after round, for each identity that may have a twin. What differs only in which of the two

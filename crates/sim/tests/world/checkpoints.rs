@@ -3,7 +3,7 @@
 
 use crate::stage::*;
 use outvote_replica::Suspicion;
-use outvote_sim::{Fault, Kind, Plan, Verdict, World};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::{Data, Fetch, Sequence};
 
 /// Scenario 37. C7, D21
@@ -116,8 +116,8 @@ fn replicas_with_different_checkpoints_change_the_view() {
 #[test]
 fn a_replica_that_stabilises_late_is_no_reason_for_a_view_change() {
     let mut world = with(Plan::with_checkpoints(9, 4, 4));
-    world.rule(None, Some(3), Some(Kind::Checkpoint), Verdict::Drop);
-    world.rule(None, Some(3), Some(Kind::Stable), Verdict::Drop);
+    world.rule(None, Some(3), Some(Kind::Checkpoint), RuleEffect::Drop);
+    world.rule(None, Some(3), Some(Kind::Stable), RuleEffect::Drop);
     commits(&mut world, 40);
     assert_eq!(top_view(&world), 0);
     world.links.rules.clear();
@@ -129,7 +129,7 @@ fn a_replica_that_stabilises_late_is_no_reason_for_a_view_change() {
 #[test]
 fn a_checkpoint_that_stabilises_after_the_suspicion_does_no_harm() {
     let mut world = with(Plan::with_checkpoints(9, 4, 4));
-    world.rule(None, None, Some(Kind::Checkpoint), Verdict::Hold);
+    world.rule(None, None, Some(Kind::Checkpoint), RuleEffect::Hold);
     commits(&mut world, 6);
     crash(&mut world, 0);
     assert!(world.run_until(5 * SECOND, |w| suspected(w, 1, Suspicion::LinkDown)

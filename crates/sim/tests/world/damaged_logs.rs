@@ -4,7 +4,7 @@
 
 use crate::stage::*;
 use outvote_replica::{Note, Record};
-use outvote_sim::{Kind, Verdict, World};
+use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Phase, Sequence};
 
 /// The certificate that the last promise of this replica names.
@@ -104,7 +104,7 @@ fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
     assert!(world.machines[3].disk.rot_all(is_proof) > 0);
     let promised = world.machines[3].disk.promise().unwrap().high_rank;
     for kind in [Kind::Certificate, Kind::NewView, Kind::ViewChange] {
-        world.rule(None, Some(3), Some(kind), Verdict::Drop);
+        world.rule(None, Some(3), Some(kind), RuleEffect::Drop);
     }
     restart(&mut world, 3);
     assert!(has_noted(&world, 3, lacks_proof));
@@ -217,7 +217,7 @@ fn the_last_copy_of_an_old_block_is_not_forgotten_below_a_hole() {
             assert!(world.machines[index].disk.rot_all(is_hit) > 0);
         }
         // The changes of view come first, and only then does anything that was agreed on.
-        world.rule(None, None, Some(Kind::Data), Verdict::Drop);
+        world.rule(None, None, Some(Kind::Data), RuleEffect::Drop);
         (0..4).for_each(|index| restart(&mut world, index));
         let before = top_view(&world);
         assert!(world.run_until(30 * SECOND, |world| top_view(world) >= before + 2), "{before}");

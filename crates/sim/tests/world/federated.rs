@@ -1,7 +1,7 @@
 //! Replicas that trust each other: one to seven, of which a majority decides.
 
 use crate::stage::*;
-use outvote_sim::{Kind, Mode, Plan, Run, Verdict, World};
+use outvote_sim::{Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 
 /// A quiet cluster with one client that has nothing to do yet.
@@ -53,7 +53,7 @@ fn a_replica_that_comes_back_changes_no_leader() {
 #[test]
 fn nobody_prepares_but_the_leader() {
     let mut world = trusting(3);
-    world.rule(None, None, Some(Kind::Prepare), Verdict::Drop);
+    world.rule(None, None, Some(Kind::Prepare), RuleEffect::Drop);
     commits(&mut world, 5);
     assert_eq!(top_view(&world), 0);
 }

@@ -2,7 +2,7 @@
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;
-use outvote_sim::{Fault, Plan, Verdict, World};
+use outvote_sim::{Fault, Plan, RuleEffect, World};
 
 /// More blocks than are kept in memory.
 const MISSED: u64 = 110;
@@ -61,7 +61,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     assert!(world.run_until(30 * SECOND, |world| status(world, 0).view.0 == 3), "{:?}", views(&world));
     world.run_for(SECOND / 2);
     for honest in [0, 1] {
-        world.rule(Some(honest), Some(2), None, Verdict::Drop);
+        world.rule(Some(honest), Some(2), None, RuleEffect::Drop);
     }
     world.links.mend();
     let looked_for = |world: &World| {

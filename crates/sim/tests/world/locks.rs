@@ -6,7 +6,7 @@ use crate::stage::*;
 use outvote_adversary::toolkit::send_each;
 use outvote_adversary::{Behaviour, Liar, Toolkit};
 use outvote_replica::{Action, Event, Note};
-use outvote_sim::{Kind, Verdict, World};
+use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Digest, Instant, Message, Rank, ReplicaId, Sequence, View, Vote, decode};
 use std::sync::{Arc, Mutex};
 
@@ -14,10 +14,10 @@ use std::sync::{Arc, Mutex};
 fn hide(world: &mut World, hidden: usize) {
     world.links.rules.clear();
     for to in (0..4).filter(|to| *to != hidden) {
-        world.rule(None, Some(to), Some(Kind::Prepare), Verdict::Drop);
+        world.rule(None, Some(to), Some(Kind::Prepare), RuleEffect::Drop);
     }
     for kind in [Kind::Commit, Kind::Certificate, Kind::Status, Kind::Data, Kind::ViewChange] {
-        world.rule(Some(hidden), None, Some(kind), Verdict::Drop);
+        world.rule(Some(hidden), None, Some(kind), RuleEffect::Drop);
     }
 }
 
@@ -37,7 +37,7 @@ fn lock_hidden(world: &mut World, view: u64, hidden: usize) -> (Rank, Digest) {
         assert!(lock(world, other).0 < locked.0, "view {view}: {other} has it as well");
     }
     // Nobody else is to lock anything before the next round begins.
-    world.rule(None, None, Some(Kind::Prepare), Verdict::Drop);
+    world.rule(None, None, Some(Kind::Prepare), RuleEffect::Drop);
     let others = |world: &World| (0..4).filter(|i| *i != hidden).all(|i| is_open(world, i, view + 1));
     assert!(world.run_until(20 * SECOND, others), "view {view}: {:?}", views(world));
     for other in (0..4).filter(|other| *other != hidden) {
@@ -134,7 +134,7 @@ fn a_replica_with_another_proposal_fetches_the_certified_block_and_commits_it() 
     world.machines[0].adversary.lie(Box::new(TwoFaced { other: id(3), shown: Arc::clone(&shown) }));
     // Nobody learns from the deceived one what the leader did.
     for kind in [Kind::Prepare, Kind::Evidence, Kind::Suspect] {
-        world.rule(Some(3), None, Some(kind), Verdict::Drop);
+        world.rule(Some(3), None, Some(kind), RuleEffect::Drop);
     }
     commits(&mut world, 3);
     converges(&mut world);
@@ -217,7 +217,7 @@ fn commits_of_some_and_suspicions_of_others_lock_nobody() {
     // 2 and 3 never see a certificate of view 0; 0 and 1 send COMMIT.
     for to in [2, 3] {
         for kind in [Kind::Prepare, Kind::Certificate] {
-            world.rule(None, Some(to), Some(kind), Verdict::Drop);
+            world.rule(None, Some(to), Some(kind), RuleEffect::Drop);
         }
     }
     world.clients[0].want(2);

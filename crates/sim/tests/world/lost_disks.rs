@@ -7,7 +7,7 @@ use outvote_adversary::Behaviour;
 use outvote_replica::Voting;
 use outvote_sim::disk::Disk;
 use outvote_sim::plan::START_US;
-use outvote_sim::{Fault, Verdict};
+use outvote_sim::{Fault, RuleEffect};
 
 // Faults: F-S12
 /// Scenario 25. D16, D17
@@ -52,7 +52,7 @@ fn peers_survive_the_equivocation_of_a_wiped_key() {
         world.machines[0].adversary.behave(behaviour);
         // It is asked to lead again from the first slot on before anybody can tell it what it said
         // there.
-        world.rule(None, Some(0), None, Verdict::Drop);
+        world.rule(None, Some(0), None, RuleEffect::Drop);
         restart(&mut world, 0);
         let client = world.add_client(0);
         world.request(client, 1, b"another first block", &[0]);
@@ -92,7 +92,7 @@ fn an_old_copy_of_a_disk_is_found_out_before_it_votes() {
     assert!(status(&world, 3).observer);
     // Nobody needs to show it anything again.
     crash(&mut world, 3);
-    world.rule(None, Some(3), None, Verdict::Drop);
+    world.rule(None, Some(3), None, RuleEffect::Drop);
     restart(&mut world, 3);
     assert!(status(&world, 3).observer);
 }

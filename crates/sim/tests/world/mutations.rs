@@ -6,7 +6,7 @@ use crate::stage::*;
 use outvote_adversary::toolkit::send_each;
 use outvote_adversary::{Behaviour, Liar, Toolkit};
 use outvote_replica::{Action, Event, Note};
-use outvote_sim::{Kind, Verdict, World};
+use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{
     BoundedVec, Certificate, Instant, Message, NewView, Rank, ReplicaId, Sequence, Signature, View,
     ViewChange, decode,
@@ -228,7 +228,7 @@ fn a_replica_that_enters_a_view_by_a_certificate_accuses_nobody() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     for kind in [Kind::Suspect, Kind::Timeout, Kind::ViewChange, Kind::NewView, Kind::Status] {
-        world.rule(None, Some(3), Some(kind), Verdict::Drop);
+        world.rule(None, Some(3), Some(kind), RuleEffect::Drop);
     }
     crash(&mut world, 0);
     restart(&mut world, 0);

@@ -4,7 +4,7 @@
 use crate::stage::*;
 use outvote_replica::{Event, Suspicion};
 use outvote_sim::plan::{START_US, STUCK_US};
-use outvote_sim::{Fault, Kind, Plan, Verdict, World};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::View;
 
 /// Scenario 23. D3, D7
@@ -67,13 +67,13 @@ fn a_suspicion_certificate_outlives_the_power() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     for to in [0, 3] {
-        world.rule(None, Some(to), Some(Kind::Timeout), Verdict::Drop);
-        world.rule(None, Some(to), Some(Kind::Suspect), Verdict::Drop);
-        world.rule(None, Some(to), Some(Kind::ViewChange), Verdict::Drop);
-        world.rule(None, Some(to), Some(Kind::NewView), Verdict::Drop);
+        world.rule(None, Some(to), Some(Kind::Timeout), RuleEffect::Drop);
+        world.rule(None, Some(to), Some(Kind::Suspect), RuleEffect::Drop);
+        world.rule(None, Some(to), Some(Kind::ViewChange), RuleEffect::Drop);
+        world.rule(None, Some(to), Some(Kind::NewView), RuleEffect::Drop);
     }
     // 1, 2 and 3 suspect; only 1 and 2 learn that they are a quorum.
-    world.rule(Some(0), None, None, Verdict::Drop);
+    world.rule(Some(0), None, None, RuleEffect::Drop);
     assert!(world.run_until(20 * SECOND, |w| status(w, 1).view > View(0) || status(w, 2).view > View(0)));
     world.run_for(20_000);
     let is_in = |world: &World, wanted: u64| (1..3).all(|index| status(world, index).view == View(wanted));
@@ -83,7 +83,7 @@ fn a_suspicion_certificate_outlives_the_power() {
     // no later message counts.
     world.links.rules.clear();
     for kind in [Kind::Suspect, Kind::ViewChange, Kind::NewView, Kind::Certificate] {
-        world.rule(None, None, Some(kind), Verdict::Drop);
+        world.rule(None, None, Some(kind), RuleEffect::Drop);
     }
     (0..4).for_each(|index| restart(&mut world, index));
     assert_eq!(views(&world), [0, 1, 1, 0], "what the disks say");
@@ -239,8 +239,8 @@ fn a_leader_that_crashes_between_opening_and_flush_is_not_accused() {
 fn a_suspicion_that_outran_the_disk_silences_nobody() {
     let mut world = cluster(4);
     commits(&mut world, 3);
-    world.rule(Some(0), None, Some(Kind::Heartbeat), Verdict::Drop);
-    world.rule(Some(0), None, Some(Kind::Propose), Verdict::Drop);
+    world.rule(Some(0), None, Some(Kind::Heartbeat), RuleEffect::Drop);
+    world.rule(Some(0), None, Some(Kind::Propose), RuleEffect::Drop);
     assert!(world.run_until(5 * SECOND, |w| suspected(w, 1, Suspicion::LeaderSilent)
         || suspected(w, 2, Suspicion::LeaderSilent)));
     (0..4).for_each(|index| crash(&mut world, index));

@@ -3,7 +3,7 @@
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;
-use outvote_sim::{Fault, Kind, Plan, Verdict, World};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 
 /// A cluster with so many sessions, in which these lie.
 fn with_sessions(replicas: usize, sessions: usize, liars: &[(usize, Behaviour)]) -> World {
@@ -105,7 +105,7 @@ impl outvote_adversary::Liar for Silent {
 #[test]
 fn sessions_get_through_when_their_first_choice_hears_nobody() {
     let mut world = with_sessions(4, 2, &[]);
-    world.rule(Some(1), None, Some(Kind::Relay), Verdict::Drop);
+    world.rule(Some(1), None, Some(Kind::Relay), RuleEffect::Drop);
     world.strike(&Fault::Partition(vec![id(1)]));
     all_get_their_answers(&mut world, 60 * SECOND);
 }

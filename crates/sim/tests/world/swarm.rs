@@ -4,7 +4,7 @@
 
 use crate::stage::*;
 use outvote_sim::plan::START_US;
-use outvote_sim::{Fault, Kind, Plan, Step, Trap, Verdict};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, Step, Trap};
 
 /// A busy plan with these faults.
 fn struck(seed: u64, faults: Vec<(u64, Fault)>) -> Plan {
@@ -181,7 +181,7 @@ fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
         crash(&mut world, 3);
         commits(&mut world, 3);
         // Nothing new reaches it.
-        world.rule(None, Some(3), None, Verdict::Drop);
+        world.rule(None, Some(3), None, RuleEffect::Drop);
         restart(&mut world, 3);
         world.run_for(20_000);
         assert_eq!(status(&world, 3).committed > before, waits_for_absent);

@@ -4,7 +4,7 @@
 use crate::stage::*;
 use outvote_adversary::{Behaviour, Liar, Toolkit};
 use outvote_replica::Action;
-use outvote_sim::{Fault, Kind, Plan, Verdict, World};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::{Instant, Rank, Sequence, View};
 
 /// Scenario 1. Q1
@@ -32,7 +32,7 @@ fn halves_of_a_split_committee_never_decide_apart() {
 fn a_block_that_one_replica_saw_committed_survives_the_leader() {
     let mut world = cluster(4);
     for to in [0, 1, 3] {
-        world.rule(None, Some(to), Some(Kind::Commit), Verdict::Drop);
+        world.rule(None, Some(to), Some(Kind::Commit), RuleEffect::Drop);
     }
     world.clients[0].want(1);
     world.wake(0);
@@ -175,7 +175,7 @@ fn half_sent_batches_are_fetched_or_never_certified() {
 #[test]
 fn a_replica_that_the_leader_starves_still_executes() {
     let mut world = cluster(4);
-    world.rule(Some(0), Some(3), Some(Kind::Propose), Verdict::Drop);
+    world.rule(Some(0), Some(3), Some(Kind::Propose), RuleEffect::Drop);
     commits(&mut world, 30);
     converges(&mut world);
     assert_eq!(status(&world, 3).executed.0, world.checkers.height());
@@ -186,7 +186,7 @@ fn a_replica_that_the_leader_starves_still_executes() {
 #[test]
 fn a_proposal_that_overtakes_the_opening_waits_for_it() {
     let mut world = cluster(4);
-    world.rule(Some(1), Some(3), Some(Kind::NewView), Verdict::Hold);
+    world.rule(Some(1), Some(3), Some(Kind::NewView), RuleEffect::Hold);
     crash(&mut world, 0);
     assert!(world.run_until(5 * SECOND, |w| status(w, 1).view == View(1) && status(w, 1).normal));
     world.run_for(20_000);
@@ -260,10 +260,10 @@ fn a_hidden_lock_meets_a_view_that_was_opened_without_it(hidden: usize) {
     let client = world.add_client(0);
     let common = status(&world, 1).committed;
     for to in (0..4).filter(|to| *to != hidden) {
-        world.rule(None, Some(to), Some(Kind::Prepare), Verdict::Drop);
+        world.rule(None, Some(to), Some(Kind::Prepare), RuleEffect::Drop);
     }
     for kind in [Kind::Commit, Kind::Certificate, Kind::Status, Kind::Data, Kind::ViewChange] {
-        world.rule(Some(hidden), None, Some(kind), Verdict::Drop);
+        world.rule(Some(hidden), None, Some(kind), RuleEffect::Drop);
     }
     world.request(client, 1, b"locked by one alone", &[0, 1, 2]);
     assert!(world.run_until(SECOND / 3, |w| status(w, hidden).high_rank.sequence > common), "no lock");
@@ -275,10 +275,10 @@ fn a_hidden_lock_meets_a_view_that_was_opened_without_it(hidden: usize) {
     assert!(status(&world, 1).high_rank < lock, "the leader knows of the lock");
     world.links.rules.clear();
     for kind in [Kind::Certificate, Kind::Status, Kind::Data] {
-        world.rule(Some(hidden), None, Some(kind), Verdict::Drop);
+        world.rule(Some(hidden), None, Some(kind), RuleEffect::Drop);
     }
     for kind in [Kind::Prepare, Kind::Commit] {
-        world.rule(Some(3), None, Some(kind), Verdict::Drop);
+        world.rule(Some(3), None, Some(kind), RuleEffect::Drop);
     }
     commits_within(&mut world, 1, SECOND);
     assert_eq!(views(&world)[..3], [1, 1, 1], "the first view of a correct leader commits");

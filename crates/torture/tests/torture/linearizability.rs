@@ -1,25 +1,25 @@
 //! The checker accepts what a store may do and names what it may not.
 
 use outvote_chaos::Random;
-use outvote_torture::{Anomaly, Answer, Call, Entry, anomalies};
+use outvote_torture::{Anomaly, Answer, Call, HistoryOperation, anomalies};
 
-fn entry(client: u32, call: Call, invoked: u64, returned: Option<(u64, Answer)>) -> Entry {
-    Entry { client, key: 1, call, invoked, returned }
+fn entry(client: u32, call: Call, invoked: u64, returned: Option<(u64, Answer)>) -> HistoryOperation {
+    HistoryOperation { client, key: 1, call, invoked, returned }
 }
 
-fn put(value: u64, from: u64, to: u64) -> Entry {
+fn put(value: u64, from: u64, to: u64) -> HistoryOperation {
     entry(0, Call::Put(value), from, Some((to, Answer::Stored)))
 }
 
-fn get(value: Option<u64>, from: u64, to: u64) -> Entry {
+fn get(value: Option<u64>, from: u64, to: u64) -> HistoryOperation {
     entry(1, Call::Get, from, Some((to, Answer::Value(value))))
 }
 
-fn cas(expected: Option<u64>, value: u64, from: u64, to: u64, back: Answer) -> Entry {
+fn cas(expected: Option<u64>, value: u64, from: u64, to: u64, back: Answer) -> HistoryOperation {
     entry(2, Call::Cas { expected, value: Some(value) }, from, Some((to, back)))
 }
 
-fn is_refused(history: &[Entry]) {
+fn is_refused(history: &[HistoryOperation]) {
     assert!(matches!(anomalies(history)[..], [Anomaly::NotLinearizable { key: 1, .. }]));
 }
 
@@ -95,7 +95,7 @@ fn an_unknown_outcome_may_be_now_later_or_never_but_only_once() {
 
 #[test]
 fn keys_are_judged_each_for_itself() {
-    let other = |entry: Entry| Entry { key: 2, ..entry };
+    let other = |entry: HistoryOperation| HistoryOperation { key: 2, ..entry };
     assert_eq!(anomalies(&[put(1, 0, 1), other(get(None, 2, 3)), get(Some(1), 4, 5)]), []);
     let both = [put(1, 0, 1), get(None, 2, 3), other(put(1, 0, 1)), other(get(None, 2, 3))];
     assert_eq!(anomalies(&both).len(), 2);
@@ -103,10 +103,10 @@ fn keys_are_judged_each_for_itself() {
 
 /// Clients of a real register with overlapping calls; what each would have seen at the moment of
 /// its effect.
-fn histories(seed: u64, operations: u64, clients: u64) -> Vec<Entry> {
+fn histories(seed: u64, operations: u64, clients: u64) -> Vec<HistoryOperation> {
     let mut random = Random::new(seed);
     let mut free_at = vec![0; clients as usize];
-    let mut made: Vec<(u64, Entry)> = Vec::new();
+    let mut made: Vec<(u64, HistoryOperation)> = Vec::new();
     for number in 0..operations {
         let client = random.below(clients) as usize;
         let invoked = free_at[client] + 1 + random.below(20);

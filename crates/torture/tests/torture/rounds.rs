@@ -1,15 +1,15 @@
 //! Verdicts, and results as the table of faults reads them.
 
 use outvote_torture::{
-    Answer, Call, CertifiedRead, Entry, Outcome, Recorded, Verdict, all_nemeses, judged, rows_of,
-    write_results,
+    Answer, Call, CertifiedRead, HistoryOperation, Outcome, Recorded, RoundResult, all_nemeses, judged,
+    rows_of, write_results,
 };
 use outvote_types::Mode;
 use serde_json::Value;
 use std::process::Command;
 use std::time::Duration;
 
-fn outcome(name: &'static str, rows: &'static [&'static str], verdict: Verdict) -> Outcome {
+fn outcome(name: &'static str, rows: &'static [&'static str], verdict: RoundResult) -> Outcome {
     let detail = "fast".to_owned();
     let (mode, took) = (Mode::Byzantine, Duration::from_secs(1));
     Outcome { name, rows, mode, n: 4, seed: 1, verdict, detail, operations: 1, took }
@@ -19,11 +19,11 @@ fn outcome(name: &'static str, rows: &'static [&'static str], verdict: Verdict) 
 fn a_row_fails_with_any_of_its_rounds_and_passes_with_one_that_does() {
     let rows = rows_of(
         &[
-            outcome("one", &["F-P01", "F-N04"], Verdict::Passed),
-            outcome("two", &["F-P01"], Verdict::Failed(vec!["lost".into()])),
-            outcome("three", &["F-P01"], Verdict::Passed),
-            outcome("four", &["F-N04"], Verdict::Skipped("host has no wings".into())),
-            outcome("five", &["F-S01"], Verdict::Skipped("host has no wings".into())),
+            outcome("one", &["F-P01", "F-N04"], RoundResult::Passed),
+            outcome("two", &["F-P01"], RoundResult::Failed(vec!["lost".into()])),
+            outcome("three", &["F-P01"], RoundResult::Passed),
+            outcome("four", &["F-N04"], RoundResult::Skipped("host has no wings".into())),
+            outcome("five", &["F-S01"], RoundResult::Skipped("host has no wings".into())),
         ],
         "2026-01-02",
         "abc",
@@ -46,8 +46,8 @@ fn a_run_of_one_nemesis_leaves_what_is_known_of_the_others() {
         let row = &whole["rows"]["F-P01"];
         [&row["result"], &row["date"]].map(|word| word.as_str().unwrap().to_owned())
     };
-    let fails = outcome("kill-leader", &["F-P01"], Verdict::Failed(vec!["lost".into()]));
-    let passes = |name| outcome(name, &["F-P01"], Verdict::Passed);
+    let fails = outcome("kill-leader", &["F-P01"], RoundResult::Failed(vec!["lost".into()]));
+    let passes = |name| outcome(name, &["F-P01"], RoundResult::Passed);
     assert_eq!(played(&[passes("kill-some"), fails], "2026-01-02"), ["failed", "2026-01-02"]);
     assert_eq!(played(&[passes("kill-some")], "2026-01-03"), ["failed", "2026-01-02"]);
     let among_friends = Outcome { mode: Mode::Federated, ..passes("kill-leader") };
@@ -57,7 +57,7 @@ fn a_run_of_one_nemesis_leaves_what_is_known_of_the_others() {
 
 #[test]
 fn a_round_is_judged_by_every_answer_and_by_that_there_were_some() {
-    let entry = |call, invoked, returned| Entry { client: 1, key: 1, call, invoked, returned };
+    let entry = |call, invoked, returned| HistoryOperation { client: 1, key: 1, call, invoked, returned };
     let written = entry(Call::Put(1), 0, Some((1, Answer::Stored)));
     let read = |value| entry(Call::Get, 2, Some((3, Answer::Value(value))));
     let certified = |found| CertifiedRead { client: 1, least: 2, most: 3, found };

@@ -10,7 +10,7 @@ use crate::output::{Output, note};
 use crate::stopping::unless_stopped;
 use clap::Args;
 use outvote_bench::BenchError;
-use outvote_bench::attack::{self, AttackReport, Plan, Verdict, crowd, page, rows};
+use outvote_bench::attack::{self, AttackReport, GoalResult, Plan, crowd, page, rows};
 use outvote_bench::cluster::ClusterFiles;
 use serde_json::{Value, json};
 use std::fs;
@@ -87,7 +87,7 @@ impl Attack {
         if let Some(folder) = &self.write {
             page::write(&report, folder).map_err(failure_of)?;
         }
-        let missed = report.rows.iter().filter(|row| row.verdict == Verdict::Failed).count();
+        let missed = report.rows.iter().filter(|row| row.verdict == GoalResult::Failed).count();
         if missed > 0 {
             return Err(Failure::failed(format!("{missed} of {} attacks missed a goal", report.rows.len())));
         }

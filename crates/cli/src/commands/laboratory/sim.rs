@@ -82,10 +82,10 @@ pub(crate) struct Sim {
 struct Rest {
     /// The faults of the seed that strike, by their places in its plan; `none` for none.
     #[arg(long, requires = "seed", value_parser = places)]
-    keep: Option<Places>,
+    keep: Option<FaultNumbers>,
     /// The liars of the seed that lie; `none` for none.
     #[arg(long, requires = "seed", value_parser = places)]
-    liars: Option<Places>,
+    liars: Option<FaultNumbers>,
     /// Clients at most.
     #[arg(long, requires = "seed")]
     clients: Option<usize>,
@@ -102,20 +102,20 @@ struct Rest {
 
 /// A list of numbers.
 #[derive(Clone, Debug)]
-struct Places(Vec<u16>);
+struct FaultNumbers(Vec<u16>);
 
-fn places(text: &str) -> Result<Places, String> {
+fn places(text: &str) -> Result<FaultNumbers, String> {
     if text == "none" {
-        return Ok(Places(Vec::new()));
+        return Ok(FaultNumbers(Vec::new()));
     }
     let numbers: Result<Vec<u16>, _> = text.split(',').map(|word| word.trim().parse::<u16>()).collect();
-    numbers.map(Places).map_err(|_| String::from("numbers with commas between them, or `none`"))
+    numbers.map(FaultNumbers).map_err(|_| String::from("numbers with commas between them, or `none`"))
 }
 
 impl Rest {
     fn reduction(&self) -> Reduction {
-        let numbers = |places: &Places| places.0.iter().map(|place| usize::from(*place)).collect();
-        let liars = |places: &Places| places.0.iter().map(|id| ReplicaId(*id)).collect();
+        let numbers = |places: &FaultNumbers| places.0.iter().map(|place| usize::from(*place)).collect();
+        let liars = |places: &FaultNumbers| places.0.iter().map(|id| ReplicaId(*id)).collect();
         Reduction {
             keep: self.keep.as_ref().map(numbers),
             liars: self.liars.as_ref().map(liars),

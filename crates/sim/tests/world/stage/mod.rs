@@ -5,7 +5,7 @@
 use outvote_adversary::Behaviour;
 use outvote_replica::{Action, Note, Recipients, Status, Suspicion};
 use outvote_sim::plan::START_US;
-use outvote_sim::{Fault, Kind, Plan, Verdict, World};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::{Message, ReplicaId, Sequence, decode, encode};
 use std::sync::Arc;
 
@@ -131,9 +131,9 @@ pub fn long_against_short() -> World {
     let extra = world.add_client(0);
     let common = status(&world, 0).committed;
     // PREPAREs reach 3 alone, and what 3 says reaches nobody.
-    world.rule(Some(3), None, None, Verdict::Drop);
+    world.rule(Some(3), None, None, RuleEffect::Drop);
     for to in [0, 1, 2] {
-        world.rule(None, Some(to), Some(Kind::Prepare), Verdict::Drop);
+        world.rule(None, Some(to), Some(Kind::Prepare), RuleEffect::Drop);
     }
     for nonce in 1..=6 {
         world.request(extra, nonce, b"in the long chain", &[0, 1, 2]);
@@ -147,14 +147,14 @@ pub fn long_against_short() -> World {
     world.links.rules.clear();
     for to in [1, 2] {
         for kind in [Kind::Commit, Kind::Certificate, Kind::Data] {
-            world.rule(None, Some(to), Some(kind), Verdict::Drop);
+            world.rule(None, Some(to), Some(kind), RuleEffect::Drop);
         }
     }
     is_set &= world.run_until(5 * SECOND, |world| status(world, 0).committed > common);
     let short = status(&world, 0).committed;
     // View 1 ends, and 2 is not to open view 2 before 3 is back.
     for kind in [Kind::Prepare, Kind::Commit, Kind::ViewChange] {
-        world.rule(None, None, Some(kind), Verdict::Drop);
+        world.rule(None, None, Some(kind), RuleEffect::Drop);
     }
     is_set &= world.run_until(20 * SECOND, |world| is_in(world, 2));
     crash(&mut world, 0);
@@ -175,12 +175,12 @@ pub fn a_state_below_the_lock() -> World {
     try_commits(&mut world, 62);
     // The last block's certificate of PREPAREs is its lock; that it was committed it never hears.
     for kind in [Kind::Commit, Kind::Certificate, Kind::Data] {
-        world.rule(None, Some(3), Some(kind), Verdict::Drop);
+        world.rule(None, Some(3), Some(kind), RuleEffect::Drop);
     }
     try_commits(&mut world, 1);
     crash(&mut world, 3);
     world.links.rules.clear();
-    world.rule(None, Some(3), Some(Kind::Certificate), Verdict::Drop);
+    world.rule(None, Some(3), Some(Kind::Certificate), RuleEffect::Drop);
     world.machines[3].wipe_state();
     restart(&mut world, 3);
     let _ = world.run_until(10 * SECOND, |world| world.faults.contains_key("state_transfer"));
