@@ -42,7 +42,7 @@ pub struct Report {
     pub with_accusations: u64,
     /// Blocks committed.
     pub blocks: u64,
-    /// Frames delivered.
+    /// Frames sent.
     pub frames: u64,
     /// The longest recovery, in the game, microseconds.
     pub recovery_max_us: u64,
