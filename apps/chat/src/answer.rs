@@ -1,7 +1,7 @@
 //! What people are told.
 
+use crate::invitation_state::{InvitationStatus, InvitationView};
 use crate::operation::{Access, Restriction, Role};
-use crate::tickets::{TicketStatus, TicketView};
 use crate::views::{BannedPerson, EntryView, MessageView, PersonInRoom, RoomSummary, hex_bytes, hex_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Answer, DecodeError, Digest, PublicKey, decode, encode};
@@ -125,7 +125,7 @@ pub enum ChatAnswer {
     TicketCreated {
         /// The room that it opens.
         room: String,
-        /// The ticket.
+        /// The public half of its key.
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 9,
@@ -143,7 +143,7 @@ pub enum ChatAnswer {
     TicketRevoked {
         /// The room that it opened.
         room: String,
-        /// The ticket.
+        /// The public half of its key.
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 12,
@@ -306,13 +306,13 @@ pub enum ChatAnswer {
     } = 140,
     /// Invitation links to a room, the latest first.
     Tickets {
-        /// The tickets.
-        tickets: Vec<TicketView>,
+        /// The invitations.
+        tickets: Vec<InvitationView>,
     } = 141,
     /// One invitation link.
     Ticket {
         /// How it stands.
-        ticket: TicketStatus,
+        ticket: InvitationStatus,
     } = 142,
 }
 

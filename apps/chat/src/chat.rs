@@ -6,7 +6,7 @@ use crate::operation::{Access, ChatOperation};
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
-use crate::{operations, questions};
+use crate::{questions, rules};
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
@@ -22,7 +22,7 @@ fn access(room: &str, records: Records<'_>) -> Option<Access> {
 fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
     // Invitations are about closed rooms alone. Programs that do not know them yet show them.
     if operation.rules() == 3 {
-        return records.rules().is_ok_and(|rules| rules.version >= 3);
+        return records.rules().is_ok_and(rules::Rules::has_links);
     }
     let Some(room) = operation.room() else { return matches!(operation, ChatOperation::OpenDirect { .. }) };
     // What is called so may be a closed room when it is the operation's turn, or something secret
@@ -46,7 +46,7 @@ impl Application for Chat {
                 if is_for_few(&operation, Records(state.reader())) {
                     state.conceal();
                 }
-                operations::apply(context, operation, &mut Writer(state))
+                rules::apply(context, operation, &mut Writer(state))
             });
         outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
     }

@@ -22,7 +22,7 @@ pub struct Invitation {
     /// The ticket. The log knows its public half alone.
     pub ticket: KeyPair,
     /// Who invites, by the link's own word: anybody can write another one. The log knows better
-    /// ([`crate::TicketStatus::by`]).
+    /// ([`crate::InvitationStatus::by`]).
     pub inviter: PublicKey,
 }
 

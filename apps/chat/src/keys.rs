@@ -29,8 +29,8 @@
 //!
 //! | key | value |
 //! | --- | --- |
-//! | `k` key(32) | [`crate::records::Ticket`] |
-//! | `l` length(1) room key(32) | nothing: this ticket opens that room |
+//! | `k` key(32) | [`crate::records::StoredInvitation`] |
+//! | `l` length(1) room key(32) | nothing: this invitation opens that room |
 //!
 //! What comes later takes tags of its own: nothing here has to move.
 
@@ -51,8 +51,8 @@ const ROOM_OF: u8 = b'u';
 const FILE: u8 = b'f';
 const PIECE: u8 = b'g';
 const QUOTA: u8 = b'q';
-const TICKET: u8 = b'k';
-const TICKET_OF: u8 = b'l';
+const INVITATION: u8 = b'k';
+const INVITATION_OF: u8 = b'l';
 
 /// What a name is for: people and rooms do not share them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -222,15 +222,15 @@ pub(crate) fn quota(what: Counted, whose: &[u8]) -> Vec<u8> {
     key(QUOTA, &[&[what as u8], whose])
 }
 
-pub(crate) fn ticket(ticket: &PublicKey) -> Vec<u8> {
-    key(TICKET, &[&ticket.0])
+pub(crate) fn invitation(of: &PublicKey) -> Vec<u8> {
+    key(INVITATION, &[&of.0])
 }
 
-pub(crate) fn ticket_of(room: &str, ticket: &PublicKey) -> Vec<u8> {
-    in_room(TICKET_OF, room, &ticket.0)
+pub(crate) fn invitation_of(room: &str, invitation: &PublicKey) -> Vec<u8> {
+    in_room(INVITATION_OF, room, &invitation.0)
 }
 
-/// What the tickets of a room begin with.
-pub(crate) fn all_tickets(room: &str) -> Vec<u8> {
-    in_room(TICKET_OF, room, &[])
+/// What the invitations of a room begin with.
+pub(crate) fn all_invitations(room: &str) -> Vec<u8> {
+    in_room(INVITATION_OF, room, &[])
 }

@@ -10,31 +10,26 @@
 //! end-to-end encryption.
 //!
 //! Reading order: `operation`, `content`, `question`, `answer`, `refusal` are what is said; `keys`
-//! and `records` are what is kept; `rules` says which rules hold, `operations` has the first ones,
-//! `second` the next and `third` the present ones, `switch` leads from one to the other;
+//! and `records` are what is kept; `rules` has one file for each thing that people do;
 //! `questions` has one file per kind of answer; `chat` ties them together. [`view`] is what people
 //! see of it. [`import`] and [`terminal`] are for programs that talk to a cluster; `http` is what a
 //! replica's page asks.
 
 mod answer;
 mod content;
+mod invitation_state;
 mod names;
 mod operation;
 mod question;
 mod refusal;
-mod tickets;
 mod views;
 
 mod keys;
 mod records;
-mod rules;
 mod store;
 
-mod operations;
 mod questions;
-mod second;
-mod switch;
-mod third;
+mod rules;
 
 mod chat;
 
@@ -55,6 +50,14 @@ pub use content::{
 #[cfg(feature = "routes")]
 pub use http::routes;
 pub use invitation::Invitation;
+pub use invitation_state::{
+    InvitationState, InvitationStatus, InvitationView, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
+};
+#[doc(hidden)]
+pub use invitation_state::{
+    InvitationState as TicketState, InvitationStatus as TicketStatus, InvitationView as TicketView,
+    MAX_INVITATIONS as MAX_TICKETS,
+};
 pub use names::{MAX_NAME_BYTES, composed, direct_name, is_name};
 pub use operation::{
     Access, ChatOperation, MAX_FILE_BYTES, MAX_NOTIFIED, MAX_TEXT_BYTES, PIECE_BYTES, Restriction, Role,
@@ -62,5 +65,4 @@ pub use operation::{
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark};
 pub use refusal::Refusal;
 pub use rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
-pub use tickets::{MAX_GUESTS, MAX_LABEL_BYTES, MAX_TICKETS, Opens, TicketState, TicketStatus, TicketView};
 pub use views::{BannedPerson, EntryView, MessageView, PersonInRoom, PersonName, RoomSummary};

@@ -2,8 +2,8 @@
 
 use crate::content::MAX_CONTENT_BYTES;
 use crate::invitation::Invitation;
+use crate::invitation_state::Opens;
 use crate::rules::{GivenApproval, Registration};
-use crate::tickets::Opens;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::limits::MAX_REPLICAS;
 use outvote_types::{Blob, BoundedVec, DecodeError, Digest, PublicKey, WallTime, decode, encode};
@@ -61,6 +61,7 @@ pub enum Access {
 /// What changes the chat. The author is the operation's author key, otherwise its session's key.
 ///
 /// The numbers are the wire format: they are never reused, and what comes later takes the next one.
+/// A ticket, in the names of that format, is the key of an invitation link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -139,7 +140,7 @@ pub enum ChatOperation {
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         label: String,
     } = 9,
-    /// Comes in by an invitation link. The author is the ticket, and who comes in is the session:
+    /// Comes in by an invitation link. The author is the link's key, and the guest is the session:
     /// the signature is bound to it, so it lets in nobody else.
     RedeemTicket {
         /// The name that a new person takes; people who have one keep it.

@@ -1,8 +1,8 @@
 //! What is kept.
 
 use crate::content::Content;
+use crate::invitation_state::{InvitationState, Opens};
 use crate::operation::{Access, Role};
-use crate::tickets::{Opens, TicketState};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{PublicKey, Sequence, WallTime};
 
@@ -53,12 +53,12 @@ pub(crate) struct Said {
 
 /// An entry of a room, by whichever rules it was written.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct RoomEntry {
     pub(crate) message: Message,
     pub(crate) said: Said,
 }
 
-impl Entry {
+impl RoomEntry {
     /// What the first rules wrote is a plain text.
     pub(crate) fn of_text(mut message: Message) -> Self {
         let text = std::mem::take(&mut message.text);
@@ -140,7 +140,7 @@ pub(crate) struct Quota {
 
 /// An invitation link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Ticket {
+pub(crate) struct StoredInvitation {
     /// Who made it.
     pub(crate) by: PublicKey,
     pub(crate) opens: Opens,
@@ -152,17 +152,18 @@ pub(crate) struct Ticket {
     pub(crate) came: Vec<(PublicKey, WallTime)>,
 }
 
-impl Ticket {
-    pub(crate) fn state(&self, now: WallTime) -> TicketState {
+impl StoredInvitation {
+    /// G23: a link also ends by itself, when it is used up or its time is over.
+    pub(crate) fn state(&self, now: WallTime) -> InvitationState {
         let Opens::Room { uses, .. } = self.opens;
         if self.is_revoked {
-            TicketState::Withdrawn
+            InvitationState::Withdrawn
         } else if self.came.len() >= usize::from(uses) {
-            TicketState::UsedUp
+            InvitationState::UsedUp
         } else if self.until <= now {
-            TicketState::Expired
+            InvitationState::Expired
         } else {
-            TicketState::Open
+            InvitationState::Open
         }
     }
 }

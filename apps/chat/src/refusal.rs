@@ -1,8 +1,8 @@
 //! Why something is refused: all honest replicas give the same reason.
 
+use crate::invitation_state::InvitationState;
 use crate::names::{MAX_NAME_BYTES, quoted};
 use crate::operation::{MAX_FILE_BYTES, MAX_TEXT_BYTES, Role};
-use crate::tickets::TicketState;
 use outvote_types::{Answer, PublicKey, WallTime};
 use std::fmt;
 
@@ -60,7 +60,7 @@ pub enum Refusal {
     /// There are too many of these.
     TooMany(&'static str),
     /// The invitation link lets nobody in.
-    TicketOver(TicketState),
+    TicketOver(InvitationState),
     /// There is no such room, or it is not for who asks: strangers do not learn which.
     NotShown(String),
     /// This is told to one person alone, and nothing proves who asks.

@@ -1,12 +1,12 @@
 //! Reading and writing records, for operations and questions alike.
 
 use crate::content::Content;
+use crate::invitation_state::MAX_INVITATIONS;
 use crate::keys;
 use crate::names::{is_direct, is_name};
 use crate::operation::Access;
-use crate::records::{Entry, Identity, Member, Message, Room, Said, Ticket};
+use crate::records::{Identity, Member, Message, Room, RoomEntry, Said, StoredInvitation};
 use crate::refusal::Refusal;
-use crate::tickets::MAX_TICKETS;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::{StateReader, StateWriter};
 use outvote_types::{PublicKey, decode, encode};
@@ -43,7 +43,7 @@ impl Records<'_> {
 
     pub(crate) fn find_room(&self, room: &str) -> Result<Option<Room>, Refusal> {
         // The first rules know no direct rooms, and read nothing for such a name.
-        let is_known = is_name(room) || is_direct(room) && self.rules()?.version > 1;
+        let is_known = is_name(room) || is_direct(room) && !self.rules()?.are_first();
         if !is_known {
             return Ok(None);
         }
@@ -66,11 +66,11 @@ impl Records<'_> {
     }
 
     /// An entry, by whichever rules it was written.
-    pub(crate) fn entry(&self, room: &str, index: u64) -> Result<Entry, Refusal> {
+    pub(crate) fn entry(&self, room: &str, index: u64) -> Result<RoomEntry, Refusal> {
         let (message, said) = self.parts(room, index)?;
         Ok(match said {
-            Some(said) => Entry { message, said },
-            None => Entry::of_text(message),
+            Some(said) => RoomEntry { message, said },
+            None => RoomEntry::of_text(message),
         })
     }
 
@@ -83,22 +83,22 @@ impl Records<'_> {
         Ok((message, said))
     }
 
-    pub(crate) fn ticket(&self, key: &PublicKey) -> Result<Option<Ticket>, Refusal> {
-        self.load(&keys::ticket(key))
+    pub(crate) fn invitation(&self, key: &PublicKey) -> Result<Option<StoredInvitation>, Refusal> {
+        self.load(&keys::invitation(key))
     }
 
-    /// The tickets of a room, with those that are over and not forgotten yet.
-    pub(crate) fn tickets(&self, room: &str) -> Result<Vec<(PublicKey, Ticket)>, Refusal> {
-        let prefix = keys::all_tickets(room);
-        let rows = self.0.prefix(&prefix, MAX_TICKETS).into_iter();
+    /// The invitations of a room, with those that are over and not forgotten yet.
+    pub(crate) fn invitations(&self, room: &str) -> Result<Vec<(PublicKey, StoredInvitation)>, Refusal> {
+        let prefix = keys::all_invitations(room);
+        let rows = self.0.prefix(&prefix, MAX_INVITATIONS).into_iter();
         rows.map(|(row, _)| {
             let key = PublicKey(row[prefix.len()..].try_into().map_err(|_| Refusal::StateDamaged)?);
-            Ok((key, self.ticket(&key)?.ok_or(Refusal::StateDamaged)?))
+            Ok((key, self.invitation(&key)?.ok_or(Refusal::StateDamaged)?))
         })
         .collect()
     }
 
-    /// F-K14: a person who may not post in a room may not read it. One check serves both.
+    /// G12: a person who may not post in a room may not read it. One check serves both.
     pub(crate) fn check_access(
         &self,
         name: &str,

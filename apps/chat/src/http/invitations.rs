@@ -3,8 +3,8 @@
 use super::error::{ask, unexpected};
 use super::extract::{Segment, key};
 use crate::answer::ChatAnswer;
+use crate::invitation_state::InvitationStatus;
 use crate::question::ChatQuestion;
-use crate::tickets::TicketStatus;
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{self, count, object, one_of};
@@ -22,7 +22,7 @@ pub(crate) fn about() -> Route {
 pub(crate) async fn status(
     State(handle): State<NodeHandle>,
     Segment(text): Segment,
-) -> Result<Json<TicketStatus>, ApiError> {
+) -> Result<Json<InvitationStatus>, ApiError> {
     match ask(&handle, &ChatQuestion::Ticket { key: key(&text)? }).await? {
         ChatAnswer::Ticket { ticket } => Ok(Json(ticket)),
         _ => Err(unexpected()),

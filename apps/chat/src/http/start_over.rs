@@ -6,7 +6,7 @@ use super::error::{ask, ask_bytes, unexpected};
 use super::extract::Json;
 use crate::answer::ChatAnswer;
 use crate::question::{ChatQuestion, ReadMark};
-use crate::switch::LOBBY;
+use crate::rules::LOBBY;
 use axum::extract::State;
 use axum::http::StatusCode;
 use outvote_node::schema::{flag, hexadecimal, object};

@@ -9,7 +9,8 @@
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::question::ChatQuestion;
-use crate::rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement, suffice};
+use crate::rules::upgrade::{PATIENCE_US, suffice};
+use crate::rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
 use outvote_client::{Client, ClientError, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Members;
@@ -173,7 +174,7 @@ impl Gathering {
         if is_enough(&all) {
             return all;
         }
-        let alone = |one: &GivenApproval| one.time.0.saturating_add(crate::rules::PATIENCE_US) <= now.0;
+        let alone = |one: &GivenApproval| one.time.0.saturating_add(PATIENCE_US) <= now.0;
         let patient: Vec<GivenApproval> = all.iter().copied().filter(alone).collect();
         if is_enough(&patient) { patient } else { all }
     }

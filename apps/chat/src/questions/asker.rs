@@ -1,12 +1,12 @@
 //! Who asks, and what is shown to them: what is for members takes a member's signature.
 
-use super::{Result, entries, files, first, page, people, summary, tickets};
+use super::{Result, entries, files, first, invitations, page, people, summary};
 use crate::answer::ChatAnswer;
 use crate::keys::Named;
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
-use crate::rules::VERIFIER;
-use crate::second::Place;
+use crate::rules::LoadedRoom;
+use crate::rules::upgrade::VERIFIER;
 use crate::store::Records;
 use outvote_crypto::{Check, Verify as _};
 use outvote_types::{PublicKey, Signature, WallTime};
@@ -54,13 +54,17 @@ fn check(
 }
 
 impl Asker {
-    /// The room, if it is open to this asker. One that is not reads like one that is not there.
-    pub(super) fn place(self, typed: &str, state: Records<'_>) -> std::result::Result<Place, Refusal> {
-        let place = state.place(typed).and_then(|place| {
-            state.check_access(&place.name, &place.room, self.0.as_ref())?;
-            Ok(place)
+    /// G12: the room, if it is open to this asker. Any other reads like one that is not there.
+    pub(super) fn load_room(
+        self,
+        typed: &str,
+        state: Records<'_>,
+    ) -> std::result::Result<LoadedRoom, Refusal> {
+        let room = state.load_room(typed).and_then(|room| {
+            state.check_access(&room.name, &room.record, self.0.as_ref())?;
+            Ok(room)
         });
-        place.map_err(|refusal| match refusal {
+        room.map_err(|refusal| match refusal {
             Refusal::NoSuchRoom(_) | Refusal::NotAMember(_) => Refusal::NotShown(typed.into()),
             other => other,
         })
@@ -70,11 +74,11 @@ impl Asker {
 fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         // As a program that knows nothing of them.
-        ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if state.rules()?.version < 3 => {
+        ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
             Err(Refusal::BadOperation("question"))
         }
-        ChatQuestion::Tickets { room } => tickets::of_room(asker, &asker.place(&room, state)?, state),
-        ChatQuestion::Ticket { key } => tickets::one(asker, &key, state),
+        ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
+        ChatQuestion::Ticket { key } => invitations::one(asker, &key, state),
         ChatQuestion::Rules {} => {
             Ok(ChatAnswer::Rules { version: state.rules()?.version, time_us: state.time()?.0 })
         }
@@ -82,16 +86,16 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::Summary { mark } => summary::one(asker, &mark, state),
         ChatQuestion::Entries { room, before, after, limit } => {
             let window = super::history::Window { before, after, limit: page(limit) };
-            entries::page(&asker.place(&room, state)?, &window, state)
+            entries::page(&asker.load_room(&room, state)?, &window, state)
         }
         ChatQuestion::People { room, after, limit } => {
-            people::of_room(&asker.place(&room, state)?, after, page(limit), state)
+            people::of_room(&asker.load_room(&room, state)?, after, page(limit), state)
         }
         ChatQuestion::Directory { starts_with, after, limit } => {
             people::directory(&starts_with, after.as_deref(), page(limit), state)
         }
         ChatQuestion::File { room, author, file, from } => {
-            files::pieces(&asker.place(&room, state)?, &author, &file, from, state)
+            files::pieces(&asker.load_room(&room, state)?, &author, &file, from, state)
         }
         ChatQuestion::Signed { .. } => Err(Refusal::BadOperation("question")),
         older => first(proven(asker, older, state)?, state),
@@ -104,7 +108,7 @@ fn proven(
     question: ChatQuestion,
     state: Records<'_>,
 ) -> std::result::Result<ChatQuestion, Refusal> {
-    let room = |typed: String| asker.place(&typed, state).map(|place| place.name);
+    let room = |typed: String| asker.load_room(&typed, state).map(|room| room.name);
     let reader = asker.0;
     Ok(match question {
         ChatQuestion::Rooms { after, limit, .. } => ChatQuestion::Rooms { as_key: reader, after, limit },

@@ -4,18 +4,18 @@ use super::Result;
 use super::history::{PAGE_BYTES_MAX, Window};
 use crate::answer::ChatAnswer;
 use crate::refusal::Refusal;
-use crate::second::Place;
+use crate::rules::LoadedRoom;
 use crate::store::Records;
 use crate::views::EntryView;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 
-pub(super) fn page(place: &Place, window: &Window, state: Records<'_>) -> Result {
-    let next_index = place.room.next_index;
+pub(super) fn page(room: &LoadedRoom, window: &Window, state: Records<'_>) -> Result {
+    let next_index = room.record.next_index;
     let mut reader = EntryReader::new(state);
     let (mut entries, mut bytes) = (Vec::new(), 0);
     for index in window.indices(next_index) {
-        let entry = reader.read(&place.name, index)?;
+        let entry = reader.read(&room.name, index)?;
         bytes += entry.content.len();
         // A first entry always fits.
         if bytes > PAGE_BYTES_MAX && !entries.is_empty() {

@@ -7,24 +7,24 @@ use crate::keys;
 use crate::operation::PIECE_BYTES;
 use crate::records::StoredFile;
 use crate::refusal::Refusal;
-use crate::second::Place;
+use crate::rules::LoadedRoom;
 use crate::store::Records;
 use outvote_types::{Digest, PublicKey};
 
 pub(super) fn pieces(
-    place: &Place,
+    room: &LoadedRoom,
     author: &PublicKey,
     file: &Digest,
     from: u16,
     state: Records<'_>,
 ) -> Result {
-    let stored: Option<StoredFile> = state.load(&keys::file(&place.name, author, file))?;
+    let stored: Option<StoredFile> = state.load(&keys::file(&room.name, author, file))?;
     // What is not whole yet is not there.
     let stored =
         stored.filter(|stored| stored.pieces == stored.pieces_in_all()).ok_or(Refusal::NoSuchFile)?;
     let (mut data, mut next) = (Vec::new(), from);
     while next < stored.pieces && data.len() + PIECE_BYTES <= PAGE_BYTES_MAX {
-        let piece = state.0.get(&keys::piece(&place.name, author, file, next));
+        let piece = state.0.get(&keys::piece(&room.name, author, file, next));
         data.extend(piece.ok_or(Refusal::StateDamaged)?);
         next += 1;
     }

@@ -6,11 +6,11 @@ mod entries;
 mod files;
 mod history;
 mod identity;
+mod invitations;
 mod members;
 mod people;
 mod rooms;
 mod summary;
-mod tickets;
 
 use crate::answer::ChatAnswer;
 use crate::question::{ChatQuestion, MAX_PAGE};
@@ -22,7 +22,7 @@ type Result = std::result::Result<ChatAnswer, Refusal>;
 
 /// Answers one question by the rules that hold.
 pub(crate) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
-    if state.rules()?.version > 1 { asker::answer(question, state) } else { first(question, state) }
+    if state.rules()?.are_first() { first(question, state) } else { asker::answer(question, state) }
 }
 
 /// What the first rules do not know is refused as by a program that knows nothing else.

@@ -6,7 +6,7 @@ use crate::keys::{self, Named};
 use crate::names::composed;
 use crate::records::{Limits, Member};
 use crate::refusal::Refusal;
-use crate::second::Place;
+use crate::rules::LoadedRoom;
 use crate::store::{Records, record};
 use crate::views::{BannedPerson, PersonInRoom};
 use outvote_types::PublicKey;
@@ -14,32 +14,32 @@ use outvote_types::PublicKey;
 /// People with a restriction that are looked at at most.
 const RESTRICTED_MAX: usize = 500;
 
-pub(super) fn of_room(place: &Place, after: Option<PublicKey>, limit: u32, state: Records<'_>) -> Result {
-    let (room, now) = (&place.name, state.time()?);
-    let from = keys::behind_member(room, after.as_ref());
-    let pairs = state.0.range(&from, &keys::end_of_members(room), limit as usize);
+pub(super) fn of_room(room: &LoadedRoom, after: Option<PublicKey>, limit: u32, state: Records<'_>) -> Result {
+    let (name, now) = (&room.name, state.time()?);
+    let from = keys::behind_member(name, after.as_ref());
+    let pairs = state.0.range(&from, &keys::end_of_members(name), limit as usize);
     let is_last = pairs.len() < limit as usize;
     let mut people = Vec::with_capacity(pairs.len());
     for (bytes, value) in &pairs {
-        let key = keys::member_key(room, bytes).ok_or(Refusal::StateDamaged)?;
+        let key = keys::member_key(name, bytes).ok_or(Refusal::StateDamaged)?;
         let member: Member = record(value)?;
-        let muted_until = state.limits(room, &key)?.muted_until;
+        let muted_until = state.limits(name, &key)?.muted_until;
         people.push(PersonInRoom {
             key,
             name: state.name_of(&key)?,
-            role: place.staff.role(&key),
+            role: room.staff.role(&key),
             since_us: member.since.0,
             muted_until_us: if muted_until > now { muted_until.0 } else { 0 },
         });
     }
     let next = people.last().filter(|_| !is_last).map(|person| person.key);
-    let banned = if after.is_none() { banned(place, state)? } else { Vec::new() };
+    let banned = if after.is_none() { banned(room, state)? } else { Vec::new() };
     Ok(ChatAnswer::People { people, banned, next })
 }
 
-fn banned(place: &Place, state: Records<'_>) -> std::result::Result<Vec<BannedPerson>, Refusal> {
+fn banned(room: &LoadedRoom, state: Records<'_>) -> std::result::Result<Vec<BannedPerson>, Refusal> {
     let now = state.time()?;
-    let prefix = keys::all_limits(&place.name);
+    let prefix = keys::all_limits(&room.name);
     let mut banned = Vec::new();
     for (key, value) in state.0.prefix(&prefix, RESTRICTED_MAX) {
         let key = PublicKey(key[prefix.len()..].try_into().map_err(|_| Refusal::StateDamaged)?);

@@ -10,7 +10,7 @@ use crate::keys;
 use crate::question::ReadMark;
 use crate::records::Limits;
 use crate::refusal::Refusal;
-use crate::second::Place;
+use crate::rules::LoadedRoom;
 use crate::store::Records;
 use crate::views::{EntryView, PersonName, RoomSummary};
 use outvote_types::{PublicKey, WallTime, encode};
@@ -34,7 +34,7 @@ const COUNTED_MAX: u32 = 5000;
 pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
     let Some(reader) = asker.0 else { return Err(Refusal::SignatureMissing) };
     let prefix = keys::room_of(&reader, "");
-    let mut places = Vec::new();
+    let mut by_time = Vec::new();
     for (key, _) in state.0.prefix(&prefix, ROOMS_MAX) {
         let name = std::str::from_utf8(&key[prefix.len()..]).map_err(|_| Refusal::StateDamaged)?;
         let room = state.room(name)?;
@@ -42,19 +42,19 @@ pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'
             Some(last) => state.entry(name, last)?.message.time,
             None => room.created,
         };
-        places.push((Reverse(latest), name.to_string(), room));
+        by_time.push((Reverse(latest), name.to_string(), room));
     }
-    places.sort_by(|(time, name, _), (other, next, _)| (time, name).cmp(&(other, next)));
+    by_time.sort_by(|(time, name, _), (other, next, _)| (time, name).cmp(&(other, next)));
     let seen: BTreeMap<&str, u64> = seen.iter().map(|mark| (mark.room.as_str(), mark.next)).collect();
     let mut summaries = Summaries::new(Some(reader), state);
     let (mut rooms, mut others, mut bytes) = (Vec::new(), Vec::new(), 0);
-    for (_, name, room) in places {
+    for (_, name, room) in by_time {
         if rooms.len() == limit as usize || bytes > PAGE_BYTES_MAX {
             others.push(name);
             continue;
         }
         let (next, staff) = (seen.get(name.as_str()).copied(), state.staff(&name, &room)?);
-        let summary = summaries.of(&Place { name, room, staff }, next)?;
+        let summary = summaries.of(&LoadedRoom { name, record: room, staff }, next)?;
         bytes += encode(&summary).len();
         rooms.push(summary);
     }
@@ -62,9 +62,9 @@ pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'
 }
 
 pub(super) fn one(asker: Asker, mark: &ReadMark, state: Records<'_>) -> Result {
-    let place = asker.place(&mark.room, state)?;
+    let room = asker.load_room(&mark.room, state)?;
     let mut summaries = Summaries::new(asker.0, state);
-    Ok(ChatAnswer::Summary { summary: Box::new(summaries.of(&place, Some(mark.next))?) })
+    Ok(ChatAnswer::Summary { summary: Box::new(summaries.of(&room, Some(mark.next))?) })
 }
 
 struct Summaries<'a> {
@@ -82,30 +82,30 @@ impl<'a> Summaries<'a> {
         Self { reader, entries: EntryReader::new(state), state, left: COUNTED_MAX, looks: LOOKED_AT_MAX }
     }
 
-    fn of(&mut self, place: &Place, seen: Option<u64>) -> Outcome<RoomSummary> {
-        let (room, name) = (&place.room, &place.name);
+    fn of(&mut self, room: &LoadedRoom, seen: Option<u64>) -> Outcome<RoomSummary> {
+        let (record, name) = (&room.record, &room.name);
         let (mut role, mut limits) = (None, Limits::default());
         if let Some(reader) = self.reader {
             limits = self.state.limits(name, &reader)?;
-            role = self.state.member(name, &reader)?.map(|_| place.staff.role(&reader));
+            role = self.state.member(name, &reader)?.map(|_| room.staff.role(&reader));
         }
         let now = self.state.time()?;
         let ahead = |until: WallTime| if until > now { until.0 } else { 0 };
-        let partner = self.reader.and_then(|reader| place.staff.partner(&reader));
-        let (unread, mentions) = self.unread(name, seen.unwrap_or(room.next_index)..room.next_index)?;
+        let partner = self.reader.and_then(|reader| room.staff.partner(&reader));
+        let (unread, mentions) = self.unread(name, seen.unwrap_or(record.next_index)..record.next_index)?;
         Ok(RoomSummary {
             room: name.clone(),
-            access: room.access,
+            access: record.access,
             direct: partner.map(|partner| self.person(&partner)).transpose()?,
-            created_us: room.created.0,
-            next_index: room.next_index,
-            members: room.members,
+            created_us: record.created.0,
+            next_index: record.next_index,
+            members: record.members,
             role,
             muted_until_us: ahead(limits.muted_until),
             banned_until_us: ahead(limits.banned_until),
-            owners: self.people(&place.staff.owners)?,
-            moderators: self.people(&place.staff.moderators)?,
-            latest: self.latest(name, room.next_index)?,
+            owners: self.people(&room.staff.owners)?,
+            moderators: self.people(&room.staff.moderators)?,
+            latest: self.latest(name, record.next_index)?,
             unread,
             mentions,
         })

@@ -288,7 +288,7 @@ impl Timeline {
         })
     }
 
-    /// The author's last edit counts. A file may lose its words, and a text may not.
+    /// G16: the author's last edit counts. A file may lose its words, and a text may not.
     fn edit(&self, message: &mut MessageItem, may_be_empty: bool) {
         for Line { entry, content } in self.said_about(message.index) {
             let is_in_time = entry.time_us <= message.time_us.saturating_add(EDITABLE_US);
@@ -304,7 +304,7 @@ impl Timeline {
         }
     }
 
-    /// Of each person and sign the last word counts.
+    /// G15: of each person and sign the last word counts.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(&str, PublicKey), (u64, bool)> = BTreeMap::new();
         for Line { entry, content } in self.said_about(index) {

@@ -3,8 +3,8 @@
 
 use crate::rules::town::{DAY_US, Town, code, person, refused, text};
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_GUESTS, MAX_LABEL_BYTES, MAX_TICKETS, Opens,
-    Restriction, Role, TicketState, TicketStatus, TicketView,
+    ChatAnswer, ChatOperation, ChatQuestion, Content, InvitationState, InvitationStatus, InvitationView,
+    MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens, Restriction, Role,
 };
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, WallTime};
@@ -49,11 +49,11 @@ impl Town {
         self.act(by, &ChatOperation::Revoke { key: ticket(number).public_key() })
     }
 
-    fn state(&self, number: u8) -> TicketState {
+    fn state(&self, number: u8) -> InvitationState {
         self.status(None, number).state
     }
 
-    fn status(&self, by: Option<&KeyPair>, number: u8) -> TicketStatus {
+    fn status(&self, by: Option<&KeyPair>, number: u8) -> InvitationStatus {
         let question = ChatQuestion::Ticket { key: ticket(number).public_key() };
         match by.map_or_else(|| self.ask(&question), |by| self.ask_as(by, &question)) {
             Ok(ChatAnswer::Ticket { ticket }) => ticket,
@@ -61,7 +61,7 @@ impl Town {
         }
     }
 
-    fn tickets(&self, who: &KeyPair) -> Result<Vec<TicketView>, String> {
+    fn tickets(&self, who: &KeyPair) -> Result<Vec<InvitationView>, String> {
         match self.ask_as(who, &ChatQuestion::Tickets { room: "attic".into() })? {
             ChatAnswer::Tickets { tickets } => Ok(tickets),
             other => panic!("tickets are expected, not {other:?}"),
@@ -89,7 +89,7 @@ fn new_and_known_people_come_in_by_a_link_until_it_is_used_up() {
     assert_eq!(town.redeem(&kim, 0, "Kime\u{301}"), came(&kim, "Kim\u{e9}"));
     town.say(&kim, "attic", &text("here I am")).unwrap();
     assert_eq!(refused(town.redeem(&eve, 0, "")), "revoked");
-    assert_eq!(town.state(0), TicketState::UsedUp);
+    assert_eq!(town.state(0), InvitationState::UsedUp);
     // Opened twice, it does nothing twice, also once it is over.
     assert_eq!(town.redeem(&kim, 0, "another"), came(&kim, "Kim\u{e9}"));
     let all = town.tickets(&ada).unwrap();
@@ -108,7 +108,10 @@ fn a_link_ends_in_time_and_by_those_who_may_end_it() {
     town.wait(DAY_US);
     // The chat's own time goes on with what people do.
     town.say(&ada, "lobby", &text("good morning")).unwrap();
-    assert_eq!((refused(town.redeem(&ben, 0, "")), town.state(0)), ("revoked".into(), TicketState::Expired));
+    assert_eq!(
+        (refused(town.redeem(&ben, 0, "")), town.state(0)),
+        ("revoked".into(), InvitationState::Expired)
+    );
     town.create_ticket(&ada, 1, 5).unwrap();
     // Neither strangers nor members end it, and a stranger does not learn what it opens.
     assert_eq!(refused(town.revoke(&eve, 1)), "revoked");
@@ -118,9 +121,12 @@ fn a_link_ends_in_time_and_by_those_who_may_end_it() {
     assert!(town.revoke(&ben, 1).is_ok() && town.revoke(&ben, 1).is_ok());
     assert_eq!(
         (refused(town.redeem(&eve, 1, "")), town.state(1)),
-        ("revoked".into(), TicketState::Withdrawn)
+        ("revoked".into(), InvitationState::Withdrawn)
     );
-    assert_eq!((refused(town.redeem(&eve, 9, "")), town.state(9)), ("revoked".into(), TicketState::Unknown));
+    assert_eq!(
+        (refused(town.redeem(&eve, 9, "")), town.state(9)),
+        ("revoked".into(), InvitationState::Unknown)
+    );
     assert_eq!(refused(town.revoke(&ada, 9)), "revoked");
 }
 
@@ -163,7 +169,7 @@ fn only_those_who_may_invite_make_links_and_see_them() {
     let (room, person) = ("attic".into(), ben.public_key());
     town.act(&ada, &ChatOperation::SetRole { room, person, role: Role::Member }).unwrap();
     assert_eq!(town.tickets(&ben).unwrap().len(), 1);
-    assert_eq!((town.state(0), town.state(1)), (TicketState::Open, TicketState::Withdrawn));
+    assert_eq!((town.state(0), town.state(1)), (InvitationState::Open, InvitationState::Withdrawn));
     assert!(town.revoke(&ben, 1).is_ok());
 }
 
@@ -176,9 +182,9 @@ fn who_leaves_and_comes_back_takes_nobodys_place() {
         town.redeem(&ben, 0, "").unwrap();
         town.act(&ben, &ChatOperation::Leave { room: "attic".into() }).unwrap();
     }
-    assert_eq!(town.state(0), TicketState::Open);
+    assert_eq!(town.state(0), InvitationState::Open);
     town.redeem(&eve, 0, "").unwrap();
-    assert_eq!(town.state(0), TicketState::UsedUp);
+    assert_eq!(town.state(0), InvitationState::UsedUp);
 }
 
 #[test]
@@ -217,7 +223,7 @@ fn what_no_link_can_be_is_refused() {
 fn a_room_has_so_many_links_and_those_that_are_over_make_room() {
     let mut town = Town::new();
     let (ada, ben) = (person(1), person(2));
-    let most = u8::try_from(MAX_TICKETS).unwrap();
+    let most = u8::try_from(MAX_INVITATIONS).unwrap();
     for number in 0..most {
         town.create_ticket(&ada, number, 1).unwrap();
     }
@@ -225,10 +231,10 @@ fn a_room_has_so_many_links_and_those_that_are_over_make_room() {
     town.redeem(&ben, 3, "").unwrap();
     town.revoke(&ada, 7).unwrap();
     town.create_ticket(&ada, most, 1).unwrap();
-    assert_eq!((town.state(3), town.state(7)), (TicketState::Unknown, TicketState::Withdrawn));
+    assert_eq!((town.state(3), town.state(7)), (InvitationState::Unknown, InvitationState::Withdrawn));
     town.create_ticket(&ada, most + 1, 1).unwrap();
     assert_eq!(refused(town.create_ticket(&ada, most + 2, 1)), "too-many");
-    assert_eq!(town.tickets(&ada).unwrap().len(), MAX_TICKETS);
+    assert_eq!(town.tickets(&ada).unwrap().len(), MAX_INVITATIONS);
 }
 
 // S9
@@ -251,29 +257,29 @@ fn who_leaves_takes_their_links_along_and_who_is_put_out_comes_back_by_none() {
     };
     let mut town = gathered();
     town.act(&ben, &ChatOperation::Leave { room: "attic".into() }).unwrap();
-    assert_eq!((town.state(0), town.state(1)), (TicketState::Open, TicketState::Withdrawn));
+    assert_eq!((town.state(0), town.state(1)), (InvitationState::Open, InvitationState::Withdrawn));
 
     let mut town = gathered();
     town.remove(&ada, "attic", &ben).unwrap();
-    assert_eq!((town.state(0), town.state(1)), (TicketState::Withdrawn, TicketState::Withdrawn));
+    assert_eq!((town.state(0), town.state(1)), (InvitationState::Withdrawn, InvitationState::Withdrawn));
     assert_eq!(refused(town.redeem(&ben, 0, "")), "revoked");
 
     let mut town = gathered();
     let until = WallTime(town.sandbox.context.time.0 + DAY_US);
     town.act(&ada, &ban(&eve, until)).unwrap();
-    assert_eq!(town.state(0), TicketState::Withdrawn);
+    assert_eq!(town.state(0), InvitationState::Withdrawn);
     town.create_ticket(&ada, 2, 5).unwrap();
     assert_eq!(refused(town.redeem(&eve, 2, "")), "banned");
     // That somebody may come back ends no link.
     town.act(&ada, &ban(&eve, WallTime(0))).unwrap();
     assert!(town.redeem(&eve, 2, "").is_ok());
-    assert_eq!(town.state(2), TicketState::Open);
+    assert_eq!(town.state(2), InvitationState::Open);
 
     // The room passes to Ben a week after he asked for it: until then it is Ada's, and so are hers.
     let mut town = gathered();
-    for (days, of_ada) in [(32, TicketState::Expired), (8, TicketState::Withdrawn)] {
+    for (days, of_ada) in [(32, InvitationState::Expired), (8, InvitationState::Withdrawn)] {
         town.wait(days * DAY_US);
         town.act(&ben, &ChatOperation::ClaimRoom { room: "attic".into() }).unwrap();
-        assert_eq!((town.state(0), town.state(1)), (of_ada, TicketState::Expired));
+        assert_eq!((town.state(0), town.state(1)), (of_ada, InvitationState::Expired));
     }
 }

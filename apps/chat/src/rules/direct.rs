@@ -1,12 +1,10 @@
-//! The one room of two people.
+//! Opening the one room of two people.
 
-use super::files::count;
-use super::place::Place;
+use super::{LoadedRoom, Result, quota};
 use crate::answer::ChatAnswer;
 use crate::keys::Counted;
 use crate::names::direct_name;
 use crate::operation::Access;
-use crate::operations::Result;
 use crate::records::{Room, Staff};
 use crate::refusal::Refusal;
 use crate::store::Writer;
@@ -16,20 +14,21 @@ use outvote_types::PublicKey;
 /// Direct rooms that one person may open in a day.
 const NEW_DIRECTS_A_DAY: u64 = 100;
 
-pub(super) fn open(context: &Context, person: PublicKey, state: &mut Writer<'_, '_>) -> Result {
+/// G10: the room has these two members for ever, and no owner.
+pub(super) fn apply(context: &Context, person: PublicKey, state: &mut Writer<'_, '_>) -> Result {
     state.read().identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
     let me = context.author;
     let name = direct_name(&me, &person);
     if state.read().find_room(&name)?.is_none() {
-        count(context, (Counted::NewDirects, &me.0), (1, NEW_DIRECTS_A_DAY), state)?;
-        let room =
+        quota::count(context, (Counted::NewDirects, &me.0), (1, NEW_DIRECTS_A_DAY), state)?;
+        let record =
             Room { access: Access::InviteOnly, owner: me, created: context.time, next_index: 0, members: 0 };
         let staff = Staff { direct: Some((me, person)), ..Staff::default() };
-        let mut place = Place { name: name.clone(), room, staff };
-        place.save_staff(state);
-        place.enter(context, &me, state);
+        let mut room = LoadedRoom { name: name.clone(), record, staff };
+        room.save_staff(state);
+        room.let_in(context, &me, state);
         if person != me {
-            place.enter(context, &person, state);
+            room.let_in(context, &person, state);
         }
     }
     Ok(ChatAnswer::DirectOpened { room: name, person })

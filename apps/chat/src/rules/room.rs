@@ -1,7 +1,9 @@
-//! A room that an operation works on, with its owners and moderators.
+//! A room that an operation or a question works on, with its owners and moderators.
 
+use super::Outcome;
 use crate::content::{Change, Content};
 use crate::keys::{self, Named};
+use crate::names::composed;
 use crate::operation::Role;
 use crate::records::{Member, Message, Room, Said, Staff};
 use crate::refusal::Refusal;
@@ -9,24 +11,22 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime, encode};
 
-type Outcome<T> = std::result::Result<T, Refusal>;
-
-/// A room, read. What changes is written back by [`Place::save`], and by what adds people and
+/// A room, read. What changes is written back by [`LoadedRoom::save`], and by what adds people and
 /// entries.
-pub(crate) struct Place {
+pub(crate) struct LoadedRoom {
     /// Its name as it stands in the state.
     pub(crate) name: String,
-    pub(crate) room: Room,
+    pub(crate) record: Room,
     pub(crate) staff: Staff,
 }
 
 impl Records<'_> {
     /// The room of this name, however it was typed.
-    pub(crate) fn place(&self, typed: &str) -> Outcome<Place> {
+    pub(crate) fn load_room(&self, typed: &str) -> Outcome<LoadedRoom> {
         let name = self.stored_name(Named::Room, typed)?.ok_or_else(|| Refusal::NoSuchRoom(typed.into()))?;
-        let room = self.room(&name)?;
-        let staff = self.staff(&name, &room)?;
-        Ok(Place { name, room, staff })
+        let record = self.room(&name)?;
+        let staff = self.staff(&name, &record)?;
+        Ok(LoadedRoom { name, record, staff })
     }
 
     pub(crate) fn staff(&self, name: &str, room: &Room) -> Outcome<Staff> {
@@ -40,7 +40,7 @@ impl Records<'_> {
         if self.0.get(&named.key(typed)).is_some() {
             return Ok(Some(typed.into()));
         }
-        let composed = crate::names::composed(typed);
+        let composed = composed(typed);
         if composed != typed && self.0.get(&named.key(&composed)).is_some() {
             return Ok(Some(composed));
         }
@@ -48,31 +48,31 @@ impl Records<'_> {
     }
 }
 
-impl Place {
+impl LoadedRoom {
     pub(crate) fn is_direct(&self) -> bool {
         self.staff.direct.is_some()
     }
 
     pub(super) fn save(&self, state: &mut Writer<'_, '_>) {
-        state.save_room(&self.name, &self.room);
+        state.save_room(&self.name, &self.record);
     }
 
     /// Writes who looks after it, too. The first owner is the one whom older programs name.
     pub(super) fn save_staff(&mut self, state: &mut Writer<'_, '_>) {
-        self.room.owner = self.staff.owners.first().copied().unwrap_or(self.room.owner);
+        self.record.owner = self.staff.owners.first().copied().unwrap_or(self.record.owner);
         state.save(&keys::staff(&self.name), &self.staff);
         self.save(state);
     }
 
     /// Lets somebody in who is not in.
-    pub(crate) fn enter(&mut self, context: &Context, person: &PublicKey, state: &mut Writer<'_, '_>) {
-        state.add_member(&self.name, &mut self.room, person, &Member { since: context.time });
+    pub(super) fn let_in(&mut self, context: &Context, person: &PublicKey, state: &mut Writer<'_, '_>) {
+        state.add_member(&self.name, &mut self.record, person, &Member { since: context.time });
         state.0.put(&keys::room_of(person, &self.name), &[]);
     }
 
     /// Puts somebody out who is in. A role ends with it, but for the last owner's.
-    pub(super) fn part(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) {
-        state.drop_member(&self.name, &mut self.room, person);
+    pub(super) fn put_out(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) {
+        state.drop_member(&self.name, &mut self.record, person);
         state.0.delete(&keys::room_of(person, &self.name));
         if self.staff.role(person) != Role::Member && self.staff.owners != [*person] {
             self.staff.set(person, Role::Member);
@@ -88,9 +88,9 @@ impl Place {
         content: Vec<u8>,
         state: &mut Writer<'_, '_>,
     ) -> Outcome<u64> {
-        let index = self.room.next_index;
+        let index = self.record.next_index;
         // 2^64 entries never come; a room that claims to have them is damaged.
-        self.room.next_index = index.checked_add(1).ok_or(Refusal::StateDamaged)?;
+        self.record.next_index = index.checked_add(1).ok_or(Refusal::StateDamaged)?;
         let Context { time, sequence, position, author, .. } = *context;
         let text = String::new();
         let message = Message { author, sequence, position, time, text, edited: false, deleted: false };
@@ -100,7 +100,7 @@ impl Place {
     }
 
     /// Notes for all who read the room what the author did to somebody.
-    pub(crate) fn note(
+    pub(super) fn note(
         &mut self,
         context: &Context,
         person: PublicKey,

@@ -1,6 +1,6 @@
 //! Who may do what in a room.
 
-use super::place::Place;
+use super::{LoadedRoom, Outcome};
 use crate::keys;
 use crate::operation::{Access, Role};
 use crate::records::Limits;
@@ -9,15 +9,13 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-type Outcome<T> = std::result::Result<T, Refusal>;
-
 impl Records<'_> {
     pub(crate) fn limits(&self, room: &str, person: &PublicKey) -> Outcome<Limits> {
         Ok(self.load(&keys::limits(room, person))?.unwrap_or_default())
     }
 }
 
-impl Place {
+impl LoadedRoom {
     pub(crate) fn check_not_banned(
         &self,
         context: &Context,
@@ -28,7 +26,7 @@ impl Place {
         if until > context.time { Err(Refusal::Banned(self.name.clone(), until)) } else { Ok(()) }
     }
 
-    /// Lets the author write. An author in a public room is in it from then on.
+    /// G13: lets the author write. An author in a public room is in it from then on.
     pub(super) fn admit_writer(&mut self, context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
         let author = &context.author;
         self.check_not_banned(context, author, state.read())?;
@@ -37,27 +35,27 @@ impl Place {
             return Err(Refusal::Muted(self.name.clone(), muted_until));
         }
         if state.read().member(&self.name, author)?.is_some() {
-            // The switch to these rules may have had no room for this one.
+            // The upgrade to the second rules may have had no room for this one.
             let listed = keys::room_of(author, &self.name);
             if state.0.get(&listed).is_none() {
                 state.0.put(&listed, &[]);
             }
             return Ok(());
         }
-        // F-K14: a person who may not read a room may not write there, and the other way around.
-        if self.room.access == Access::InviteOnly {
+        // G12: a person who may not read a room may not write there, and the other way around.
+        if self.record.access == Access::InviteOnly {
             return Err(Refusal::NotAMember(self.name.clone()));
         }
-        self.enter(context, author, state);
+        self.let_in(context, author, state);
         Ok(())
     }
 
-    /// Whether the author may let others in.
+    /// G20, G21: whether the author may let others in, by name or by link.
     pub(crate) fn check_inviter(&self, context: &Context) -> Outcome<()> {
         if self.is_direct() {
             return Err(Refusal::RoomIsDirect);
         }
-        if self.room.access == Access::Public {
+        if self.record.access == Access::Public {
             return Err(Refusal::RoomIsPublic(self.name.clone()));
         }
         self.check_role(context, Role::Moderator)
@@ -71,7 +69,7 @@ impl Place {
         Err(Refusal::NotAllowed(self.name.clone(), needed))
     }
 
-    /// Whether the author may act on this person: only on people with a smaller role.
+    /// G26: whether the author may mute, remove or ban this person, who must have a smaller role.
     pub(super) fn check_outranks(&self, context: &Context, person: &PublicKey) -> Outcome<()> {
         self.check_role(context, Role::Moderator)?;
         if self.staff.role(&context.author) > self.staff.role(person) {

@@ -1,21 +1,19 @@
-//! Which rules hold, and the one switch from older to newer ones.
+//! Newer rules begin with one operation that carries the members' approvals.
 //!
-//! Replicas of several versions run side by side while a cluster is upgraded, and must come to the
-//! same state. So the state says which rules hold, and newer ones begin with one operation that
-//! carries the members' approvals. A program that does not know it refuses it; one that knows it
-//! does exactly the same until the approvals suffice.
+//! A program that does not know those rules refuses the operation. One that knows them does exactly
+//! the same until the approvals suffice.
 
+use super::{NEWEST_RULES, Result, Rules, migration};
+use crate::answer::ChatAnswer;
 use crate::keys;
 use crate::refusal::Refusal;
-use crate::store::{Records, record};
+use crate::store::Writer;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::{Check, Verifier};
-use outvote_ledger::Members;
+use outvote_ledger::{Context, Members};
 use outvote_types::{Approval, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
 use std::sync::LazyLock;
 
-/// The newest rules that this program knows.
-pub const NEWEST_RULES: u16 = 3;
 /// After so long the members who cannot follow are not waited for any more.
 pub(crate) const PATIENCE_US: u64 = 7 * 24 * 3600 * 1_000_000;
 
@@ -30,7 +28,7 @@ pub(crate) static VERIFIER: LazyLock<Verifier> = LazyLock::new(Verifier::default
 pub enum Registration {
     /// Everybody.
     Open = 0,
-    /// People with a ticket. No rules have that yet.
+    /// People with an invitation. No rules have that yet.
     ByTicket = 1,
 }
 
@@ -68,8 +66,8 @@ impl GivenApproval {
     }
 }
 
-/// Whether these approvals begin the rules: all members can follow, or a quorum has waited for the
-/// others long enough.
+/// G2: whether these approvals begin the rules. All members can follow, or a quorum has waited for
+/// the others long enough.
 pub(crate) fn suffice(members: &Members, now: WallTime, statement: Digest, given: &[GivenApproval]) -> bool {
     let Ok(quorum) = members.committee.quorum() else { return false };
     let is_old = |one: &GivenApproval| one.time.0.saturating_add(PATIENCE_US) <= now.0;
@@ -81,19 +79,30 @@ pub(crate) fn suffice(members: &Members, now: WallTime, statement: Digest, given
         && given.iter().all(|one| one.is_good(members, statement))
 }
 
-/// The rules that hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Rules {
-    pub(crate) version: u16,
-    pub(crate) since: WallTime,
-}
-
-impl Records<'_> {
-    /// Chats begin with the first rules, of which the state says nothing.
-    pub(crate) fn rules(&self) -> Result<Rules, Refusal> {
-        // Uncounted: a program that knows no other rules does not read this, and must come to the
-        // same answers.
-        let rules = self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()?;
-        Ok(rules.unwrap_or(Rules { version: 1, since: WallTime(0) }))
+pub(super) fn apply(
+    context: &Context,
+    rules: Rules,
+    (version, registration): (u16, Registration),
+    approvals: &[GivenApproval],
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    // One after the other: whoever knows fewer follows as far as it can.
+    let is_next = rules.version.checked_add(1) == Some(version) && version <= NEWEST_RULES;
+    let is_next = is_next && registration == Registration::Open;
+    let statement = rules_statement(version, registration);
+    // Old approvals may be repeated for ever: they are looked at only where they can still do
+    // something.
+    let is_due = is_next
+        && state
+            .0
+            .reader()
+            .members()
+            .is_some_and(|members| suffice(members, context.time, statement, approvals));
+    // Until then it is what it is to a program that does not know it.
+    if !is_due {
+        return Err(Refusal::BadOperation("operation"));
     }
+    state.save(&keys::rules(), &Rules { version, since: context.time });
+    migration::prepare(version, context, state)?;
+    Ok(ChatAnswer::RulesUsed { version })
 }

@@ -1,5 +1,5 @@
 //! The owner of an invite-only room puts somebody out. What they post or ask from here on in the
-//! order is refused (F-K14).
+//! order is refused.
 
 use super::Result;
 use super::invite::check_owner;

@@ -1,11 +1,11 @@
-//! Files in pieces, beside the room's entries, so that scrolling does not read them.
+//! Storing and dropping files. They lie in pieces beside the room's entries, so that scrolling does
+//! not read them.
 
-use super::people::DAY_US;
+use super::{Result, quota};
 use crate::answer::ChatAnswer;
 use crate::keys::{self, Counted};
 use crate::operation::{MAX_FILE_BYTES, PIECE_BYTES, Role};
-use crate::operations::Result;
-use crate::records::{Quota, StoredFile};
+use crate::records::StoredFile;
 use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
@@ -31,25 +31,36 @@ impl StoredFile {
     }
 }
 
+/// G19: a person who may write stores the pieces in order, within the quotas of a day.
 pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut Writer<'_, '_>) -> Result {
     if piece.size == 0 || piece.size > MAX_FILE_BYTES {
         return Err(Refusal::FileTooLong(piece.size));
     }
-    let mut place = state.read().place(typed)?;
-    place.admit_writer(context, state)?;
-    let key = keys::file(&place.name, &context.author, &piece.file);
+    let mut room = state.read().load_room(typed)?;
+    room.admit_writer(context, state)?;
+    let key = keys::file(&room.name, &context.author, &piece.file);
     let known: Option<StoredFile> = state.read().load(&key)?;
     let mut stored = match known.filter(|known| known.size == piece.size) {
         Some(known) => known,
         // Refused before the first piece is there, not after the last.
         None => {
             let bytes = u64::from(piece.size);
-            count(context, (Counted::BytesOfPerson, &context.author.0), (bytes, PERSON_BYTES_A_DAY), state)?;
-            count(context, (Counted::BytesInRoom, place.name.as_bytes()), (bytes, ROOM_BYTES_A_DAY), state)?;
+            quota::count(
+                context,
+                (Counted::BytesOfPerson, &context.author.0),
+                (bytes, PERSON_BYTES_A_DAY),
+                state,
+            )?;
+            quota::count(
+                context,
+                (Counted::BytesInRoom, room.name.as_bytes()),
+                (bytes, ROOM_BYTES_A_DAY),
+                state,
+            )?;
             // Of another size it is another file: nobody could take the pieces of the one before
             // away any more.
             for number in 0..known.map_or(0, |known| known.pieces) {
-                state.0.delete(&keys::piece(&place.name, &context.author, &piece.file, number));
+                state.0.delete(&keys::piece(&room.name, &context.author, &piece.file, number));
             }
             StoredFile { size: piece.size, pieces: 0 }
         }
@@ -61,11 +72,11 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
         if piece.data.len() != wanted {
             return Err(Refusal::BadOperation("piece of a file"));
         }
-        state.0.put(&keys::piece(&place.name, &context.author, &piece.file, piece.number), piece.data);
+        state.0.put(&keys::piece(&room.name, &context.author, &piece.file, piece.number), piece.data);
         stored.pieces += 1;
     }
     state.save(&key, &stored);
-    Ok(ChatAnswer::PieceStored { room: place.name, file: piece.file, next: stored.pieces })
+    Ok(ChatAnswer::PieceStored { room: room.name, file: piece.file, next: stored.pieces })
 }
 
 pub(super) fn drop(
@@ -75,34 +86,16 @@ pub(super) fn drop(
     file: Digest,
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    let place = state.read().place(typed)?;
-    state.read().check_access(&place.name, &place.room, Some(&context.author))?;
+    let room = state.read().load_room(typed)?;
+    state.read().check_access(&room.name, &room.record, Some(&context.author))?;
     if author != context.author {
-        place.check_role(context, Role::Moderator)?;
+        room.check_role(context, Role::Moderator)?;
     }
-    let key = keys::file(&place.name, &author, &file);
+    let key = keys::file(&room.name, &author, &file);
     let stored: StoredFile = state.read().load(&key)?.ok_or(Refusal::NoSuchFile)?;
     for number in 0..stored.pieces {
-        state.0.delete(&keys::piece(&place.name, &author, &file, number));
+        state.0.delete(&keys::piece(&room.name, &author, &file, number));
     }
     state.0.delete(&key);
-    Ok(ChatAnswer::FileDropped { room: place.name, file })
-}
-
-/// Counts so many more of something for today, if that stays within what a day has.
-pub(super) fn count(
-    context: &Context,
-    (what, whose): (Counted, &[u8]),
-    (more, most): (u64, u64),
-    state: &mut Writer<'_, '_>,
-) -> std::result::Result<(), Refusal> {
-    let key = keys::quota(what, whose);
-    let day = context.time.0 / DAY_US;
-    let quota: Quota = state.read().load(&key)?.unwrap_or_default();
-    let used = if quota.day == day { quota.used } else { 0 }.saturating_add(more);
-    if used > most {
-        return Err(Refusal::QuotaUsedUp);
-    }
-    state.save(&key, &Quota { day, used });
-    Ok(())
+    Ok(ChatAnswer::FileDropped { room: room.name, file })
 }

@@ -9,11 +9,11 @@ use serde::Serialize;
 /// People whom one invitation lets in at most.
 pub const MAX_GUESTS: u16 = 100;
 /// Invitations of one room that work at a time.
-pub const MAX_TICKETS: usize = 20;
+pub const MAX_INVITATIONS: usize = 20;
 /// Bytes of an invitation's label at most.
 pub const MAX_LABEL_BYTES: usize = 256;
 
-/// What a ticket opens.
+/// What an invitation opens.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -40,12 +40,12 @@ impl Opens {
     }
 }
 
-/// Whether a ticket lets people in.
+/// Whether an invitation lets people in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
-pub enum TicketState {
+pub enum InvitationState {
     /// It does.
     Open = 0,
     /// As many came as it was for.
@@ -58,7 +58,7 @@ pub enum TicketState {
     Unknown = 4,
 }
 
-impl TicketState {
+impl InvitationState {
     /// What is to be said of an invitation.
     #[must_use]
     pub const fn in_words(self) -> &'static str {
@@ -72,18 +72,18 @@ impl TicketState {
     }
 }
 
-/// A ticket as everybody is told of it who has its key.
+/// An invitation as everybody is told of it who has its key.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
-pub struct TicketStatus {
+pub struct InvitationStatus {
     /// Whether it lets people in.
-    pub state: TicketState,
+    pub state: InvitationState,
     /// For how many people it is.
     pub uses: u16,
     /// How many came.
     pub came: u16,
     /// Until when it works, microseconds since the Unix epoch.
     pub until_us: u64,
-    /// What it opens, for who asks with the ticket's own signature: whoever holds the link.
+    /// What it opens, for who asks with the link's own key: whoever holds the link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub room: Option<String>,
     /// Who made it, told with the room: nothing signs the name that a link gives.
@@ -91,9 +91,9 @@ pub struct TicketStatus {
     pub by: Option<PersonName>,
 }
 
-/// A ticket as those see it who look after its room.
+/// An invitation as those see it who look after its room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
-pub struct TicketView {
+pub struct InvitationView {
     /// Its key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
@@ -104,7 +104,7 @@ pub struct TicketView {
     /// When, microseconds since the Unix epoch.
     pub created_us: u64,
     /// Whether it lets people in.
-    pub state: TicketState,
+    pub state: InvitationState,
     /// For how many people it is.
     pub uses: u16,
     /// Until when it works, microseconds since the Unix epoch.

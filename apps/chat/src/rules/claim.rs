@@ -1,0 +1,82 @@
+//! Claiming a room whose owners are gone.
+
+use super::roles::{as_change, end_links_of_members};
+use super::{DAY_US, LoadedRoom, Outcome, Result, Rules};
+use crate::answer::ChatAnswer;
+use crate::operation::Role;
+use crate::records::Claim;
+use crate::refusal::Refusal;
+use crate::store::{Records, Writer};
+use outvote_ledger::Context;
+use outvote_types::{PublicKey, WallTime};
+use std::cmp::Reverse;
+
+/// An owner who did nothing in the whole chat for so long is gone.
+const GONE_US: u64 = 30 * DAY_US;
+/// For so long members may ask, from the first one on.
+const ASKING_US: u64 = 7 * DAY_US;
+
+/// G30: of the members who ask within a week, the one with the best right gets the room.
+pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
+    let mut room = state.read().load_room(typed)?;
+    if room.is_direct() {
+        return Err(Refusal::RoomIsDirect);
+    }
+    room.check_not_banned(context, &context.author, state.read())?;
+    let last_seen = last_seen(&room, state.read())?;
+    let is_gone = last_seen.0.saturating_add(GONE_US) <= context.time.0;
+    if !is_gone {
+        return Err(Refusal::OwnerIsThere(room.name));
+    }
+    let mine =
+        right(&room, &context.author, state.read())?.ok_or_else(|| Refusal::NotAMember(room.name.clone()))?;
+    // An owner who came back meanwhile ended it, and so did an owner who left the room.
+    let standing = match room.staff.claim.filter(|claim| claim.last_seen == last_seen) {
+        Some(claim) => right(&room, &claim.by, state.read())?.map(|theirs| (claim, theirs)),
+        None => None,
+    };
+    let from = WallTime(context.time.0.saturating_add(ASKING_US));
+    let claim = match standing {
+        Some((claim, _)) if claim.from <= context.time => {
+            return hand_over(context, rules, room, claim, state);
+        }
+        Some((claim, theirs)) if theirs >= mine => claim,
+        Some((claim, _)) => Claim { by: context.author, ..claim },
+        None => Claim { by: context.author, from, last_seen },
+    };
+    room.staff.claim = Some(claim);
+    room.save_staff(state);
+    Ok(ChatAnswer::RoomClaimed { room: room.name, owner: claim.by, from_us: claim.from.0 })
+}
+
+/// Those who are gone are members like others when they come back.
+fn hand_over(
+    context: &Context,
+    rules: Rules,
+    mut room: LoadedRoom,
+    claim: Claim,
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    room.staff.owners.clear();
+    room.staff.set(&claim.by, Role::Owner);
+    room.staff.claim = None;
+    room.save_staff(state);
+    room.note(context, claim.by, (as_change(Role::Owner), WallTime(0)), state)?;
+    end_links_of_members(rules, &room, state)?;
+    Ok(ChatAnswer::RoomClaimed { room: room.name, owner: claim.by, from_us: claim.from.0 })
+}
+
+/// When an owner was last there.
+fn last_seen(room: &LoadedRoom, state: Records<'_>) -> Outcome<WallTime> {
+    let mut seen = room.staff.owners.iter().map(|owner| state.last_seen(owner));
+    seen.try_fold(room.record.created, |last, seen| Ok(last.max(seen?)))
+}
+
+/// The larger right is the better one: moderators first, then who has been here for longest.
+type Right = (Role, Reverse<WallTime>, Reverse<PublicKey>);
+
+/// `None` for a person who is no member.
+fn right(room: &LoadedRoom, person: &PublicKey, state: Records<'_>) -> Outcome<Option<Right>> {
+    let member = state.member(&room.name, person)?;
+    Ok(member.map(|member| (room.staff.role(person), Reverse(member.since), Reverse(*person))))
+}

@@ -1,0 +1,36 @@
+//! Opening a room.
+
+use super::{LOBBY, LoadedRoom, Result};
+use crate::answer::ChatAnswer;
+use crate::keys::Named;
+use crate::names::{composed, is_name};
+use crate::operation::Access;
+use crate::records::{Room, Staff};
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+
+/// G7: the name is free, and the author owns the room.
+pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut Writer<'_, '_>) -> Result {
+    let name = composed(typed);
+    if !is_name(typed) || !is_name(&name) {
+        return Err(Refusal::BadName(typed.into()));
+    }
+    if state.read().stored_name(Named::Room, &name)?.is_some() {
+        let mut room = state.read().load_room(&name)?;
+        // G6: an untouched lobby goes to the person who opens it, as in a chat that had none.
+        let is_untouched = room.name == LOBBY && room.record.next_index == 0 && room.record.members == 0;
+        if !is_untouched || access != Access::Public {
+            return Err(Refusal::RoomExists(name));
+        }
+        room.staff = Staff { owners: vec![context.author], ..Staff::default() };
+        room.save_staff(state);
+        room.let_in(context, &context.author, state);
+        return Ok(ChatAnswer::RoomCreated { room: room.name });
+    }
+    let record = Room { access, owner: context.author, created: context.time, next_index: 0, members: 0 };
+    let staff = Staff { owners: vec![context.author], ..Staff::default() };
+    let mut room = LoadedRoom { name, record, staff };
+    room.let_in(context, &context.author, state);
+    Ok(ChatAnswer::RoomCreated { room: room.name })
+}

@@ -1,0 +1,42 @@
+//! Which generation of the rules holds, and what differs between generations.
+//!
+//! Replicas of several versions run side by side during an upgrade, and execute old blocks again.
+//! So a released generation never changes, and each difference is a question with a name here.
+
+use crate::keys;
+use crate::refusal::Refusal;
+use crate::store::{Records, record};
+use borsh::{BorshDeserialize, BorshSerialize};
+use outvote_types::WallTime;
+
+/// The newest rules that this program knows.
+pub const NEWEST_RULES: u16 = 3;
+
+/// The rules that hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Rules {
+    pub(crate) version: u16,
+    pub(crate) since: WallTime,
+}
+
+impl Rules {
+    /// Those of 0.1.0: plain texts, one owner a room, and readers who are taken at their word.
+    pub(crate) const fn are_first(self) -> bool {
+        self.version == 1
+    }
+
+    /// Invitation links.
+    pub(crate) const fn has_links(self) -> bool {
+        self.version >= 3
+    }
+}
+
+impl Records<'_> {
+    /// Chats begin with the first rules, of which the state says nothing.
+    pub(crate) fn rules(&self) -> Result<Rules, Refusal> {
+        // Uncounted: a program that knows no other rules does not read this, and must come to the
+        // same answers.
+        let rules = self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()?;
+        Ok(rules.unwrap_or(Rules { version: 1, since: WallTime(0) }))
+    }
+}

@@ -1,0 +1,35 @@
+//! Leaving a room.
+
+use super::{Result, Rules, invitations};
+use crate::answer::ChatAnswer;
+use crate::content::Change;
+use crate::operation::Access;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+use outvote_types::WallTime;
+
+/// G9: everybody may leave, except the last owner of a room with other members.
+pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
+    let mut room = state.read().load_room(typed)?;
+    let who = context.author;
+    if state.read().member(&room.name, &who)?.is_none() {
+        return Err(Refusal::NoSuchMember(room.name, who));
+    }
+    if room.is_direct() {
+        return Err(Refusal::RoomIsDirect);
+    }
+    let is_last_owner = room.staff.owners == [who];
+    if is_last_owner && room.record.members > 1 {
+        return Err(Refusal::LastOwner(room.name));
+    }
+    room.put_out(&who, state);
+    if room.record.access == Access::InviteOnly {
+        room.note(context, who, (Change::Left, WallTime(0)), state)?;
+    }
+    if rules.has_links() {
+        // G23: people who leave take their links along.
+        invitations::end(&room.name, |maker| *maker == who, state)?;
+    }
+    Ok(ChatAnswer::Left { room: room.name })
+}

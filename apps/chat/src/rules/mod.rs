@@ -1,0 +1,110 @@
+//! The chat's rules, one file for each thing that people do. `docs/chat.md` states them, and
+//! comments cite them by number.
+//!
+//! What differs between generations is a named condition in the rule that changed, such as
+//! [`Rules::has_links`]. Only the rules of 0.1.0 stand apart, frozen, in `first`.
+
+// What the rules share.
+mod presence;
+mod quota;
+mod rights;
+mod room;
+
+// What people do.
+mod claim;
+mod create_room;
+mod delete;
+mod direct;
+mod files;
+mod invitations;
+mod invite;
+mod join;
+mod leave;
+mod mute_and_ban;
+mod post;
+mod register;
+mod remove;
+mod roles;
+
+// Which rules hold.
+mod first;
+mod generation;
+mod migration;
+pub(crate) mod upgrade;
+
+pub use generation::NEWEST_RULES;
+pub(crate) use generation::Rules;
+pub(crate) use room::LoadedRoom;
+pub use upgrade::{GivenApproval, Registration, rules_statement};
+
+use crate::answer::ChatAnswer;
+use crate::operation::ChatOperation;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+
+/// The room that always exists.
+pub(crate) const LOBBY: &str = "lobby";
+/// Microseconds of a day.
+const DAY_US: u64 = 24 * 3600 * 1_000_000;
+
+/// A value, or why the operation is refused. The executor undoes what a refused one wrote.
+type Outcome<T> = std::result::Result<T, Refusal>;
+/// What an operation comes to.
+type Result = Outcome<ChatAnswer>;
+
+/// Applies one operation by the rules that hold.
+pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+    let rules = state.read().rules()?;
+    if let ChatOperation::UseRules { version, registration, approvals } = operation {
+        return upgrade::apply(context, rules, (version, registration), &approvals, state);
+    }
+    // G3: what these rules do not know is refused as by a program that knows nothing else.
+    if operation.rules() > rules.version {
+        return Err(Refusal::BadOperation("operation"));
+    }
+    if rules.are_first() {
+        return first::apply(context, operation, state);
+    }
+    if !matches!(operation, ChatOperation::Register { .. } | ChatOperation::RedeemTicket { .. }) {
+        presence::check_in(context, state)?;
+    }
+    dispatch(context, rules, operation, state)
+}
+
+fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+    match operation {
+        ChatOperation::Register { name } => register::apply(context, &name, state),
+        ChatOperation::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
+        ChatOperation::OpenDirect { person } => direct::apply(context, person, state),
+        ChatOperation::Join { room } => join::apply(context, &room, state),
+        ChatOperation::Leave { room } => leave::apply(context, rules, &room, state),
+        ChatOperation::Post { room, text } => post::text(context, &room, text, state),
+        ChatOperation::PostContent { room, notify, content } => {
+            post::content(context, &room, notify.into_inner(), content.into_inner(), state)
+        }
+        ChatOperation::HideMessage { room, index } => delete::apply(context, &room, index, state),
+        ChatOperation::PutPiece { room, file, size, number, data } => {
+            files::put(context, &room, files::Piece { file, size, number, data: &data }, state)
+        }
+        ChatOperation::DropFile { room, author, file } => files::drop(context, &room, author, file, state),
+        ChatOperation::Invite { room, member } => invite::apply(context, &room, member, state),
+        ChatOperation::CreateTicket { key, opens, until, label } => {
+            invitations::create(context, key, opens, (until, label), state)
+        }
+        ChatOperation::RedeemTicket { name, encryption_key, previous } => {
+            invitations::redeem(context, &name, (encryption_key, previous), state)
+        }
+        ChatOperation::Revoke { key } => invitations::revoke(context, key, state),
+        ChatOperation::SetRole { room, person, role } => {
+            roles::apply(context, rules, &room, person, role, state)
+        }
+        ChatOperation::Remove { room, member } => remove::apply(context, rules, &room, member, state),
+        ChatOperation::Restrict { room, person, what, until } => {
+            mute_and_ban::apply(context, rules, &room, person, (what, until), state)
+        }
+        ChatOperation::ClaimRoom { room } => claim::apply(context, rules, &room, state),
+        // Members submit this one, not people.
+        ChatOperation::UseRules { .. } => Err(Refusal::BadOperation("operation")),
+    }
+}

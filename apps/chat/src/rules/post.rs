@@ -1,0 +1,47 @@
+//! Writing in a room: messages, replies, reactions and edits alike.
+//!
+//! Replicas give each content its index. What a reaction or an edit does to a message is decided by
+//! readers, in [`crate::view::Timeline`].
+
+use super::Result;
+use crate::answer::ChatAnswer;
+use crate::content::{Content, FIRST_NOTE};
+use crate::operation::MAX_TEXT_BYTES;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+use outvote_types::PublicKey;
+
+/// The operation of older programs.
+pub(super) fn text(context: &Context, typed: &str, text: String, state: &mut Writer<'_, '_>) -> Result {
+    if text.is_empty() {
+        return Err(Refusal::TextEmpty);
+    }
+    if text.len() > MAX_TEXT_BYTES {
+        return Err(Refusal::TextTooLong(text.len()));
+    }
+    content(context, typed, Vec::new(), Content::text(text).encode(), state)
+}
+
+/// G14: any content but a note becomes the next entry, byte for byte.
+pub(super) fn content(
+    context: &Context,
+    typed: &str,
+    notify: Vec<PublicKey>,
+    content: Vec<u8>,
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    match content.first() {
+        None => return Err(Refusal::TextEmpty),
+        // Only replicas write notes.
+        Some(kind) if *kind >= FIRST_NOTE => {
+            return Err(Refusal::BadOperation("content"));
+        }
+        Some(_) => {}
+    }
+    let mut room = state.read().load_room(typed)?;
+    room.admit_writer(context, state)?;
+    let index = room.append(context, notify, content, state)?;
+    let Context { time, sequence, position, .. } = *context;
+    Ok(ChatAnswer::Posted { room: room.name, index, sequence: sequence.0, position, time_us: time.0 })
+}

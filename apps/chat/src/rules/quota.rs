@@ -1,0 +1,26 @@
+//! What one person, or one room, may take in a day.
+
+use super::{DAY_US, Outcome};
+use crate::keys::{self, Counted};
+use crate::records::Quota;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+
+/// Counts so many more of something for today, if that stays within what a day has.
+pub(super) fn count(
+    context: &Context,
+    (what, whose): (Counted, &[u8]),
+    (more, most): (u64, u64),
+    state: &mut Writer<'_, '_>,
+) -> Outcome<()> {
+    let key = keys::quota(what, whose);
+    let day = context.time.0 / DAY_US;
+    let quota: Quota = state.read().load(&key)?.unwrap_or_default();
+    let used = if quota.day == day { quota.used } else { 0 }.saturating_add(more);
+    if used > most {
+        return Err(Refusal::QuotaUsedUp);
+    }
+    state.save(&key, &Quota { day, used });
+    Ok(())
+}

@@ -1,0 +1,31 @@
+//! Removing a member from a room.
+
+use super::{Result, Rules, invitations};
+use crate::answer::ChatAnswer;
+use crate::content::Change;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+use outvote_types::{PublicKey, WallTime};
+
+/// G28: membership and role end, and so do all links to the room.
+pub(super) fn apply(
+    context: &Context,
+    rules: Rules,
+    typed: &str,
+    member: PublicKey,
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let mut room = state.read().load_room(typed)?;
+    room.check_outranks(context, &member)?;
+    if state.read().member(&room.name, &member)?.is_none() {
+        return Err(Refusal::NoSuchMember(room.name, member));
+    }
+    room.put_out(&member, state);
+    room.note(context, member, (Change::Removed, WallTime(0)), state)?;
+    if rules.has_links() {
+        // G23: the removed person may know others' links, and would come back by them.
+        invitations::end(&room.name, |_| true, state)?;
+    }
+    Ok(ChatAnswer::Removed { room: room.name, member })
+}
