@@ -2,6 +2,7 @@
 
 use crate::invitation_state::{InvitationStatus, InvitationView};
 use crate::operation::{Access, Restriction, Role};
+use crate::title::RoomTitle;
 use crate::views::{BannedPerson, EntryView, MessageView, PersonInRoom, RoomSummary, hex_bytes, hex_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Answer, DecodeError, Digest, PublicKey, decode, encode};
@@ -212,6 +213,11 @@ pub enum ChatAnswer {
         /// From when on it is theirs: then it takes another claim by any member.
         from_us: u64,
     } = 26,
+    /// The room is shown as was asked. Answers stand in blocks, so this one leaves the title out.
+    RoomRenamed {
+        /// The room.
+        room: String,
+    } = 27,
     /// Rooms by name.
     Rooms {
         /// The rooms.
@@ -314,6 +320,11 @@ pub enum ChatAnswer {
         /// How it stands.
         ticket: InvitationStatus,
     } = 142,
+    /// How rooms are shown.
+    Titles {
+        /// Of the rooms that have a title and are open to the asker.
+        titles: Vec<RoomTitle>,
+    } = 143,
 }
 
 /// Why there is no [`ChatAnswer`].
@@ -350,6 +361,7 @@ impl ChatAnswer {
             | Self::FileDropped { room, .. }
             | Self::RoleSet { room, .. }
             | Self::Restricted { room, .. }
+            | Self::RoomRenamed { room }
             | Self::RoomClaimed { room, .. } => Some(room),
             _ => None,
         }

@@ -4,11 +4,14 @@
 //! they know, and say of a kind that they do not know that it needs a newer program: so new kinds
 //! and fields do no harm.
 
+use crate::title::Title;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime, encode};
 
 /// Bytes of one content at most.
 pub const MAX_CONTENT_BYTES: usize = 18 * 1024;
+/// Edits of one message at most.
+pub const MAX_EDITS: usize = 200;
 /// The first kind that replicas write themselves. People may not post one.
 pub const FIRST_NOTE: u8 = 128;
 /// Characters of a text that a preview has at most.
@@ -92,6 +95,8 @@ pub enum Content {
         /// Until when, where that is said; 0 where it was lifted.
         until: WallTime,
     } = 129,
+    /// A replica's note: the entry's author renamed the room.
+    Renamed(Title) = 130,
 }
 
 /// A file as its message describes it. Only the reader checks that this is true.
@@ -179,6 +184,12 @@ impl Content {
         bytes.first().is_some_and(|kind| *kind < FIRST_NOTE && !matches!(kind, 1 | 2))
     }
 
+    /// The message that these bytes edit, if they are an edit. This is all that replicas read of
+    /// one.
+    pub(crate) fn edited_index(bytes: &[u8]) -> Option<u64> {
+        bytes.strip_prefix(&[1])?.first_chunk().copied().map(u64::from_le_bytes)
+    }
+
     /// The same content with no more text than a list shows. What is not known is its kind alone.
     pub(crate) fn preview(bytes: &[u8]) -> Vec<u8> {
         let cut = |text: &str| text.chars().take(PREVIEW_CHARACTERS).collect::<String>();
@@ -214,6 +225,8 @@ impl Content {
             Some(Self::Changed { name, change, until, .. }) => {
                 format!("({})", change.in_words(&name, until))
             }
+            Some(Self::Renamed(new)) if new.title.is_empty() => "(changed how the room is shown)".into(),
+            Some(Self::Renamed(new)) => format!("(renamed the room to {})", new.title),
             None => "(this takes a newer version of this program)".into(),
         }
     }

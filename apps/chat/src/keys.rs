@@ -32,6 +32,13 @@
 //! | `k` key(32) | [`crate::records::StoredInvitation`] |
 //! | `l` length(1) room key(32) | nothing: this invitation opens that room |
 //!
+//! Since the fourth rules:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `e` length(1) room index(8) index(8) | nothing: the second entry is an edit of the first |
+//! | `h` room | [`crate::Title`] |
+//!
 //! What comes later takes tags of its own: nothing here has to move.
 
 use outvote_types::{Digest, PublicKey};
@@ -53,6 +60,8 @@ const PIECE: u8 = b'g';
 const QUOTA: u8 = b'q';
 const INVITATION: u8 = b'k';
 const INVITATION_OF: u8 = b'l';
+const EDIT: u8 = b'e';
+const TITLE: u8 = b'h';
 
 /// What a name is for: people and rooms do not share them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +106,13 @@ fn key(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
 fn in_room(tag: u8, room: &str, rest: &[u8]) -> Vec<u8> {
     let length = u8::try_from(room.len()).unwrap_or(u8::MAX);
     key(tag, &[&[length], room.as_bytes(), rest])
+}
+
+/// The reverse of [`in_room`].
+fn split_in_room(tag: u8, key: &[u8]) -> Option<(String, &[u8])> {
+    let (length, rest) = key.strip_prefix(&[tag])?.split_first()?;
+    let (room, rest) = rest.split_at_checked(usize::from(*length))?;
+    Some((String::from_utf8(room.to_vec()).ok()?, rest))
 }
 
 pub(crate) fn identity(of: &PublicKey) -> Vec<u8> {
@@ -196,9 +212,19 @@ pub(crate) fn memberships() -> Vec<u8> {
 
 /// The room and the person in a membership's key.
 pub(crate) fn membership(key: &[u8]) -> Option<(String, PublicKey)> {
-    let (length, rest) = key.strip_prefix(&[MEMBER])?.split_first()?;
-    let (room, person) = rest.split_at_checked(usize::from(*length))?;
-    Some((String::from_utf8(room.to_vec()).ok()?, PublicKey(person.try_into().ok()?)))
+    let (room, person) = split_in_room(MEMBER, key)?;
+    Some((room, PublicKey(person.try_into().ok()?)))
+}
+
+/// All entries of all rooms.
+pub(crate) fn messages() -> Vec<u8> {
+    vec![MESSAGE]
+}
+
+/// The room and the index in an entry's key.
+pub(crate) fn message_index(key: &[u8]) -> Option<(String, u64)> {
+    let (room, index) = split_in_room(MESSAGE, key)?;
+    Some((room, u64::from_be_bytes(index.try_into().ok()?)))
 }
 
 pub(crate) fn file(room: &str, author: &PublicKey, file: &Digest) -> Vec<u8> {
@@ -233,4 +259,17 @@ pub(crate) fn invitation_of(room: &str, invitation: &PublicKey) -> Vec<u8> {
 /// What the invitations of a room begin with.
 pub(crate) fn all_invitations(room: &str) -> Vec<u8> {
     in_room(INVITATION_OF, room, &[])
+}
+
+pub(crate) fn edit(room: &str, message: u64, edit: u64) -> Vec<u8> {
+    in_room(EDIT, room, &[message.to_be_bytes(), edit.to_be_bytes()].concat())
+}
+
+/// What the edits of a message begin with.
+pub(crate) fn all_edits(room: &str, message: u64) -> Vec<u8> {
+    in_room(EDIT, room, &message.to_be_bytes())
+}
+
+pub(crate) fn title(room: &str) -> Vec<u8> {
+    key(TITLE, &[room.as_bytes()])
 }

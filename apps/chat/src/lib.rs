@@ -22,6 +22,7 @@ mod names;
 mod operation;
 mod question;
 mod refusal;
+mod title;
 mod views;
 
 mod keys;
@@ -45,7 +46,7 @@ mod http;
 pub use answer::{ChatAnswer, ChatError, IdentityView, MemberView, RoomView};
 pub use chat::Chat;
 pub use content::{
-    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, Reported, is_shown_as_picture,
+    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, MAX_EDITS, Reported, is_shown_as_picture,
 };
 #[cfg(feature = "routes")]
 pub use http::routes;
@@ -62,7 +63,8 @@ pub use names::{MAX_NAME_BYTES, composed, direct_name, is_name};
 pub use operation::{
     Access, ChatOperation, MAX_FILE_BYTES, MAX_NOTIFIED, MAX_TEXT_BYTES, PIECE_BYTES, Restriction, Role,
 };
-pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark};
+pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
 pub use rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
+pub use title::{MAX_SIGN_BYTES, RoomTitle, Title};
 pub use views::{BannedPerson, EntryView, MessageView, PersonInRoom, PersonName, RoomSummary};

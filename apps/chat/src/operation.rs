@@ -4,6 +4,7 @@ use crate::content::MAX_CONTENT_BYTES;
 use crate::invitation::Invitation;
 use crate::invitation_state::Opens;
 use crate::rules::{GivenApproval, Registration};
+use crate::title::Title;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::limits::MAX_REPLICAS;
 use outvote_types::{Blob, BoundedVec, DecodeError, Digest, PublicKey, WallTime, decode, encode};
@@ -161,7 +162,7 @@ pub enum ChatOperation {
         /// With whom.
         person: PublicKey,
     } = 19,
-    /// Takes a message away for good: its content leaves the state.
+    /// Takes a message away for good: its content leaves the state, and so do its edits.
     HideMessage {
         /// Where.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
@@ -231,6 +232,14 @@ pub enum ChatOperation {
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 26,
+    /// Says how a room is shown. Its name stays.
+    RenameRoom {
+        /// Which.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// How, from now on.
+        shown: Title,
+    } = 27,
 }
 
 impl ChatOperation {
@@ -256,6 +265,7 @@ impl ChatOperation {
             | Self::DropFile { room, .. }
             | Self::SetRole { room, .. }
             | Self::Restrict { room, .. }
+            | Self::RenameRoom { room, .. }
             | Self::ClaimRoom { room } => Some(room),
         }
     }
@@ -264,6 +274,7 @@ impl ChatOperation {
     #[must_use]
     pub fn names_invitation(&self) -> bool {
         let name = match self {
+            Self::RenameRoom { shown, .. } if Invitation::is_part(&shown.title) => return true,
             Self::Register { name } | Self::RedeemTicket { name, .. } => Some(name.as_str()),
             _ => self.room(),
         };
@@ -281,8 +292,17 @@ impl ChatOperation {
             | Self::Invite { .. }
             | Self::Remove { .. }
             | Self::Post { .. } => 1,
+            Self::UseRules { .. }
+            | Self::OpenDirect { .. }
+            | Self::HideMessage { .. }
+            | Self::PostContent { .. }
+            | Self::PutPiece { .. }
+            | Self::DropFile { .. }
+            | Self::SetRole { .. }
+            | Self::Restrict { .. }
+            | Self::ClaimRoom { .. } => 2,
             Self::CreateTicket { .. } | Self::RedeemTicket { .. } | Self::Revoke { .. } => 3,
-            _ => 2,
+            Self::RenameRoom { .. } => 4,
         }
     }
 

@@ -25,6 +25,10 @@ pub struct ReadMark {
     pub next: u64,
 }
 
+/// The name of a room in a list.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
+
 /// What only reads. Replicas can read everything; people read what is for members with a signature
 /// of their own ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken
 /// at its word, since then it is ignored.
@@ -194,6 +198,12 @@ pub enum ChatQuestion {
         /// The public half of its key.
         key: PublicKey,
     } = 17,
+    /// The titles of those of these rooms that have one. Answered by
+    /// [`crate::ChatAnswer::Titles`].
+    Titles {
+        /// Which rooms.
+        rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
+    } = 18,
 }
 
 impl ChatQuestion {

@@ -4,7 +4,7 @@ use crate::content::Content;
 use crate::invitation_state::{InvitationState, Opens};
 use crate::operation::{Access, Role};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{PublicKey, Sequence, WallTime};
+use outvote_types::{PublicKey, Sequence, WallTime, encode};
 
 /// A person: a key with a name.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -64,6 +64,21 @@ impl RoomEntry {
         let text = std::mem::take(&mut message.text);
         let content = if message.deleted { vec![0] } else { Content::text(text).encode() };
         Self { message, said: Said { notify: Vec::new(), content } }
+    }
+
+    /// What deleting leaves. The kind stays, so that readers know whether a message is missing, or
+    /// a sign under one.
+    pub(crate) fn erased(self) -> Self {
+        let kind = self.said.content.first().copied().into_iter().collect();
+        Self {
+            message: Message { deleted: true, ..self.message },
+            said: Said { notify: Vec::new(), content: kind },
+        }
+    }
+
+    /// Its row: what was said stands right behind the message.
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        [encode(&self.message), encode(&self.said)].concat()
     }
 }
 

@@ -51,6 +51,8 @@ pub enum Refusal {
     RoomIsDirect,
     /// The room has no such message.
     NoSuchMessage(String, u64),
+    /// This entry is no message of the author's, or is deleted.
+    NotEditable(String, u64),
     /// There is no such file.
     NoSuchFile,
     /// So many bytes are too many for a file, or too few.
@@ -94,7 +96,7 @@ impl Refusal {
             Self::LastOwner(_) => "last-owner",
             Self::OwnerIsThere(_) => "not-gone",
             Self::RoomIsDirect => "room-is-sealed",
-            Self::NoSuchMessage(..) => "no-such-message",
+            Self::NoSuchMessage(..) | Self::NotEditable(..) => "no-such-message",
             Self::NoSuchFile => "no-such-file",
             Self::FileTooLong(_) | Self::QuotaUsedUp | Self::TooMany(_) => "too-many",
             Self::TicketOver(_) => "revoked",
@@ -111,7 +113,7 @@ impl Refusal {
 }
 
 impl Refusal {
-    /// The sentences of the second rules.
+    /// The sentences that came after the first rules.
     fn tell_newer(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotAllowed(room, Role::Owner) => {
@@ -140,6 +142,13 @@ impl Refusal {
             Self::RoomIsDirect => f.write_str("a direct room is for its two people: open a room for more"),
             Self::NoSuchMessage(room, index) => {
                 write!(f, "the room {} has no message {index}", quoted(room))
+            }
+            Self::NotEditable(room, index) => {
+                write!(
+                    f,
+                    "message {index} of the room {} is deleted or not yours: write a new one",
+                    quoted(room)
+                )
             }
             Self::NoSuchFile => f.write_str("there is no such file: it was deleted, or not stored yet"),
             Self::FileTooLong(bytes) => {

@@ -20,6 +20,21 @@ pub(crate) fn record<T: BorshDeserialize>(bytes: &[u8]) -> Result<T, Refusal> {
     decode(bytes).map_err(|_| Refusal::StateDamaged)
 }
 
+/// Reads the row of an entry, by whichever rules it was written.
+pub(crate) fn entry(row: &[u8]) -> Result<RoomEntry, Refusal> {
+    Ok(match parts(row)? {
+        (message, Some(said)) => RoomEntry { message, said },
+        (message, None) => RoomEntry::of_text(message),
+    })
+}
+
+/// Behind a message that the first rules wrote stands nothing.
+fn parts(mut row: &[u8]) -> Result<(Message, Option<Said>), Refusal> {
+    let message = Message::deserialize(&mut row).map_err(|_| Refusal::StateDamaged)?;
+    let said = if row.is_empty() { None } else { Some(record(row)?) };
+    Ok((message, said))
+}
+
 impl Records<'_> {
     pub(crate) fn load<T: BorshDeserialize>(&self, key: &[u8]) -> Result<Option<T>, Refusal> {
         self.0.get(key).map(|bytes| record(&bytes)).transpose()
@@ -59,28 +74,18 @@ impl Records<'_> {
     }
 
     pub(crate) fn message(&self, room: &str, index: u64) -> Result<Message, Refusal> {
-        let (message, said) = self.parts(room, index)?;
+        let (message, said) = parts(&self.entry_row(room, index)?)?;
         let is_shown = !message.deleted;
         let text = said.map(|said| if is_shown { Content::as_text(&said.content) } else { String::new() });
         Ok(Message { text: text.unwrap_or(message.text), ..message })
     }
 
-    /// An entry, by whichever rules it was written.
     pub(crate) fn entry(&self, room: &str, index: u64) -> Result<RoomEntry, Refusal> {
-        let (message, said) = self.parts(room, index)?;
-        Ok(match said {
-            Some(said) => RoomEntry { message, said },
-            None => RoomEntry::of_text(message),
-        })
+        entry(&self.entry_row(room, index)?)
     }
 
-    /// Behind a message that the first rules wrote stands nothing.
-    fn parts(&self, room: &str, index: u64) -> Result<(Message, Option<Said>), Refusal> {
-        let bytes = self.0.get(&keys::message(room, index)).ok_or(Refusal::StateDamaged)?;
-        let mut rest = &bytes[..];
-        let message = Message::deserialize(&mut rest).map_err(|_| Refusal::StateDamaged)?;
-        let said = if rest.is_empty() { None } else { Some(record(rest)?) };
-        Ok((message, said))
+    fn entry_row(&self, room: &str, index: u64) -> Result<Vec<u8>, Refusal> {
+        self.0.get(&keys::message(room, index)).ok_or(Refusal::StateDamaged)
     }
 
     pub(crate) fn invitation(&self, key: &PublicKey) -> Result<Option<StoredInvitation>, Refusal> {

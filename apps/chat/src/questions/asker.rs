@@ -1,6 +1,6 @@
 //! Who asks, and what is shown to them: what is for members takes a member's signature.
 
-use super::{Result, entries, files, first, invitations, page, people, summary};
+use super::{Result, entries, files, first, invitations, page, people, summary, titles};
 use crate::answer::ChatAnswer;
 use crate::keys::Named;
 use crate::question::ChatQuestion;
@@ -77,6 +77,8 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
             Err(Refusal::BadOperation("question"))
         }
+        ChatQuestion::Titles { .. } if !state.rules()?.has_titles() => Err(Refusal::BadOperation("question")),
+        ChatQuestion::Titles { rooms } => titles::of_rooms(asker, rooms.into_inner(), state),
         ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
         ChatQuestion::Ticket { key } => invitations::one(asker, &key, state),
         ChatQuestion::Rules {} => {

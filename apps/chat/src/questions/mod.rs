@@ -11,6 +11,7 @@ mod members;
 mod people;
 mod rooms;
 mod summary;
+mod titles;
 
 use crate::answer::ChatAnswer;
 use crate::question::{ChatQuestion, MAX_PAGE};

@@ -10,7 +10,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
 /// The newest rules that this program knows.
-pub const NEWEST_RULES: u16 = 3;
+pub const NEWEST_RULES: u16 = 4;
 
 /// The rules that hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -28,6 +28,16 @@ impl Rules {
     /// Invitation links.
     pub(crate) const fn has_links(self) -> bool {
         self.version >= 3
+    }
+
+    /// Replicas know which message an edit belongs to, and delete it with that message.
+    pub(crate) const fn deletes_edits(self) -> bool {
+        self.version >= 4
+    }
+
+    /// Rooms can be renamed.
+    pub(crate) const fn has_titles(self) -> bool {
+        self.version >= 4
     }
 }
 

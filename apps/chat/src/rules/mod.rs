@@ -15,6 +15,7 @@ mod claim;
 mod create_room;
 mod delete;
 mod direct;
+mod edit;
 mod files;
 mod invitations;
 mod invite;
@@ -24,6 +25,7 @@ mod mute_and_ban;
 mod post;
 mod register;
 mod remove;
+mod rename;
 mod roles;
 
 // Which rules hold.
@@ -76,14 +78,15 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
     match operation {
         ChatOperation::Register { name } => register::apply(context, &name, state),
         ChatOperation::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
+        ChatOperation::RenameRoom { room, shown } => rename::apply(context, &room, shown, state),
         ChatOperation::OpenDirect { person } => direct::apply(context, person, state),
         ChatOperation::Join { room } => join::apply(context, &room, state),
         ChatOperation::Leave { room } => leave::apply(context, rules, &room, state),
-        ChatOperation::Post { room, text } => post::text(context, &room, text, state),
+        ChatOperation::Post { room, text } => post::text(context, rules, &room, text, state),
         ChatOperation::PostContent { room, notify, content } => {
-            post::content(context, &room, notify.into_inner(), content.into_inner(), state)
+            post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state)
         }
-        ChatOperation::HideMessage { room, index } => delete::apply(context, &room, index, state),
+        ChatOperation::HideMessage { room, index } => delete::apply(context, rules, &room, index, state),
         ChatOperation::PutPiece { room, file, size, number, data } => {
             files::put(context, &room, files::Piece { file, size, number, data: &data }, state)
         }

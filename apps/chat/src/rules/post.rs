@@ -3,7 +3,7 @@
 //! Replicas give each content its index. What a reaction or an edit does to a message is decided by
 //! readers, in [`crate::view::Timeline`].
 
-use super::Result;
+use super::{Result, Rules, edit};
 use crate::answer::ChatAnswer;
 use crate::content::{Content, FIRST_NOTE};
 use crate::operation::MAX_TEXT_BYTES;
@@ -13,19 +13,26 @@ use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
 /// The operation of older programs.
-pub(super) fn text(context: &Context, typed: &str, text: String, state: &mut Writer<'_, '_>) -> Result {
+pub(super) fn text(
+    context: &Context,
+    rules: Rules,
+    typed: &str,
+    text: String,
+    state: &mut Writer<'_, '_>,
+) -> Result {
     if text.is_empty() {
         return Err(Refusal::TextEmpty);
     }
     if text.len() > MAX_TEXT_BYTES {
         return Err(Refusal::TextTooLong(text.len()));
     }
-    content(context, typed, Vec::new(), Content::text(text).encode(), state)
+    content(context, rules, typed, Vec::new(), Content::text(text).encode(), state)
 }
 
 /// G14: any content but a note becomes the next entry, byte for byte.
 pub(super) fn content(
     context: &Context,
+    rules: Rules,
     typed: &str,
     notify: Vec<PublicKey>,
     content: Vec<u8>,
@@ -41,6 +48,11 @@ pub(super) fn content(
     }
     let mut room = state.read().load_room(typed)?;
     room.admit_writer(context, state)?;
+    if rules.deletes_edits()
+        && let Some(message) = Content::edited_index(&content)
+    {
+        edit::list(context, &room, message, state)?;
+    }
     let index = room.append(context, notify, content, state)?;
     let Context { time, sequence, position, .. } = *context;
     Ok(ChatAnswer::Posted { room: room.name, index, sequence: sequence.0, position, time_us: time.0 })

@@ -5,11 +5,11 @@ use crate::content::{Change, Content};
 use crate::keys::{self, Named};
 use crate::names::composed;
 use crate::operation::Role;
-use crate::records::{Member, Message, Room, Said, Staff};
+use crate::records::{Member, Message, Room, RoomEntry, Said, Staff};
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
 use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime, encode};
+use outvote_types::{PublicKey, WallTime};
 
 /// A room, read. What changes is written back by [`LoadedRoom::save`], and by what adds people and
 /// entries.
@@ -94,7 +94,8 @@ impl LoadedRoom {
         let Context { time, sequence, position, author, .. } = *context;
         let text = String::new();
         let message = Message { author, sequence, position, time, text, edited: false, deleted: false };
-        save_entry(&self.name, index, &message, &Said { notify, content }, state);
+        let entry = RoomEntry { message, said: Said { notify, content } };
+        state.0.put(&keys::message(&self.name, index), &entry.encode());
         self.save(state);
         Ok(index)
     }
@@ -111,9 +112,4 @@ impl LoadedRoom {
         let content = Content::Changed { person, name, change, until }.encode();
         self.append(context, Vec::new(), content, state).map(drop)
     }
-}
-
-/// What was said stands right behind the message.
-pub(super) fn save_entry(room: &str, index: u64, message: &Message, said: &Said, state: &mut Writer<'_, '_>) {
-    state.0.put(&keys::message(room, index), &[encode(message), encode(said)].concat());
 }

@@ -337,7 +337,7 @@ const fn subject(content: &Content) -> Option<u64> {
         Content::Edit { index, .. } | Content::Reaction { index, .. } | Content::Hidden { index } => {
             Some(*index)
         }
-        Content::Text { .. } | Content::File(_) | Content::Changed { .. } => None,
+        Content::Text { .. } | Content::File(_) | Content::Changed { .. } | Content::Renamed(_) => None,
     }
 }
 

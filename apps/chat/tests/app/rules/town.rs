@@ -76,7 +76,11 @@ impl Town {
 
     /// All members can follow: the newest rules hold.
     pub fn upgrade(&mut self) {
-        for version in 2..=NEWEST_RULES {
+        self.upgrade_through(2..=NEWEST_RULES);
+    }
+
+    pub fn upgrade_through(&mut self, versions: std::ops::RangeInclusive<u16>) {
+        for version in versions {
             let approvals = (0..4).map(|id| approval_of(version, id, WallTime(0))).collect();
             let switched = self.act(&person(99), &use_rules_of(version, approvals));
             assert_eq!(switched, Ok(ChatAnswer::RulesUsed { version }));
@@ -85,8 +89,13 @@ impl Town {
 
     /// Ada came first and owns the lobby and the closed room `attic`, Ben and Eve have their names.
     pub fn new() -> Self {
+        Self::with_rules(NEWEST_RULES)
+    }
+
+    /// The same under these rules.
+    pub fn with_rules(version: u16) -> Self {
         let mut town = Self::before();
-        town.upgrade();
+        town.upgrade_through(2..=version);
         for (keys, name) in [(person(1), "ada"), (person(2), "ben"), (person(3), "eve")] {
             town.register(&keys, name).unwrap();
         }

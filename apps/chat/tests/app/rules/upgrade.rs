@@ -7,7 +7,7 @@ use super::town::{
 };
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, NEWEST_RULES, Opens, Registration,
-    rules_statement,
+    Title, rules_statement,
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::{Answer, Application, Context, Members, Sandbox, StateReader, StateWriter};
@@ -22,8 +22,6 @@ pub(super) struct Program {
     newest: u16,
 }
 
-const OLD: Program = Program { newest: 1 };
-const MIDDLE: Program = Program { newest: 2 };
 pub(super) const NEW: Program = Program { newest: NEWEST_RULES };
 
 impl Program {
@@ -34,13 +32,14 @@ impl Program {
                 self.newest > 1 && version <= self.newest
             }
             Some(8..19) => self.newest > 2,
-            Some(19..) => self.newest > 1,
+            Some(19..27) => self.newest > 1,
+            Some(27..) => self.newest > 3,
             _ => true,
         }
     }
 
     fn knows_question(&self, question: &[u8]) -> bool {
-        question.first().is_none_or(|number| *number <= [7, 15, u8::MAX][usize::from(self.newest) - 1])
+        question.first().is_none_or(|number| *number <= [7, 15, 17, u8::MAX][usize::from(self.newest) - 1])
     }
 }
 
@@ -104,6 +103,9 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
             previous: Digest::ZERO
         }),
         key().prop_map(|key| ChatOperation::Revoke { key }),
+        (name(), name()).prop_map(|(room, title)| {
+            ChatOperation::RenameRoom { room, shown: Title { title, ..Title::default() } }
+        }),
         // Too few approvals, by any of the members.
         (2..5u16, prop::collection::btree_set(0..4u16, 0..4)).prop_map(|(version, ids)| {
             let approvals = ids.into_iter().map(|id| approval_of(version, id, WallTime(1)));
@@ -126,8 +128,8 @@ proptest! {
         questions in prop::collection::vec(prop::collection::vec(0..20u8, 1..12), 0..10),
     ) {
         // The programs that may run beside this one, and the rules that hold then.
-        for (program, rules) in [(OLD, 1), (MIDDLE, 1), (MIDDLE, 2)] {
-            let (mut old, mut new) = (with_members(program), with_members(NEW));
+        for (newest, rules) in [(1, 1), (2, 1), (2, 2), (3, 2), (3, 3)] {
+            let (mut old, mut new) = (with_members(Program { newest }), with_members(NEW));
             for version in 2..=rules {
                 let all = (0..4).map(|id| approval_of(version, id, WallTime(1))).collect();
                 let begin = use_rules_of(version, all).encode();

@@ -1,0 +1,38 @@
+//! How rooms are shown.
+
+use super::Result;
+use super::asker::Asker;
+use crate::answer::ChatAnswer;
+use crate::invitation_state::{InvitationState, Opens};
+use crate::keys;
+use crate::question::RoomName;
+use crate::refusal::Refusal;
+use crate::store::Records;
+use crate::title::RoomTitle;
+
+/// G11: a title is told to the room's readers, and to the holder of a link that still opens it. Any
+/// other room is left out, like one without a title.
+pub(super) fn of_rooms(asker: Asker, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
+    let invited_to = opened_by(asker, state)?;
+    let mut titles = Vec::new();
+    for RoomName(room) in rooms {
+        let name = match asker.load_room(&room, state) {
+            Ok(loaded) => loaded.name,
+            Err(Refusal::NotShown(name)) if invited_to.as_ref() == Some(&name) => name,
+            Err(Refusal::NotShown(_)) => continue,
+            Err(other) => return Err(other),
+        };
+        titles.extend(state.load(&keys::title(&name))?.map(|shown| RoomTitle { room, shown }));
+    }
+    Ok(ChatAnswer::Titles { titles })
+}
+
+/// The room that the asker's key opens, if it is the key of a link that works.
+fn opened_by(asker: Asker, state: Records<'_>) -> std::result::Result<Option<String>, Refusal> {
+    let Some(key) = asker.0 else { return Ok(None) };
+    let now = state.time()?;
+    let open = state.invitation(&key)?.filter(|invitation| invitation.state(now) == InvitationState::Open);
+    Ok(open.map(|invitation| match invitation.opens {
+        Opens::Room { room, .. } => room,
+    }))
+}

@@ -1,0 +1,43 @@
+//! Editing a message. An edit is an entry of its own, and replicas list it under its message, so
+//! that deleting the message finds it.
+
+use super::{LoadedRoom, Outcome};
+use crate::content::{Content, MAX_EDITS};
+use crate::keys;
+use crate::refusal::Refusal;
+use crate::store::{Records, Writer};
+use outvote_ledger::Context;
+
+/// G16: lists the room's next entry as an edit of `message`, which must be the author's and stand.
+pub(super) fn list(
+    context: &Context,
+    room: &LoadedRoom,
+    message: u64,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<()> {
+    let next = room.record.next_index;
+    let edited = (message < next).then(|| state.read().entry(&room.name, message)).transpose()?;
+    // G18: an edit that comes after the deletion would stay for ever.
+    let is_editable = edited.is_some_and(|edited| {
+        edited.message.author == context.author
+            && !edited.message.deleted
+            && Content::is_said(&edited.said.content)
+    });
+    if !is_editable {
+        return Err(Refusal::NotEditable(room.name.clone(), message));
+    }
+    // Without a bound, an author could make a message too expensive to delete.
+    if listed(&room.name, message, state.read())?.len() == MAX_EDITS {
+        return Err(Refusal::TooMany("edits of this message: write a new one"));
+    }
+    state.0.put(&keys::edit(&room.name, message, next), &[]);
+    Ok(())
+}
+
+/// The indices of a message's edits.
+pub(super) fn listed(room: &str, message: u64, state: Records<'_>) -> Outcome<Vec<u64>> {
+    let prefix = keys::all_edits(room, message);
+    let index = |key: &[u8]| key[prefix.len()..].try_into().map(u64::from_be_bytes);
+    let rows = state.0.prefix(&prefix, MAX_EDITS);
+    rows.iter().map(|(key, _)| index(key).map_err(|_| Refusal::StateDamaged)).collect()
+}

@@ -1,0 +1,39 @@
+//! Renaming a room: its title, sign and colour.
+
+use super::Result;
+use crate::answer::ChatAnswer;
+use crate::content::Content;
+use crate::keys;
+use crate::names::is_name;
+use crate::operation::Role;
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use crate::title::{MAX_SIGN_BYTES, Title};
+use outvote_ledger::Context;
+
+/// G11: a moderator or an owner who may write there replaces all three, and a note says so.
+pub(super) fn apply(context: &Context, typed: &str, new: Title, state: &mut Writer<'_, '_>) -> Result {
+    if !new.title.is_empty() && !is_name(&new.title) {
+        return Err(Refusal::BadName(new.title));
+    }
+    let is_sign = new.sign.is_empty() || (new.sign.len() <= MAX_SIGN_BYTES && is_name(&new.sign));
+    if !is_sign || new.hue.is_some_and(|hue| hue >= 360) {
+        return Err(Refusal::BadOperation("room picture"));
+    }
+    let mut room = state.read().load_room(typed)?;
+    if room.is_direct() {
+        return Err(Refusal::RoomIsDirect);
+    }
+    room.check_role(context, Role::Moderator)?;
+    room.admit_writer(context, state)?;
+    let key = keys::title(&room.name);
+    if state.read().load::<Title>(&key)?.unwrap_or_default() != new {
+        if new == Title::default() {
+            state.0.delete(&key);
+        } else {
+            state.save(&key, &new);
+        }
+        room.append(context, Vec::new(), Content::Renamed(new).encode(), state)?;
+    }
+    Ok(ChatAnswer::RoomRenamed { room: room.name })
+}
