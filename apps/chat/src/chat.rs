@@ -71,4 +71,8 @@ impl Application for Chat {
     fn application_name(&self) -> Option<&str> {
         Some("chat")
     }
+
+    fn newest_rules(&self) -> Option<u16> {
+        Some(rules::NEWEST_RULES)
+    }
 }

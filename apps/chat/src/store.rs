@@ -37,7 +37,7 @@ fn parts(mut row: &[u8]) -> Result<(Message, Option<Said>), Refusal> {
 
 impl Records<'_> {
     pub(crate) fn load<T: BorshDeserialize>(&self, key: &[u8]) -> Result<Option<T>, Refusal> {
-        self.0.get(key).map(|bytes| record(&bytes)).transpose()
+        self.get(key).map(|bytes| record(&bytes)).transpose()
     }
 
     pub(crate) fn identity(&self, key: &PublicKey) -> Result<Option<Identity>, Refusal> {

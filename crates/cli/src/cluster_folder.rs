@@ -4,13 +4,14 @@ use crate::failure::Failure;
 use crate::files::{self, CONFIG_BYTES_MAX};
 use crate::snapshot_source::Source;
 use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
+use outvote_chat::NEWEST_RULES;
 use outvote_client::MemberEntry;
 use outvote_node::START_OVER_FILE;
 use outvote_node::atomic_file::DRAFT_ENDING;
 use outvote_node::new_folder::{self, NewFolder};
 use outvote_session::committee_file::machine_names;
 use outvote_session::handovers::{handovers_in, with_handovers};
-use outvote_types::{Handover, Handovers, Mode, Parameters, Quorum};
+use outvote_types::{Handover, Handovers, Mode, Parameters, Quorum, marked_salt};
 use std::fs::{self, File, TryLockError};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -141,7 +142,7 @@ impl ClusterFolder {
         let (file, handovers) = match from {
             Some(from) => from.successor(founding, members)?,
             None => {
-                let file = CommitteeFile::create_in(mode, members, salt()?, demo, parameters);
+                let file = CommitteeFile::create_in(mode, members, salt(NEWEST_RULES)?, demo, parameters);
                 (file.map_err(Failure::usage)?, Handovers::default())
             }
         };
@@ -333,9 +334,10 @@ fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
     MemberEntry { member, address: address.to_string() }
 }
 
-/// Fresh random bytes that make this cluster differ from every other.
-pub(crate) fn salt() -> Result<[u8; 32], Failure> {
+/// Fresh random bytes that make this cluster differ from every other, marked with the rules that
+/// its chat begins with.
+pub(crate) fn salt(rules: u16) -> Result<[u8; 32], Failure> {
     let mut salt = [0; 32];
     getrandom::fill(&mut salt).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
-    Ok(salt)
+    Ok(marked_salt(salt, rules))
 }

@@ -4,7 +4,7 @@ use outvote_client::{Client, ClientError, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
 use outvote_node::{Home, HomeKeys, Listeners, Node, NodeConfig, NodeError, Report, RunningNode};
-use outvote_types::{Member, Mode, Parameters, Quorum, ReplicaId};
+use outvote_types::{Member, Mode, Parameters, Quorum, ReplicaId, marked_salt};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -119,7 +119,8 @@ impl ClusterBuilder {
     }
 
     /// Starts the replicas of an application on free ports of the loopback interface. `make` is
-    /// called once for each replica, in order, and again whenever one is started again.
+    /// called once for each replica, in order, and again whenever one is started again. The cluster
+    /// begins with the [newest rules](Application::newest_rules) that all of them know.
     ///
     /// # Errors
     /// When there are fewer than 4 replicas (than 1 in the federated mode), or ports, keys or
@@ -145,7 +146,10 @@ impl ClusterBuilder {
             members.push(entry(&keys, config.network.listen));
             places.push(LocalReplica { home, config, running: None, ports });
         }
-        let salt = salt()?;
+        let is_present = |index: &usize| self.absent.iter().all(|id| id.index() != *index);
+        let present: Vec<_> = (0..self.count).filter(is_present).map(|index| (index, make())).collect();
+        let rules = present.iter().map(|(_, application)| application.newest_rules().unwrap_or(1)).min();
+        let salt = marked_salt(salt()?, rules.unwrap_or(1));
         let pages: Vec<String> = places.iter().map(|place| place.config.network.http.to_string()).collect();
         let committee = CommitteeFile::create_in(self.mode, members, salt, true, self.parameters)
             .map_err(|error| ClusterError::Committee(error.to_string()))?
@@ -154,10 +158,8 @@ impl ClusterBuilder {
             std::fs::write(place.home.committee(), committee.to_toml())?;
         }
         let mut cluster = Cluster { committee, places, make, _folder: folder };
-        for index in 0..self.count {
-            if !self.absent.iter().any(|id| id.index() == index) {
-                cluster.run(index).await?;
-            }
+        for (index, application) in present {
+            cluster.run(index, application).await?;
         }
         Ok(cluster)
     }
@@ -183,8 +185,7 @@ impl Cluster {
         ClusterBuilder { mode, count, parameters, absent: Vec::new(), configure }
     }
 
-    async fn run(&mut self, index: usize) -> Result<(), ClusterError> {
-        let application = (self.make)();
+    async fn run(&mut self, index: usize, application: Box<dyn Application>) -> Result<(), ClusterError> {
         let place = &mut self.places[index];
         let mut node = Node::with_boxed(place.home.clone(), place.config.clone(), application);
         // Where somebody listens there all the same, the node says so, and names the setting.
@@ -232,7 +233,8 @@ impl Cluster {
     pub async fn start_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
         let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         if place.running.is_none() {
-            self.run(id.index()).await?;
+            let application = (self.make)();
+            self.run(id.index(), application).await?;
         }
         Ok(())
     }

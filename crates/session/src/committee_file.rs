@@ -17,6 +17,7 @@ const TOP_KEYS: &[&str] = &[
     "demo",
     "epoch",
     "genesis_salt",
+    "rules",
     "checkpoint_interval",
     "checkpoint_bytes",
     "tenure_blocks",
@@ -208,6 +209,13 @@ impl CommitteeFile {
             let (written, computed) = (written.to_hex(), computed.to_hex());
             return Err(CommitteeFileError::OtherCluster { line, written, computed });
         }
+        let rules = committee.initial_rules();
+        if top.get("rules").is_some() && top.number("rules")? != u64::from(rules) {
+            let problem = format!(
+                "must be {rules}, as this cluster began. Newer rules begin by themselves after an upgrade"
+            );
+            return Err(top.bad("rules", &problem));
+        }
         handovers::check(&top, &committee)?;
         Ok(Self { committee, addresses, http })
     }
@@ -240,6 +248,13 @@ impl CommitteeFile {
         let _ = writeln!(text, "cluster = \"{}\"", committee.cluster_id());
         let _ = writeln!(text, "mode = \"{mode}\"\ndemo = {}\nepoch = {}", committee.demo, committee.epoch);
         let _ = writeln!(text, "genesis_salt = \"{}\"", Digest(committee.genesis_salt));
+        // The salt says this, too. But a program that cannot read it there would follow other rules
+        // than its peers, and such a program refuses a key that it does not know.
+        if let rules @ 2.. = committee.initial_rules() {
+            let _ =
+                writeln!(text, "# The generation of the application's rules with which the cluster began.");
+            let _ = writeln!(text, "rules = {rules}");
+        }
         text.push_str(&committee_parameters::written(&committee.parameters));
         let names = names.iter().map(String::as_str).chain(std::iter::repeat(""));
         let members = committee.members.iter().zip(&self.addresses).zip(&self.http).zip(names);

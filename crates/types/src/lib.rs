@@ -24,6 +24,7 @@ pub mod signing;
 pub mod verified;
 
 pub mod committee;
+mod rules_mark;
 
 pub mod approval;
 pub mod block;
@@ -59,6 +60,7 @@ pub use quorum::{Quorum, QuorumError};
 pub use reminder::Reminder;
 pub use reply::{Answer, Outcome, PayloadLeaf, Reply, ResultKind, ResultLeaf};
 pub use request::{Author, Operation, Request, RequestBody};
+pub use rules_mark::marked_salt;
 pub use sealed::Sealed;
 pub use signing::{Domain, Kind, PublicKey, Signable, Signature, Signed};
 pub use status_statement::{Challenge, StatusStatement};

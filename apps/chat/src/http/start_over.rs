@@ -68,7 +68,7 @@ async fn check(handle: &NodeHandle, wish: Wish) -> Result<(), ApiError> {
         Ok(ChatAnswer::Summary { summary }) if summary.owners.is_empty() => return Ok(()),
         Ok(ChatAnswer::Summary { summary }) => summary.owners,
         Ok(_) => return Err(unexpected()),
-        // In its first second a demonstration has older rules, which know no owners.
+        // A demonstration of 0.1.0 has the first rules for a second, and they know no owners.
         Err(error) if error.code() == "bad-operation" => return Ok(()),
         // A closed Lobby tells its members alone whose it is.
         Err(error) if error.code() == "no-such-room" => Vec::new(),

@@ -21,7 +21,9 @@ pub(super) fn list(
     state: Records<'_>,
 ) -> Result {
     let from = keys::behind_room(after.as_deref());
-    let pairs = state.0.range(&from, &keys::end_of_rooms(), ROOMS_SCANNED_MAX);
+    let wanted = from..keys::end_of_rooms();
+    let mut pairs = state.0.range(&wanted.start, &wanted.end, ROOMS_SCANNED_MAX);
+    pairs.extend(state.unwritten_rows().into_iter().filter(|(key, _)| wanted.contains(key)));
     let mut is_last = pairs.len() < ROOMS_SCANNED_MAX;
     let (mut rooms, mut seen) = (Vec::new(), None);
     for (key, value) in pairs {

@@ -42,11 +42,17 @@ impl Rules {
 }
 
 impl Records<'_> {
-    /// Chats begin with the first rules, of which the state says nothing.
+    /// Those that the state names, otherwise those with which the chat began.
     pub(crate) fn rules(&self) -> Result<Rules, Refusal> {
+        Ok(self
+            .stored_rules()?
+            .unwrap_or_else(|| Rules { version: self.initial_rules(), since: WallTime(0) }))
+    }
+
+    /// The state says nothing of the first rules, and nothing before the chat's first operation.
+    pub(super) fn stored_rules(&self) -> Result<Option<Rules>, Refusal> {
         // Uncounted: a program that knows no other rules does not read this, and must come to the
         // same answers.
-        let rules = self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()?;
-        Ok(rules.unwrap_or(Rules { version: 1, since: WallTime(0) }))
+        self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()
     }
 }

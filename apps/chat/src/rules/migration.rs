@@ -1,11 +1,11 @@
 //! What the state must hold before a generation of the rules begins.
 
+use super::beginning::lobby_rows;
 use super::{LOBBY, Outcome};
 use crate::content::Content;
 use crate::keys::{self, Named};
 use crate::names::composed;
-use crate::operation::Access;
-use crate::records::{Identity, Room, Staff};
+use crate::records::Identity;
 use crate::refusal::Refusal;
 use crate::store::{Writer, entry, record};
 use outvote_ledger::Context;
@@ -97,17 +97,9 @@ fn open_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     if state.read().find_room(LOBBY)?.is_some() {
         return Ok(());
     }
-    let owner = first_person(state)?;
-    let room = Room {
-        access: Access::Public,
-        owner: owner.unwrap_or_default(),
-        created: context.time,
-        next_index: 0,
-        members: 0,
-    };
-    state.save_room(LOBBY, &room);
-    let staff = Staff { owners: owner.into_iter().collect(), ..Staff::default() };
-    state.save(&keys::staff(LOBBY), &staff);
+    for (key, value) in lobby_rows(first_person(state)?, context.time) {
+        state.0.put(&key, &value);
+    }
     Ok(())
 }
 

@@ -29,6 +29,7 @@ mod rename;
 mod roles;
 
 // Which rules hold.
+mod beginning;
 mod first;
 mod generation;
 mod migration;
@@ -57,7 +58,7 @@ type Result = Outcome<ChatAnswer>;
 
 /// Applies one operation by the rules that hold.
 pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
-    let rules = state.read().rules()?;
+    let rules = beginning::begin(context, state)?;
     if let ChatOperation::UseRules { version, registration, approvals } = operation {
         return upgrade::apply(context, rules, (version, registration), &approvals, state);
     }

@@ -37,7 +37,7 @@ impl Records<'_> {
     /// The name under which something stands that was typed like this: as it is, composed, or as
     /// somebody took it long ago.
     pub(crate) fn stored_name(&self, named: Named, typed: &str) -> Outcome<Option<String>> {
-        if self.0.get(&named.key(typed)).is_some() {
+        if self.get(&named.key(typed)).is_some() {
             return Ok(Some(typed.into()));
         }
         let composed = composed(typed);

@@ -10,10 +10,12 @@ use crate::parameters::Agreed;
 use crate::trust::Trust;
 use clap::{Args, Subcommand};
 use outvote::{CommitteeFile, Member, PublicKey};
+use outvote_chat::NEWEST_RULES;
 use outvote_client::MemberEntry;
 use outvote_session::committee_file::is_machine_name;
 use serde_json::json;
 use std::io::{IsTerminal as _, stderr, stdin};
+use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 
 /// Work on committee files.
@@ -39,6 +41,10 @@ pub(crate) struct Create {
     /// The kind of trust among the members.
     #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
     mode: Trust,
+    /// Begins the chat with these rules, and not with the newest that all members know. With 1,
+    /// older programs can read the file.
+    #[arg(long, value_name = "N")]
+    rules: Option<NonZeroU16>,
     #[command(flatten)]
     agreed: Agreed,
 }
@@ -57,7 +63,8 @@ impl Committee {
         let names: Vec<String> =
             create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
         let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
-        let file = CommitteeFile::create_in(mode, members, salt()?, false, agreed)
+        let rules = initial_rules(create.rules, &parts)?;
+        let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed)
             .map_err(Failure::usage)?
             .with_http(pages.map(String::from));
         if create.file.exists() {
@@ -68,8 +75,11 @@ impl Committee {
         }
         files::replace_public(&create.file, file.to_toml_with_names(&names).as_bytes())?;
         warn_of_own_addresses(&file.addresses);
+        if create.rules.is_none() {
+            warn_of_older_programs(&parts);
+        }
         let cluster = file.committee.cluster_id().to_hex();
-        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": parts.len(), "names": names});
+        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": parts.len(), "names": names, "rules": rules});
         output.print(&result, |_| {
             let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
             let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
@@ -79,6 +89,30 @@ impl Committee {
                 create.file.display()
             )
         })
+    }
+}
+
+/// G1: the newest rules that all members know, or older ones if those are wanted.
+fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16, Failure> {
+    let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
+    match wanted.map(NonZeroU16::get) {
+        Some(wanted) if wanted > known => Err(Failure::usage(format!(
+            "--rules {wanted}: not every member's program can begin with them. Give at most {known}, or ask for public parts from newer \
+             programs"
+        ))),
+        wanted => Ok(wanted.unwrap_or(known)),
+    }
+}
+
+/// One older program costs the whole chat its newer rules, until every member has approved them.
+fn warn_of_older_programs(parts: &[PublicPart]) {
+    let newest = parts.iter().map(PublicPart::newest_rules).fold(NEWEST_RULES, u16::max);
+    for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
+        note(&format!(
+            "member {id} ({}) has an older program, so the chat begins with older rules. Newer ones begin once all members run and know \
+             them. To begin with those, upgrade there, and make the file anew with what `outvote init --again --address {0}` prints",
+            part.address
+        ));
     }
 }
 

@@ -28,7 +28,7 @@ mod supervised;
 const WATCH_EVERY: Duration = Duration::from_millis(200);
 /// How often a page that is to come is.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// How long a new chat may take to open its lobby before people are greeted all the same.
+/// How long an old chat may take to open its lobby before people are greeted all the same.
 const LOBBY_PATIENCE: Duration = Duration::from_secs(10);
 /// How long the page may be waited for without a word.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -249,8 +249,8 @@ impl Demo {
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
-        // A new chat opens its lobby once all replicas have said that they know its rules. Where
-        // one is missing, that takes a week.
+        // A chat that 0.1.0 stored opens its lobby once all replicas have approved newer rules.
+        // Where one is missing, that takes a week.
         let end = Instant::now() + if is_whole { LOBBY_PATIENCE } else { Duration::ZERO };
         for page in &pages {
             while Instant::now() < end && !has_lobby(page).await {

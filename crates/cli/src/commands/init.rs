@@ -7,17 +7,22 @@ use crate::home_folder::HomeFolder;
 use crate::output::Output;
 use clap::Args;
 use outvote::{Home, NodeConfig, NodeError};
+use outvote_chat::NEWEST_RULES;
 use outvote_chat::terminal::escape;
 use outvote_node::new_folder::{self, NewFolder};
 use outvote_session::committee_file::is_machine_name;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
+use std::num::NonZeroU16;
 use std::path::Path;
 
 /// Bytes of a public part at most: two keys and two addresses, with room.
 const PART_BYTES_MAX: u64 = 4096;
 /// So much of what is no public part is shown.
 const SHOWN_CHARACTERS: usize = 80;
+
+/// What the last field of a public part's line begins with.
+const RULES_FIELD: &str = "@rules=";
 
 /// Makes one replica's home with fresh keys, and prints its public part for `committee create`.
 #[derive(Debug, Args)]
@@ -61,6 +66,9 @@ pub(crate) struct PublicPart {
     pub(crate) address: String,
     /// Where its page is, which may be on its own machine alone.
     pub(crate) http: String,
+    /// The newest rules of the chat that its program knows. Older programs do not say, and begin
+    /// with the first ones whatever they know.
+    pub(crate) rules: Option<NonZeroU16>,
 }
 
 impl Init {
@@ -83,12 +91,13 @@ impl Init {
             link_key: keys.link.public_key().to_hex(),
             address: self.address.as_str().into(),
             http: http.to_string(),
+            rules: NonZeroU16::new(NEWEST_RULES),
         };
         output.print(&public, |public| {
             // The text form is what `committee create` takes too.
-            let PublicPart { name, consensus_key, link_key, address, http } = public;
+            let PublicPart { name, consensus_key, link_key, address, http, .. } = public;
             let name = if name.is_empty() { String::new() } else { format!("@{name}") };
-            format!("{consensus_key}@{link_key}@{address}@{http}{name}")
+            format!("{consensus_key}@{link_key}@{address}@{http}{name}{RULES_FIELD}{NEWEST_RULES}")
         })?;
         // Keys that were not printed are of no use, and would stand in the way of the same
         // command.
@@ -120,7 +129,13 @@ fn refused(error: NodeError) -> Failure {
 }
 
 impl PublicPart {
-    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP`, or a file that holds it or its JSON form.
+    /// The newest rules with which its program can begin a chat.
+    pub(crate) fn newest_rules(&self) -> u16 {
+        self.rules.map_or(1, NonZeroU16::get)
+    }
+
+    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME][@rules=N]`, or a file that holds it or
+    /// its JSON form.
     pub(crate) fn read(text: &str) -> Result<Self, Failure> {
         let path = Path::new(text);
         let is_file = path.is_file();
@@ -137,7 +152,11 @@ impl PublicPart {
         if content.starts_with(['{', '[', '"']) {
             return serde_json::from_str(&content).map_err(|error| bad(&format!(" ({error})")));
         }
-        let parts: Vec<&str> = content.split('@').collect();
+        let (line, rules) = match content.rsplit_once(RULES_FIELD) {
+            Some((line, rules)) => (line, Some(rules.parse().map_err(|_| bad(" (`rules` is no number)"))?)),
+            None => (content.as_str(), None),
+        };
+        let parts: Vec<&str> = line.split('@').collect();
         match parts[..] {
             [consensus_key, link_key, address, http, ref name @ ..]
                 if name.len() < 2 && name.first() != Some(&"") =>
@@ -148,6 +167,7 @@ impl PublicPart {
                     link_key: link_key.into(),
                     address: address.into(),
                     http: http.into(),
+                    rules,
                 })
             }
             _ => Err(bad("")),

@@ -3,6 +3,7 @@
 
 use crate::common::running::{PATIENCE, Running, all_reach_each_other};
 use crate::common::{Stage, free_ports, until, until_is};
+use outvote_chat::NEWEST_RULES;
 use serde_json::Value;
 use std::fs;
 
@@ -141,6 +142,53 @@ fn four_homes_of_four_people_make_a_cluster_that_chats_and_proves_what_was_said(
     // They are no demonstration: nobody can make one of them lie.
     let refused = stage.run(&["traitor", "1", "mute", "--home", "ben"]);
     assert!(refused.code == 2 && refused.err.contains("demo"), "{refused:?}");
+}
+
+// G1, G6
+#[test]
+fn a_chat_has_all_of_its_rules_while_one_of_four_is_away_from_the_first_second() {
+    let stage = Stage::new();
+    agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
+    let _running: Vec<Running> = PEOPLE[..3].iter().map(|name| Running::start(&stage, name)).collect();
+    let rooms = stage.done_at_last(&["chat", "rooms", "--home", "ada"]).out;
+    assert!(rooms.starts_with("lobby "), "{rooms}");
+    for words in
+        ["register ada", "send lobby hello", "react lobby 0 👍", "create plans --invite-only", "invite plans"]
+    {
+        let words = ["chat"].into_iter().chain(words.split(' ')).chain(["--home", "ada"]);
+        stage.done_at_last(&words.collect::<Vec<_>>());
+    }
+}
+
+// G1
+#[test]
+fn a_committee_begins_with_the_newest_rules_that_every_part_names() {
+    let stage = Stage::new();
+    let mut parts = public_parts(&stage, free_ports());
+    let create = |file: &str, parts: &[String], more: &[&str]| {
+        let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
+        let ended = stage.run(&[&["committee", "create", "-o", file], &parts[..], more].concat());
+        let text = fs::read_to_string(stage.path(file)).unwrap_or_default();
+        (text.lines().find_map(|line| line.strip_prefix("rules = ")?.parse::<u16>().ok()), ended)
+    };
+    let (rules, ended) = create("newest.toml", &parts, &[]);
+    assert_eq!((rules, ended.err.as_str()), (Some(NEWEST_RULES), ""));
+    assert_eq!(create("chosen.toml", &parts, &["--rules", "3"]).0, Some(3));
+    let line = parts[2].rsplit_once("@rules=").unwrap().0.to_string();
+    // An older `init` names none, and its program must be able to read the file.
+    for (file, part, begun) in
+        [("known.toml", format!("{line}@cy@rules=2"), Some(2)), ("older.toml", line.clone(), None)]
+    {
+        parts[2] = part;
+        let (rules, ended) = create(file, &parts, &[]);
+        assert!(ended.code == 0 && rules == begun && ended.err.contains("member 2 ("), "{ended:?}");
+    }
+    let (_, ended) = create("too-new.toml", &parts, &["--rules", "2"]);
+    assert!(ended.code == 2 && ended.err.contains("at most 1"), "{ended:?}");
+    for bad in ["", "0", "four", "70000"] {
+        parts[2] = format!("{line}@rules={bad}");
+        assert_eq!(create("bad.toml", &parts, &[]).1.code, 2, "{bad}");
+    }
 }
 
 /// One of them made the file twice, and one member has the other one: its keys and its address are

@@ -121,4 +121,11 @@ pub trait Application: Send + 'static {
     fn application_name(&self) -> Option<&str> {
         None
     }
+
+    /// The newest generation of your rules that this program knows, if you count them from 1. A
+    /// `Cluster` in tests begins with it, and a replica refuses a committee that began with a newer
+    /// one. [`StateReader::members`] leads to the committee and its `initial_rules()`.
+    fn newest_rules(&self) -> Option<u16> {
+        None
+    }
 }

@@ -7,8 +7,9 @@ use crate::execution::{Asker, Opening, open_state};
 use crate::process::{DataLock, DiskWatch, Identity, NodeError, Released};
 use outvote_ledger::{Application, Executor, Ledger};
 use outvote_replica::{Record, Recovered};
+use outvote_session::CommitteeFileError;
 use outvote_storage::{DataFolder, Log, LogOptions, Promises, RealDisk, StateOptions};
-use outvote_types::Sequence;
+use outvote_types::{Committee, Sequence};
 use outvote_wal::{Executed, ReplicaLog, is_blank};
 use std::sync::Arc;
 
@@ -32,6 +33,7 @@ impl Disk {
     ) -> Result<(Self, Released), NodeError> {
         let committee = &identity.committee.committee;
         let quorum = committee.quorum().map_err(NodeError::Size)?;
+        check_rules(home, committee, application.as_ref())?;
         let (folder, released) = DataLock::open(home.root())?;
         let folder = Arc::new(folder);
         home.claim(application.application_name())?;
@@ -128,4 +130,16 @@ impl Owner {
         }
         Ok(())
     }
+}
+
+/// A replica that does not know its cluster's first rules would compute another state than its
+/// peers, from the first block on.
+fn check_rules(home: &Home, committee: &Committee, application: &dyn Application) -> Result<(), NodeError> {
+    let rules = committee.initial_rules();
+    let Some(known) = application.newest_rules().filter(|known| *known < rules) else { return Ok(()) };
+    let error = CommitteeFileError::Unsound(format!(
+        "the cluster begins with rules {rules}, and this program knows them up to {known}. Upgrade the program, or make a new \
+         committee with `outvote committee create --rules {known}`"
+    ));
+    Err(NodeError::Committee { path: home.committee(), error })
 }

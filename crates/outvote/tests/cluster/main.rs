@@ -22,6 +22,7 @@ mod questions;
 mod receipts;
 mod restarts;
 mod retention;
+mod rules;
 mod snapshots;
 mod states;
 mod stream;

@@ -3,7 +3,7 @@
 
 use crate::support::key;
 use outvote_session::{CommitteeFile, CommitteeFileError, MemberEntry};
-use outvote_types::{Member, Mode, Parameters, PublicKey};
+use outvote_types::{Member, Mode, Parameters, PublicKey, marked_salt};
 
 fn entries(n: u8) -> Vec<MemberEntry> {
     (0..n)
@@ -39,6 +39,21 @@ fn a_written_file_reads_back_the_same() {
     )
     .unwrap();
     assert_eq!(CommitteeFile::parse(&file.to_toml()).unwrap(), file);
+}
+
+// G1
+#[test]
+fn the_name_covers_the_rules_with_which_a_cluster_begins() {
+    let file =
+        |rules| CommitteeFile::create(entries(4), marked_salt([3; 32], rules), true, Parameters::default());
+    // Older programs read a file of the first rules, and refuse any other for its key `rules`.
+    assert_eq!(file(1).unwrap().to_toml(), text());
+    let marked = file(4).unwrap().to_toml();
+    assert_eq!(CommitteeFile::parse(&marked).unwrap().committee.initial_rules(), 4);
+    assert_ne!(file(4).unwrap().committee.cluster_id(), file(5).unwrap().committee.cluster_id());
+    let changed = refusal(&marked.replace("\nrules = 4\n", "\nrules = 5\n"));
+    assert!(changed.contains("`rules` must be 4"), "{changed}");
+    assert!(refusal(&format!("rules = 4\n{}", text())).contains("`rules` must be 1"));
 }
 
 #[test]

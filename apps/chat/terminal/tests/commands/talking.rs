@@ -14,8 +14,7 @@ fn demo_of(names: &[&str]) -> Demo {
     for name in names {
         demo.done(&["chat", "register", name]);
     }
-    // It is there once the newer rules hold.
-    demo.done_at_last(&["chat", "join", "lobby"]);
+    demo.done(&["chat", "join", "lobby"]);
     demo
 }
 

@@ -2,6 +2,7 @@
 
 pub mod town;
 
+mod beginning;
 mod blocks;
 mod claims;
 mod content;

@@ -1,0 +1,89 @@
+//! A new chat begins with the rules that its committee names.
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
+use super::town::{Town, committee, member, person, refused, text};
+use outvote_chat::{
+    Chat, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, ReadMark, Registration, rules_statement,
+};
+use outvote_crypto::sign_body;
+use outvote_ledger::{Members, Sandbox};
+use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, marked_salt};
+
+fn members(rules: u16) -> Members {
+    Members::of(&Committee { genesis_salt: marked_salt([7; 32], rules), ..committee() })
+}
+
+fn begun_with(rules: u16) -> Town {
+    Town { sandbox: Sandbox::new(Chat).with_members(members(rules)), ..Town::before() }
+}
+
+/// What a page asks before anybody has a name.
+fn first_questions() -> Vec<ChatQuestion> {
+    let room = || "lobby".to_string();
+    vec![
+        ChatQuestion::Rules {},
+        ChatQuestion::Rooms { as_key: None, after: None, limit: 0 },
+        ChatQuestion::Rooms { as_key: None, after: Some(room()), limit: 0 },
+        ChatQuestion::Room { room: room() },
+        ChatQuestion::Room { room: "my lobby".into() },
+        ChatQuestion::IdentityByName { name: room() },
+        ChatQuestion::Summary { mark: ReadMark { room: room(), next: 0 } },
+        ChatQuestion::Entries { room: room(), before: None, after: None, limit: 0 },
+        ChatQuestion::People { room: room(), after: None, limit: 0 },
+    ]
+}
+
+// G1, G6
+#[test]
+fn before_its_first_operation_a_new_chat_answers_like_an_upgraded_one() {
+    let (mut new, mut upgraded) = (begun_with(NEWEST_RULES), Town::before());
+    upgraded.sandbox.context.time = WallTime(0);
+    upgraded.upgrade();
+    // A refused operation writes nothing.
+    assert_eq!(refused(new.say(&person(1), "lobby", &text("hi"))), "not-registered");
+    for question in first_questions() {
+        assert_eq!(new.ask(&question), upgraded.ask(&question), "{question:?}");
+    }
+    for name in ["ada", "ben"] {
+        new.register(&person(name.as_bytes()[0]), name).unwrap();
+    }
+    let Ok(ChatAnswer::Rooms { rooms, .. }) = new.ask(&first_questions()[1]) else {
+        panic!("rooms are listed")
+    };
+    let [lobby] = &rooms[..] else { panic!("{rooms:?}") };
+    assert_eq!((lobby.room.as_str(), lobby.owner_name.as_str()), ("lobby", "ada"));
+}
+
+/// The committee that goes on from a snapshot has no mark.
+// G1
+#[test]
+fn the_state_keeps_the_rules_for_the_next_committee() {
+    let mut town = begun_with(NEWEST_RULES);
+    town.register(&person(1), "ada").unwrap();
+    town.sandbox = town.sandbox.with_members(members(1));
+    assert!(matches!(town.ask(&ChatQuestion::Rules {}), Ok(ChatAnswer::Rules { version: NEWEST_RULES, .. })));
+}
+
+// G1
+#[test]
+fn a_chat_without_a_mark_begins_with_the_first_rules_and_no_lobby() {
+    let town = begun_with(1);
+    assert_eq!(refused(town.ask(&ChatQuestion::Rules {})), "bad-operation");
+    assert_eq!(town.ask(&first_questions()[1]), Ok(ChatAnswer::Rooms { rooms: Vec::new(), next: None }));
+}
+
+// G1, G2
+#[test]
+fn a_chat_that_began_with_older_rules_is_upgraded_by_approvals() {
+    let (mut town, version, registration) = (begun_with(3), 4, Registration::Open);
+    let approvals = (0..4).map(|id| {
+        let statement = rules_statement(version, registration);
+        let approval = Approval { replica: ReplicaId(id), time: WallTime(0), statement };
+        sign_body(&member(id), &members(3).replicas, approval).into()
+    });
+    let approvals = BoundedVec::truncated(approvals.collect());
+    let begun = town.act(&person(9), &ChatOperation::UseRules { version, registration, approvals });
+    assert_eq!(begun, Ok(ChatAnswer::RulesUsed { version }));
+    town.register(&person(1), "ada").unwrap();
+    town.say(&person(1), "lobby", &text("hi")).unwrap();
+}

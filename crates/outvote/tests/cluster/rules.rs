@@ -1,0 +1,35 @@
+//! A cluster begins with the newest rules that all of its replicas know.
+
+use outvote::{Answer, Application, Cluster, Context, ReplicaId, StateReader, StateWriter};
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// Knows rules up to these, and answers with those that its cluster began with.
+struct Knows(u16);
+
+impl Application for Knows {
+    fn apply(&self, _: &Context, _: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        self.query(&[], &state.reader())
+    }
+
+    fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
+        Answer::done(state.members().unwrap().committee.initial_rules().to_string().into_bytes())
+    }
+
+    fn newest_rules(&self) -> Option<u16> {
+        Some(self.0)
+    }
+}
+
+// G1
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_begins_with_the_rules_that_all_know_and_an_older_program_does_not_start() {
+    let made = AtomicUsize::new(0);
+    let make = move || Knows([7, 5, 6, 4, 5][made.fetch_add(1, Ordering::Relaxed)]);
+    let mut cluster = Cluster::of(4).without(ReplicaId(3)).start(make).await.expect("started");
+    let client = cluster.client().await.expect("connected");
+    assert_eq!(client.submit_bytes("").await.expect("agreed").answer, Answer::done(b"5".to_vec()));
+    let refusal = cluster.start_replica(ReplicaId(3)).await.expect_err("too old").to_string();
+    assert!(refusal.contains("begins with rules 5") && refusal.contains("up to 4"), "{refusal}");
+    cluster.start_replica(ReplicaId(3)).await.expect("upgraded");
+    cluster.stop().await;
+}
