@@ -16,3 +16,16 @@ mod counter;
 #[rustfmt::skip]
 #[path = "../../../released/c9325465/programs/machines.rs"]
 mod machines;
+#[rustfmt::skip]
+#[path = "../../../released/23a3914d/programs/embedded.rs"]
+mod embedded;
+
+/// It has no test of its own, and writes where it runs. The others here name whole paths.
+#[test]
+fn the_embedded_example_runs_and_runs_again_on_its_folder() {
+    let folder = tempfile::TempDir::new().unwrap();
+    std::env::set_current_dir(folder.path()).unwrap();
+    embedded::main().unwrap();
+    embedded::main().unwrap();
+    std::env::set_current_dir(env!("CARGO_MANIFEST_DIR")).unwrap();
+}

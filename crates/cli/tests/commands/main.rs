@@ -30,6 +30,7 @@ mod receipt_places;
 mod receipt_vectors;
 mod receipts;
 mod released;
+mod released_blocks;
 mod snapshots;
 mod strangers;
 mod supervision;

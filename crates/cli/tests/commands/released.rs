@@ -4,26 +4,44 @@
 use crate::common::Stage;
 use crate::common::demo::{Demo, PATIENCE, history};
 use crate::common::until;
+use outvote_chat::NEWEST_RULES;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
-use std::path::PathBuf;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../released");
 
 /// The folder of each release.
-fn releases() -> Vec<PathBuf> {
+pub(crate) fn releases() -> Vec<PathBuf> {
     let entries = fs::read_dir(RELEASED).unwrap().map(|entry| entry.unwrap().path());
     let folders: Vec<PathBuf> = entries.filter(|path| path.is_dir()).collect();
     assert!(!folders.is_empty());
     folders
 }
 
-fn read(path: PathBuf) -> Value {
+pub(crate) fn read(path: PathBuf) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
+}
+
+/// The first release with links, snapshots and the federated mode.
+pub(crate) fn second_release() -> PathBuf {
+    Path::new(RELEASED).join("23a3914d")
+}
+
+/// A stage whose folder `demo` holds the release's cluster of this name.
+pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
+    let stage = Stage::new();
+    let archives = ["tgz", "tar.xz"].map(|ending| release.join(name).with_extension(ending));
+    let archive = archives.iter().find(|archive| archive.exists()).unwrap();
+    let unpacking = Command::new("tar").arg("xf").arg(archive).current_dir(stage.folder.path()).status();
+    assert!(unpacking.unwrap().success(), "`tar` needs `gzip` and `xz` for {archive:?}");
+    fs::rename(stage.path(name), stage.path("demo")).unwrap();
+    stage
 }
 
 /// Whether all that was there is there, and the same. Fields may have been added.
@@ -39,32 +57,73 @@ fn holds(now: &Value, before: &Value) -> bool {
     }
 }
 
+/// Waits until `outvote chat` with these words prints what the release did.
+fn is_as_before(demo: &Demo, release: &Path, words: &str, expected: &str) {
+    let arguments: Vec<&str> = ["chat"].into_iter().chain(words.split(' ')).collect();
+    let before = read(release.join("expected").join(expected));
+    until(expected, PATIENCE, || holds(&demo.json(&arguments), &before).then_some(()));
+}
+
+fn rooms_are_as_before(demo: &Demo, release: &Path) {
+    is_as_before(demo, release, "rooms --as ada", "rooms.json");
+    is_as_before(demo, release, "history lobby --limit 1000", "lobby.json");
+    is_as_before(demo, release, "history circle --as ben --limit 1000", "circle.json");
+    is_as_before(demo, release, "history ubuntu --limit 1000", "ubuntu.json");
+    if release == second_release() {
+        is_as_before(demo, release, "history @ben --as ada", "direct.json");
+        is_as_before(demo, release, "members circle --as ben", "members.json");
+    }
+}
+
+fn writes(demo: &Demo, person: &str) {
+    demo.done_at_last(&["chat", "send", "lobby", person, "--as", person]);
+    until("it is said", PATIENCE, || history(demo, "lobby").contains(&person.into()).then_some(()));
+}
+
+/// Its members approve the newest rules by themselves.
+fn is_upgraded(demo: &Demo) {
+    until("the newest rules", PATIENCE, || {
+        (get(demo, "/api/v1/rules")["version"] == NEWEST_RULES).then_some(())
+    });
+}
+
 #[test]
 fn a_released_demonstration_opens_whole_and_its_people_go_on() {
     for release in releases() {
-        let stage = Stage::new();
-        let mut unpacking = Command::new("tar");
-        unpacking.arg("xzf").arg(release.join("demo.tgz")).current_dir(stage.folder.path());
-        assert!(unpacking.status().unwrap().success());
-        let mut demo = Demo::start_in(stage, &[]);
-        let is_as_before = |arguments: &[&str], expected: &str| {
-            let before = read(release.join("expected").join(expected));
-            until(expected, PATIENCE, || {
-                let now = demo.json(arguments);
-                holds(&now, &before).then_some(())
-            });
-        };
-        is_as_before(&["chat", "rooms", "--as", "ada"], "rooms.json");
-        is_as_before(&["chat", "history", "lobby", "--limit", "1000"], "lobby.json");
-        is_as_before(&["chat", "history", "circle", "--as", "ben", "--limit", "1000"], "circle.json");
-        is_as_before(&["chat", "history", "ubuntu", "--limit", "1000"], "ubuntu.json");
-        for person in ["ada", "ben"] {
-            demo.done_at_last(&["chat", "send", "lobby", person, "--as", person]);
-            until("it is said", PATIENCE, || history(&demo, "lobby").contains(&person.into()).then_some(()));
-        }
+        let mut demo = Demo::start_in(unpacked(&release, "demo"), &[]);
+        rooms_are_as_before(&demo, &release);
+        writes(&demo, "ada");
+        writes(&demo, "ben");
         routes_are_there(&demo, &read(release.join("openapi.json")));
         assert_eq!(demo.stop(), Some(0));
     }
+}
+
+// G2
+#[test]
+fn a_released_federated_cluster_opens_whole_and_takes_the_newest_rules() {
+    let demo = Demo::start_in(unpacked(&second_release(), "federated"), &[]);
+    is_upgraded(&demo);
+    is_as_before(&demo, &second_release(), "history lobby", "federated-lobby.json");
+    writes(&demo, "dee");
+}
+
+#[test]
+fn a_new_cluster_goes_on_from_a_released_snapshot() {
+    let (release, stage) = (second_release(), Stage::new());
+    // A checkout keeps no permissions, and a key that all can read is refused.
+    for name in ["chat.snapshot", "chat.snapshot.key"] {
+        fs::copy(release.join(name), stage.path(name)).unwrap();
+        fs::set_permissions(stage.path(name), fs::Permissions::from_mode(0o600)).unwrap();
+    }
+    let demo = Demo::start_in(stage, &["--from", "chat.snapshot"]);
+    let old = unpacked(&release, "demo");
+    for key in ["ada.key", "ben.key"].map(|name| format!("demo/client/identities/{name}")) {
+        fs::copy(old.path(&key), demo.stage.path(&key)).unwrap();
+    }
+    is_upgraded(&demo);
+    rooms_are_as_before(&demo, &release);
+    writes(&demo, "ada");
 }
 
 /// Each route with its method, and each of its parameters.
@@ -80,13 +139,16 @@ fn routes(document: &Value) -> BTreeSet<String> {
     found
 }
 
-fn routes_are_there(demo: &Demo, before: &Value) {
+fn get(demo: &Demo, path: &str) -> Value {
     let mut page = TcpStream::connect((Ipv4Addr::LOCALHOST, demo.port)).unwrap();
-    page.write_all(b"GET /openapi.json HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n").unwrap();
+    write!(page, "GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n").unwrap();
     let mut answer = String::new();
     page.read_to_string(&mut answer).unwrap();
-    let (_, body) = answer.split_once("\r\n\r\n").unwrap();
-    let (now, before) = (routes(&serde_json::from_str(body).unwrap()), routes(before));
+    serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap()
+}
+
+fn routes_are_there(demo: &Demo, before: &Value) {
+    let (now, before) = (routes(&get(demo, "/openapi.json")), routes(before));
     assert!(before.len() > 10, "{before:?}");
     assert_eq!(before.difference(&now).collect::<Vec<_>>(), Vec::<&String>::new(), "these are gone");
 }

@@ -1,0 +1,114 @@
+//! The blocks that a release ordered, executed again by today's chat.
+
+use crate::released::{read, releases, second_release, unpacked};
+use outvote::{Answer, Application, Context, Digest, Home, PublicKey, Sandbox, StateReader, StateWriter};
+use outvote_chat::{
+    Chat, ChatAnswer, ChatOperation, Invitation, NEWEST_RULES, Registration, rules_statement,
+};
+use outvote_crypto::sign_body;
+use outvote_ledger::Members;
+use outvote_node::StoppedReplica;
+use outvote_types::{Approval, BoundedVec, ReplicaId, Sequence, WallTime};
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::{Arc, Mutex};
+
+/// Operations by block and position: a build with debug assertions applies each of them twice.
+type Applied = BTreeMap<(Sequence, u32), (Context, Vec<u8>)>;
+
+/// The chat, and what it was given to apply.
+#[derive(Clone, Default)]
+struct Watched(Arc<Mutex<Applied>>);
+
+impl Application for Watched {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        self.0.lock().unwrap().insert((context.sequence, context.position), (*context, operation.to_vec()));
+        Chat.apply(context, operation, state)
+    }
+
+    fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
+        Chat.query(question, state)
+    }
+
+    fn application_name(&self) -> Option<&str> {
+        Chat.application_name()
+    }
+}
+
+/// Each released cluster with its last block and state root, as `outvote snapshot save` of 23a3914d
+/// prints them. The root covers the chat's rows and each session's last answer.
+const STATES: [(&str, &str, u64, &str); 3] = [
+    ("c9325465", "demo", 17, "edf0b652674f5dc9a60df0eed0cdea8d82509f87d05b9c721c2b46b12924052e"),
+    ("23a3914d", "demo", 36, "03c3a92aa7e4bfd835ff7d15529c90edd686f03a6b43b1699977ee244f99d2c5"),
+    ("23a3914d", "federated", 8, "c15746ac4e0372a0eb3487479bb6f73fdbd6902e7829d19dbba03ec3937839ed"),
+];
+
+/// Without its state a replica executes its whole log: the last block, the root, and the
+/// operations.
+fn replay(home: &Home) -> (Sequence, Digest, Applied) {
+    fs::remove_file(home.root().join("data/state.redb")).unwrap();
+    let watched = Watched::default();
+    let mut replica = StoppedReplica::open(home, Box::new(watched.clone())).unwrap();
+    let state = replica.state().unwrap().unwrap();
+    let applied = watched.0.lock().unwrap().clone();
+    (state.sequence(), state.state_root(), applied)
+}
+
+// G3
+#[test]
+fn released_blocks_come_to_the_state_that_they_came_to() {
+    for release in releases() {
+        let states = STATES.iter().filter(|(commit, ..)| release.ends_with(commit));
+        assert!(states.clone().count() > 0, "{release:?} is missing in STATES");
+        for (commit, name, block, root) in states {
+            let stage = unpacked(&release, name);
+            let (last, replayed, _) = replay(&Home::new(stage.path("demo/replica-1")));
+            assert_eq!((last.0, replayed.to_hex().as_str()), (*block, *root), "{commit} {name}");
+        }
+    }
+}
+
+/// The link runs out on a day, so the chat goes on here at the time of its last block.
+#[test]
+fn a_released_link_lets_people_in_before_and_after_an_upgrade() {
+    let stage = unpacked(&second_release(), "demo");
+    let home = |id: u16| Home::new(stage.path(&format!("demo/replica-{id}")));
+    let members = Members::of(&home(0).load_committee().unwrap().committee);
+    let mut chat = Sandbox::new(Chat).with_members(members.clone());
+    for (context, operation) in replay(&home(1)).2.into_values() {
+        chat.context = context;
+        chat.apply_in(context.session, context.author, &operation);
+    }
+    let link = Invitation::parse(read(second_release().join("link.json"))["link"].as_str().unwrap()).unwrap();
+    assert_eq!(link.cluster, members.committee.cluster_id());
+    let comes_in = |chat: &mut Sandbox<Chat>, number: u8| {
+        let (person, name) = (PublicKey([number; 32]), format!("guest {number}"));
+        let redeem = ChatOperation::RedeemTicket {
+            name: name.clone(),
+            encryption_key: [0; 32],
+            previous: Digest::ZERO,
+        };
+        let answer = chat.apply_in(person, link.ticket.public_key(), &redeem.encode());
+        assert_eq!(
+            ChatAnswer::parse(&answer),
+            Ok(ChatAnswer::TicketRedeemed { room: "circle".into(), person, name })
+        );
+    };
+    comes_in(&mut chat, 1);
+    for version in 4..=NEWEST_RULES {
+        let (registration, time) = (Registration::Open, WallTime(0));
+        let approvals = (0..4).map(|id| {
+            let approval =
+                Approval { replica: ReplicaId(id), time, statement: rules_statement(version, registration) };
+            sign_body(&home(id).keys().unwrap().consensus, &members.replicas, approval).into()
+        });
+        let upgrade = ChatOperation::UseRules {
+            version,
+            registration,
+            approvals: BoundedVec::truncated(approvals.collect()),
+        };
+        let answer = chat.apply(PublicKey::default(), &upgrade.encode());
+        assert_eq!(ChatAnswer::parse(&answer), Ok(ChatAnswer::RulesUsed { version }));
+    }
+    comes_in(&mut chat, 2);
+}
