@@ -144,9 +144,14 @@ impl<'a> Summaries<'a> {
             self.left -= 1;
             let entry = self.state.entry(room, index)?;
             let is_own = self.reader == Some(entry.message.author);
-            if !is_own && !entry.message.deleted && Content::is_said(&entry.said.content) {
+            let is_named = self.reader.is_some_and(|reader| entry.said.notify.contains(&reader));
+            let is_news = Content::is_said(&entry.said.content)
+                || (is_named
+                    && Content::edited_index(&entry.said.content).is_some()
+                    && self.state.rules()?.counts_mentions_in_edits());
+            if !is_own && !entry.message.deleted && is_news {
                 unread += 1;
-                mentions += u32::from(self.reader.is_some_and(|reader| entry.said.notify.contains(&reader)));
+                mentions += u32::from(is_named);
             }
             if unread == UNREAD_MAX {
                 break;

@@ -35,6 +35,11 @@ impl Rules {
         self.version >= 4
     }
 
+    /// An edit that names a reader counts as unread for them.
+    pub(crate) const fn counts_mentions_in_edits(self) -> bool {
+        self.version >= 4
+    }
+
     /// Rooms can be renamed.
     pub(crate) const fn has_titles(self) -> bool {
         self.version >= 4

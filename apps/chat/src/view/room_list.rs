@@ -48,10 +48,14 @@ impl RoomList {
             return;
         }
         summary.next_index = entry.index + 1;
-        if entry.hidden || !entry.is_message() {
+        let is_named_by_edit =
+            entry.notify.contains(&self.me) && Content::edited_index(&entry.content).is_some();
+        if entry.hidden || !(entry.is_message() || is_named_by_edit) {
             return;
         }
-        summary.latest = Some(EntryView { content: Content::preview(&entry.content), ..entry.clone() });
+        if entry.is_message() {
+            summary.latest = Some(EntryView { content: Content::preview(&entry.content), ..entry.clone() });
+        }
         if entry.key != self.me && entry.index >= read {
             summary.unread = summary.unread.saturating_add(1);
             summary.mentions = summary.mentions.saturating_add(u32::from(entry.notify.contains(&self.me)));

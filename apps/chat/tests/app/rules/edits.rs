@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};
+use outvote_chat::view::RoomList;
 use outvote_chat::{ChatOperation, Content, MAX_EDITS, NEWEST_RULES};
 
 fn edit(index: u64, text: &str) -> Content {
@@ -64,6 +65,22 @@ fn no_number_of_edits_keeps_a_message_from_being_deleted() {
     assert_eq!(refused(town.say(&ben, "lobby", &edit(0, "more spam"))), "too-many");
     town.hide(&person(1), "lobby", 0).unwrap();
     assert!(lobby(&town).iter().all(|entry| !entry.contains("spam")));
+}
+
+// G16
+#[test]
+fn an_edit_is_news_to_those_whom_it_names() {
+    let (mut town, ben, eve) = (Town::new(), person(2), person(3));
+    town.join(&eve, "lobby").unwrap();
+    town.say(&ben, "lobby", &text("who drives?")).unwrap();
+    let mut list = RoomList::new(eve.public_key(), []);
+    list.replace(town.rooms(&eve, &[]));
+    town.say(&ben, "lobby", &edit(0, "who drives today?")).unwrap();
+    town.say_to(&ben, "lobby", &edit(0, "@eve, do you drive?"), &[eve.public_key()]).unwrap();
+    let asked = &town.rooms(&eve, &[("lobby", 1)])[0];
+    assert_eq!((asked.unread, asked.mentions), (1, 1));
+    town.entries(&eve, "lobby").unwrap().iter().for_each(|entry| list.take("lobby", entry));
+    assert_eq!(list.rooms(), [asked]);
 }
 
 // G18
