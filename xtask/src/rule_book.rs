@@ -1,11 +1,21 @@
-//! The rules of `docs/protocol-rules.md` and where code and tests cite them.
+//! The numbered rules of the protocol and of the chat, and where code and tests cite them.
 
 use crate::fault_book;
 use crate::rust_source;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The letters that begin a rule's number, with what they are about.
-const LETTERS: &str = "QMNVTDCERPXWB";
+const LETTERS: &str = "QMNVTDCERPXWBG";
+
+/// The protocol's rules.
+pub(crate) const PROTOCOL_BOOK: &str = "docs/protocol-rules.md";
+/// The chat's rules, which have the letter G.
+pub(crate) const CHAT_BOOK: &str = "docs/chat.md";
+
+/// The book in which a rule of this number belongs.
+pub(crate) fn book_of(number: &str) -> &'static str {
+    if number.starts_with('G') { CHAT_BOOK } else { PROTOCOL_BOOK }
+}
 
 /// The most digits that a rule's number has; `P256` and the like are no rules.
 const MOST_DIGITS: usize = 2;
@@ -77,7 +87,7 @@ pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String>
 pub fn unknown(book: &Book, citations: &Citations) -> Vec<String> {
     let strangers = citations.iter().filter(|(number, _)| !book.rules.contains_key(*number));
     strangers
-        .map(|(number, place)| format!("{place} cites {number}, which docs/protocol-rules.md does not have"))
+        .map(|(number, place)| format!("{place} cites {number}, which {} does not have", book_of(number)))
         .collect()
 }
 

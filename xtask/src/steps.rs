@@ -53,7 +53,7 @@ pub(crate) const ALL: &[Step] = &[
     reading("format", "cargo fmt changes nothing", format::run),
     reading("layers", "who may know whom, also through others", layers::run),
     reading("purity", "no clock, no randomness, no hidden order in the pure crates", purity::run),
-    reading("rules", "each rule of docs/protocol-rules.md is cited by code and by a test", rules::run),
+    reading("rules", "each rule of the protocol and of the chat is cited by code and by a test", rules::run),
     reading("scenarios", "each scenario of docs/protocol-rules.md is played by a test", scenarios::run),
     reading("faults", "each row of tests/faults.md is played by a test, or says why not", faults::run),
     reading("glossary", "each word of docs/glossary.md is in the code", glossary::run),

@@ -146,5 +146,6 @@ pub use outvote_types::{
     Author, Blob, BoundedVec, Challenge, Committee, DecodeError, Digest, Domain, Handover, Header, Member,
     Mode, Nonce, Operation, Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind,
     Sequence, Signature, StatusStatement, View, WallTime, client::StreamedOperation, decode, encode,
+    marked_salt,
 };
 pub use snapshot::{Saving, Snapshot, SnapshotError};

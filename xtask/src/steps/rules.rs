@@ -1,30 +1,38 @@
-//! Each rule of `docs/protocol-rules.md` is cited by a comment in the code and by one in a test,
-//! and each citation is of a rule.
+//! Each rule of the protocol and of the chat is cited by a comment in the code and by one in a
+//! test, and each citation is of a rule.
 
 use crate::report::Report;
-use crate::rule_book::{Citations, cited_in, coverage, read_book, unknown};
+use crate::rule_book::{
+    Book, CHAT_BOOK, Citations, PROTOCOL_BOOK, book_of, cited_in, coverage, read_book, unknown,
+};
 use crate::tree::Tree;
 
-pub(super) const BOOK: &str = "docs/protocol-rules.md";
 const TOPS: &[&str] = &["crates", "apps"];
 /// The simulator and the liars speak of rules but do not carry them out: their word proves none.
 const NO_PROOF: &[&str] = &["crates/sim/", "crates/adversary/"];
-/// The book has rules for every part of the protocol; fewer than this and the reader has not
-/// understood its format.
-const FEWEST_RULES: usize = 90;
+/// Each book with the fewest rules that it has. With fewer, the reader has not understood its
+/// format.
+const BOOKS: [(&str, usize); 2] = [(PROTOCOL_BOOK, 90), (CHAT_BOOK, 20)];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let Some(text) = tree.read(BOOK) else {
-        return Report::one_failed(format!("{BOOK} is missing"));
-    };
-    let book = read_book(&text);
-    let mut report = Report::default();
-    report.check(book.complaints.iter().map(|complaint| format!("{BOOK}, {complaint}")).collect());
-    if book.rules.len() < FEWEST_RULES {
-        report.failures.push(format!(
-            "{BOOK} has {} rules, expected {FEWEST_RULES} at least; a rule is a line `- **V3** text`",
-            book.rules.len()
-        ));
+    let (mut report, mut book) = (Report::default(), Book::default());
+    for (path, fewest) in BOOKS {
+        let Some(text) = tree.read(path) else {
+            return Report::one_failed(format!("{path} is missing"));
+        };
+        let Book { rules, mut complaints } = read_book(&text);
+        let strays = rules.iter().filter(|(number, _)| book_of(number) != path);
+        complaints.extend(
+            strays.map(|(number, line)| format!("line {line}: {number} belongs in {}", book_of(number))),
+        );
+        report.check(complaints.iter().map(|complaint| format!("{path}, {complaint}")).collect());
+        if rules.len() < fewest {
+            report.failures.push(format!(
+                "{path} has {} rules, expected {fewest} at least; a rule is a line `- **V3** text`",
+                rules.len()
+            ));
+        }
+        book.rules.extend(rules);
     }
     let is_proof = |path: &str| !NO_PROOF.iter().any(|folder| path.starts_with(folder));
     let code = citations(tree, "src", is_proof);

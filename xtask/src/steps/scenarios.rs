@@ -1,8 +1,9 @@
 //! Each scenario of `docs/protocol-rules.md` is played by a test, but for those that the book marks
 //! as later.
 
-use super::rules::{BOOK, grouped, sources};
+use super::rules::{grouped, sources};
 use crate::report::Report;
+use crate::rule_book::PROTOCOL_BOOK as BOOK;
 use crate::scenario_book::{read_scenarios, scenario_coverage, scenarios_in};
 use crate::tree::Tree;
 

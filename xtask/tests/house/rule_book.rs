@@ -59,6 +59,13 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
 }
 
 #[test]
+fn a_citation_of_no_rule_of_the_chat_names_the_chats_book() {
+    let (code, tests) = (cited_in([("c.rs", "// G1, G7\n")]), cited_in([("t.rs", "// G1\n")]));
+    let complaints = coverage(&read_book("- **G1** A name is unique.\n"), &code, &tests);
+    assert_eq!(complaints, ["c.rs:1 cites G7, which docs/chat.md does not have"]);
+}
+
+#[test]
 fn full_coverage_has_nothing_to_say() {
     let all = cited_in([("c.rs", "// V1, V2\n")]);
     assert_eq!(coverage(&read_book(BOOK), &all, &all), Vec::<String>::new());

@@ -224,6 +224,7 @@ pub(crate) fn kept(name: &str, made: &Value) -> Value {
     serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
+// G15, G16
 #[test]
 fn the_vectors_of_the_timeline_hold() {
     let made: Vec<Value> = cases()

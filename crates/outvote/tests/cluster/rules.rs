@@ -27,7 +27,8 @@ async fn a_cluster_begins_with_the_rules_that_all_know_and_an_older_program_does
     let make = move || Knows([7, 5, 6, 4, 5][made.fetch_add(1, Ordering::Relaxed)]);
     let mut cluster = Cluster::of(4).without(ReplicaId(3)).start(make).await.expect("started");
     let client = cluster.client().await.expect("connected");
-    assert_eq!(client.submit_bytes("").await.expect("agreed").answer, Answer::done(b"5".to_vec()));
+    client.submit_bytes("").await.expect("agreed");
+    assert_eq!(client.query("").await.expect("answered").answer, Answer::done(b"5".to_vec()));
     let refusal = cluster.start_replica(ReplicaId(3)).await.expect_err("too old").to_string();
     assert!(refusal.contains("begins with rules 5") && refusal.contains("up to 4"), "{refusal}");
     cluster.start_replica(ReplicaId(3)).await.expect("upgraded");

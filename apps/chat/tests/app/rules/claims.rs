@@ -26,6 +26,7 @@ fn owner(town: &Town, who: &KeyPair) -> String {
     town.rooms(who, &[]).into_iter().find(|room| room.room == "attic").unwrap().owners[0].name.clone()
 }
 
+// G30
 #[test]
 fn who_has_been_there_for_longest_gets_it_whoever_asks_first() {
     let (mut town, _, ben, eve) = attic();
@@ -56,6 +57,7 @@ fn a_moderator_goes_before_others_and_strangers_get_nothing() {
     assert_eq!(claim(&mut town, &eve), Ok(eve.public_key()));
 }
 
+// G30
 #[test]
 fn an_owner_who_comes_back_ends_it() {
     let (mut town, ada, ben, _) = attic();

@@ -13,6 +13,7 @@ fn raw(town: &mut Town, content: Vec<u8>) -> Result<ChatAnswer, String> {
     town.act(&ada, &ChatOperation::PostContent { room: "lobby".into(), notify, content })
 }
 
+// G14
 #[test]
 fn any_content_is_kept_as_it_is_and_only_replicas_write_notes() {
     let mut town = Town::new();
@@ -53,6 +54,7 @@ fn a_reader_passes_over_what_a_newer_program_adds() {
     assert_eq!(Content::read(&[]), None);
 }
 
+// G17
 #[test]
 fn a_message_is_taken_away_by_its_author_or_a_moderator_and_nobody_else() {
     let mut town = Town::new();

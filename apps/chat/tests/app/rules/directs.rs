@@ -12,6 +12,7 @@ fn open(town: &mut Town, who: &KeyPair, with: &KeyPair) -> Result<String, String
     }
 }
 
+// G10
 #[test]
 fn two_people_have_one_room_that_nobody_else_finds() {
     let mut town = Town::new();

@@ -35,6 +35,7 @@ fn read(town: &Town, who: &KeyPair, room: &str, author: &KeyPair, file: Digest) 
     }
 }
 
+// G19
 #[test]
 fn a_file_is_there_once_all_of_its_pieces_are() {
     let mut town = Town::new();
@@ -64,6 +65,7 @@ fn a_file_is_there_once_all_of_its_pieces_are() {
     assert_eq!(refused(read(&town, &ben, "attic", &ada, file)), "no-such-file");
 }
 
+// G19
 // Faults: F-K06, F-K17
 #[test]
 fn nobody_stores_more_in_a_day_than_a_day_has() {

@@ -9,18 +9,18 @@ use outvote_chat::{
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, WallTime};
 
-/// The secret half of the ticket with this number.
-fn ticket(number: u8) -> KeyPair {
+/// The secret half of the link with this number.
+fn link(number: u8) -> KeyPair {
     KeyPair::from_seed([100 + number; 32])
 }
 
 impl Town {
-    fn create_ticket(&mut self, by: &KeyPair, number: u8, uses: u16) -> Result<ChatAnswer, String> {
-        self.ticket_with(by, number, |opens, _, _| *opens = Opens::room("attic".into(), uses))
+    fn create_link(&mut self, by: &KeyPair, number: u8, uses: u16) -> Result<ChatAnswer, String> {
+        self.link_with(by, number, |opens, _, _| *opens = Opens::room("attic".into(), uses))
     }
 
     /// One for the attic, for three people and a day, unless something is changed.
-    fn ticket_with(
+    fn link_with(
         &mut self,
         by: &KeyPair,
         number: u8,
@@ -30,7 +30,7 @@ impl Town {
         let mut until = WallTime(self.sandbox.context.time.0 + DAY_US);
         let mut label = "For the hut".to_string();
         change(&mut opens, &mut until, &mut label);
-        let key = ticket(number).public_key();
+        let key = link(number).public_key();
         self.act(by, &ChatOperation::CreateTicket { key, opens, until, label })
     }
 
@@ -41,12 +41,12 @@ impl Town {
             encryption_key: [0; 32],
             previous: Digest::ZERO,
         };
-        let (session, author) = (who.public_key(), ticket(number).public_key());
+        let (session, author) = (who.public_key(), link(number).public_key());
         code(&self.sandbox.apply_in(session, author, &operation.encode()))
     }
 
     fn revoke(&mut self, by: &KeyPair, number: u8) -> Result<ChatAnswer, String> {
-        self.act(by, &ChatOperation::Revoke { key: ticket(number).public_key() })
+        self.act(by, &ChatOperation::Revoke { key: link(number).public_key() })
     }
 
     fn state(&self, number: u8) -> InvitationState {
@@ -54,10 +54,10 @@ impl Town {
     }
 
     fn status(&self, by: Option<&KeyPair>, number: u8) -> InvitationStatus {
-        let question = ChatQuestion::Ticket { key: ticket(number).public_key() };
+        let question = ChatQuestion::Ticket { key: link(number).public_key() };
         match by.map_or_else(|| self.ask(&question), |by| self.ask_as(by, &question)) {
             Ok(ChatAnswer::Ticket { ticket }) => ticket,
-            other => panic!("a ticket is expected, not {other:?}"),
+            other => panic!("an invitation is expected, not {other:?}"),
         }
     }
 
@@ -74,11 +74,12 @@ impl Town {
     }
 }
 
+// G22
 #[test]
 fn new_and_known_people_come_in_by_a_link_until_it_is_used_up() {
     let mut town = Town::new();
     let (ada, ben, kim, eve) = (person(1), person(2), person(4), person(3));
-    town.create_ticket(&ada, 0, 2).unwrap();
+    town.create_link(&ada, 0, 2).unwrap();
     let came = |who: &KeyPair, name: &str| {
         Ok(ChatAnswer::TicketRedeemed { room: "attic".into(), person: who.public_key(), name: name.into() })
     };
@@ -100,11 +101,12 @@ fn new_and_known_people_come_in_by_a_link_until_it_is_used_up() {
     assert_eq!(said, ["(ben joined)", "(Kim\u{e9} joined)", "here I am"]);
 }
 
+// G23
 #[test]
 fn a_link_ends_in_time_and_by_those_who_may_end_it() {
     let mut town = Town::new();
     let (ada, ben, eve) = (person(1), person(2), person(3));
-    town.create_ticket(&ada, 0, 5).unwrap();
+    town.create_link(&ada, 0, 5).unwrap();
     town.wait(DAY_US);
     // The chat's own time goes on with what people do.
     town.say(&ada, "lobby", &text("good morning")).unwrap();
@@ -112,7 +114,7 @@ fn a_link_ends_in_time_and_by_those_who_may_end_it() {
         (refused(town.redeem(&ben, 0, "")), town.state(0)),
         ("revoked".into(), InvitationState::Expired)
     );
-    town.create_ticket(&ada, 1, 5).unwrap();
+    town.create_link(&ada, 1, 5).unwrap();
     // Neither strangers nor members end it, and a stranger does not learn what it opens.
     assert_eq!(refused(town.revoke(&eve, 1)), "revoked");
     town.redeem(&ben, 1, "").unwrap();
@@ -130,12 +132,13 @@ fn a_link_ends_in_time_and_by_those_who_may_end_it() {
     assert_eq!(refused(town.revoke(&ada, 9)), "revoked");
 }
 
+// G24
 #[test]
 fn whoever_holds_a_link_learns_who_made_it_and_what_it_opens_while_it_works() {
     let mut town = Town::new();
     let (ada, eve) = (person(1), person(3));
-    let (link, another) = (ticket(0), ticket(1));
-    town.create_ticket(&ada, 0, 5).unwrap();
+    let (link, another) = (link(0), link(1));
+    town.create_link(&ada, 0, 5).unwrap();
     let told = |town: &Town, by| {
         let status = town.status(by, 0);
         (status.room, status.by.map(|maker| (maker.key, maker.name)))
@@ -149,21 +152,22 @@ fn whoever_holds_a_link_learns_who_made_it_and_what_it_opens_while_it_works() {
     assert_eq!(told(&town, Some(&link)), (None, None));
 }
 
+// G21, G24
 #[test]
 fn only_those_who_may_invite_make_links_and_see_them() {
     let mut town = Town::new();
     let (ada, ben, eve) = (person(1), person(2), person(3));
-    assert_eq!(refused(town.create_ticket(&ben, 0, 1)), "not-allowed");
-    assert_eq!(refused(town.create_ticket(&person(8), 0, 1)), "not-registered");
-    town.create_ticket(&ada, 0, 5).unwrap();
+    assert_eq!(refused(town.create_link(&ben, 0, 1)), "not-allowed");
+    assert_eq!(refused(town.create_link(&person(8), 0, 1)), "not-registered");
+    town.create_link(&ada, 0, 5).unwrap();
     town.redeem(&ben, 0, "").unwrap();
-    assert_eq!(refused(town.create_ticket(&ben, 1, 1)), "not-allowed");
+    assert_eq!(refused(town.create_link(&ben, 1, 1)), "not-allowed");
     assert_eq!(town.tickets(&ben), Ok(Vec::new()));
     assert_eq!(refused(town.tickets(&eve)), "no-such-room");
     let unsigned = ChatQuestion::Tickets { room: "attic".into() };
     assert_eq!(refused(town.ask(&unsigned)), "no-such-room");
     town.promote(&ben);
-    town.create_ticket(&ben, 1, 1).unwrap();
+    town.create_link(&ben, 1, 1).unwrap();
     assert_eq!(town.tickets(&ben).unwrap().len(), 2);
     // One who looks after the room no more still sees what they made, and it lets nobody in.
     let (room, person) = ("attic".into(), ben.public_key());
@@ -177,7 +181,7 @@ fn only_those_who_may_invite_make_links_and_see_them() {
 fn who_leaves_and_comes_back_takes_nobodys_place() {
     let mut town = Town::new();
     let (ada, ben, eve) = (person(1), person(2), person(3));
-    town.create_ticket(&ada, 0, 2).unwrap();
+    town.create_link(&ada, 0, 2).unwrap();
     for _ in 0..3 {
         town.redeem(&ben, 0, "").unwrap();
         town.act(&ben, &ChatOperation::Leave { room: "attic".into() }).unwrap();
@@ -192,7 +196,7 @@ fn what_no_link_can_be_is_refused() {
     let mut town = Town::new();
     let ada = person(1);
     let bad = |town: &mut Town, change: &dyn Fn(&mut Opens, &mut WallTime, &mut String)| {
-        refused(town.ticket_with(&ada, 0, |opens, until, label| change(opens, until, label)))
+        refused(town.link_with(&ada, 0, |opens, until, label| change(opens, until, label)))
     };
     let room = |room: &str, uses| Opens::room(room.into(), uses);
     for uses in [0, MAX_GUESTS + 1] {
@@ -211,11 +215,11 @@ fn what_no_link_can_be_is_refused() {
     let direct = outvote_chat::direct_name(&ada.public_key(), &person(2).public_key());
     town.act(&ada, &ChatOperation::OpenDirect { person: person(2).public_key() }).unwrap();
     assert_eq!(bad(&mut town, &|opens, _, _| *opens = room(&direct, 1)), "room-is-sealed");
-    town.create_ticket(&ada, 0, 1).unwrap();
-    assert_eq!(refused(town.create_ticket(&ada, 0, 1)), "bad-operation", "a key is for one link");
+    town.create_link(&ada, 0, 1).unwrap();
+    assert_eq!(refused(town.create_link(&ada, 0, 1)), "bad-operation", "a key is for one link");
     let sealed =
         ChatOperation::RedeemTicket { name: "x".into(), encryption_key: [1; 32], previous: Digest::ZERO };
-    let answer = town.sandbox.apply_in(person(8).public_key(), ticket(0).public_key(), &sealed.encode());
+    let answer = town.sandbox.apply_in(person(8).public_key(), link(0).public_key(), &sealed.encode());
     assert_eq!(refused(code(&answer)), "bad-operation");
 }
 
@@ -225,19 +229,19 @@ fn a_room_has_so_many_links_and_those_that_are_over_make_room() {
     let (ada, ben) = (person(1), person(2));
     let most = u8::try_from(MAX_INVITATIONS).unwrap();
     for number in 0..most {
-        town.create_ticket(&ada, number, 1).unwrap();
+        town.create_link(&ada, number, 1).unwrap();
     }
-    assert_eq!(refused(town.create_ticket(&ada, most, 1)), "too-many");
+    assert_eq!(refused(town.create_link(&ada, most, 1)), "too-many");
     town.redeem(&ben, 3, "").unwrap();
     town.revoke(&ada, 7).unwrap();
-    town.create_ticket(&ada, most, 1).unwrap();
+    town.create_link(&ada, most, 1).unwrap();
     assert_eq!((town.state(3), town.state(7)), (InvitationState::Unknown, InvitationState::Withdrawn));
-    town.create_ticket(&ada, most + 1, 1).unwrap();
-    assert_eq!(refused(town.create_ticket(&ada, most + 2, 1)), "too-many");
+    town.create_link(&ada, most + 1, 1).unwrap();
+    assert_eq!(refused(town.create_link(&ada, most + 2, 1)), "too-many");
     assert_eq!(town.tickets(&ada).unwrap().len(), MAX_INVITATIONS);
 }
 
-// S9
+// G23, G28, G29
 #[test]
 fn who_leaves_takes_their_links_along_and_who_is_put_out_comes_back_by_none() {
     let ban = |person: &KeyPair, until| ChatOperation::Restrict {
@@ -251,8 +255,8 @@ fn who_leaves_takes_their_links_along_and_who_is_put_out_comes_back_by_none() {
         let mut town = Town::new();
         town.invite(&ada, "attic", &ben).unwrap();
         town.promote(&ben);
-        town.create_ticket(&ada, 0, 5).unwrap();
-        town.create_ticket(&ben, 1, 5).unwrap();
+        town.create_link(&ada, 0, 5).unwrap();
+        town.create_link(&ben, 1, 5).unwrap();
         town
     };
     let mut town = gathered();
@@ -268,7 +272,7 @@ fn who_leaves_takes_their_links_along_and_who_is_put_out_comes_back_by_none() {
     let until = WallTime(town.sandbox.context.time.0 + DAY_US);
     town.act(&ada, &ban(&eve, until)).unwrap();
     assert_eq!(town.state(0), InvitationState::Withdrawn);
-    town.create_ticket(&ada, 2, 5).unwrap();
+    town.create_link(&ada, 2, 5).unwrap();
     assert_eq!(refused(town.redeem(&eve, 2, "")), "banned");
     // That somebody may come back ends no link.
     town.act(&ada, &ban(&eve, WallTime(0))).unwrap();

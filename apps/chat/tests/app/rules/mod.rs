@@ -14,6 +14,7 @@ mod invitation_vectors;
 mod invitations;
 #[cfg(feature = "routes")]
 mod invitations_served;
+mod joining;
 mod names;
 mod reading;
 mod released;

@@ -34,6 +34,7 @@ fn the_table_of_composed_forms_never_changes() {
     );
 }
 
+// G4, G7
 #[test]
 fn a_person_and_a_room_have_one_name_in_all_its_forms() {
     let mut town = Town::new();

@@ -36,6 +36,7 @@ fn town() -> Town {
     town
 }
 
+// G12
 // Faults: F-W10, F-W12, F-K14
 #[test]
 fn whoever_names_a_members_key_and_cannot_sign_with_it_reads_nothing() {
@@ -66,6 +67,7 @@ fn whoever_names_a_members_key_and_cannot_sign_with_it_reads_nothing() {
     }
 }
 
+// G12
 // Faults: F-K15
 #[test]
 fn a_signature_serves_one_question_of_one_person_in_one_cluster() {

@@ -180,6 +180,7 @@ impl Run {
     }
 }
 
+// G3
 #[test]
 fn released_rules_answer_and_write_as_they_did() {
     let mut said = RELEASED.map(|_| Vec::new());

@@ -32,6 +32,7 @@ fn gathered() -> (Town, KeyPair, KeyPair, KeyPair) {
     (town, ada, ben, eve)
 }
 
+// G25, G26
 #[test]
 fn owners_give_roles_and_nobody_acts_on_an_owner() {
     let (mut town, ada, ben, eve) = gathered();
@@ -51,6 +52,7 @@ fn owners_give_roles_and_nobody_acts_on_an_owner() {
     assert_eq!(refused(role(&mut town, &ben, &ben, Role::Moderator)), "last-owner");
 }
 
+// G26, G28
 #[test]
 fn moderators_act_on_members_and_not_on_each_other() {
     let (mut town, ada, ben, eve) = gathered();
@@ -66,6 +68,7 @@ fn moderators_act_on_members_and_not_on_each_other() {
     assert!(town.remove(&ben, "lobby", &eve).is_ok());
 }
 
+// G13, G27
 #[test]
 fn whoever_is_muted_reads_and_does_not_write_until_it_is_over() {
     let (mut town, ada, ben, _) = gathered();
@@ -82,6 +85,7 @@ fn whoever_is_muted_reads_and_does_not_write_until_it_is_over() {
     assert!(town.say(&ben, "lobby", &text("hm")).is_ok());
 }
 
+// G29
 #[test]
 fn whoever_is_banned_is_out_and_stays_out_until_it_is_over() {
     let (mut town, ada, ben, _) = gathered();
@@ -96,6 +100,7 @@ fn whoever_is_banned_is_out_and_stays_out_until_it_is_over() {
     assert!(town.join(&ben, "lobby").is_ok());
 }
 
+// G9
 #[test]
 fn the_last_owner_names_another_before_leaving() {
     let (mut town, ada, ben, _) = gathered();
@@ -111,6 +116,7 @@ fn the_last_owner_names_another_before_leaving() {
     assert!(town.join(&ada, "shed").is_ok());
 }
 
+// G13, G20
 #[test]
 fn moderators_invite_and_whoever_writes_in_a_public_room_is_in_it() {
     let (mut town, ada, ben, eve) = gathered();

@@ -156,6 +156,7 @@ fn version(town: &Town) -> u16 {
     }
 }
 
+// G2
 #[test]
 fn all_members_begin_newer_rules_at_once() {
     let mut town = Town::before();
@@ -175,6 +176,7 @@ fn all_members_begin_newer_rules_at_once() {
     assert_eq!(refused(town.act(&person(9), &use_rules(again))), "bad-operation");
 }
 
+// G2
 #[test]
 fn a_quorum_waits_a_week_for_the_others() {
     let mut town = Town::before();
@@ -239,6 +241,7 @@ fn no_crowd_of_names_keeps_newer_rules_away() {
     town.upgrade();
 }
 
+// G6, G7
 #[test]
 fn what_was_there_stays_and_is_found() {
     let mut town = Town::before();
@@ -266,6 +269,7 @@ fn what_was_there_stays_and_is_found() {
     assert_eq!(messages.iter().map(|message| message.text.as_str()).collect::<Vec<_>>(), ["before", "after"]);
 }
 
+// G6
 #[test]
 fn the_first_person_of_a_new_chat_owns_its_lobby() {
     let mut town = Town::before();

@@ -1,0 +1,26 @@
+//! Who gets into a room by asking.
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
+use super::town::{Town, person, refused, text};
+use outvote_chat::{Access, ChatOperation};
+
+// G5
+#[test]
+fn a_key_without_a_name_does_nothing() {
+    let (mut town, stranger) = (Town::new(), person(9));
+    assert_eq!(refused(town.join(&stranger, "lobby")), "not-registered");
+    assert_eq!(refused(town.say(&stranger, "lobby", &text("hi"))), "not-registered");
+    assert_eq!(refused(town.create(&stranger, "shed", Access::Public)), "not-registered");
+}
+
+// G8, G9
+#[test]
+fn everybody_joins_a_public_room_and_only_its_owner_a_closed_one() {
+    let (mut town, ada, ben) = (Town::new(), person(1), person(2));
+    town.join(&ben, "lobby").unwrap();
+    assert_eq!(refused(town.join(&ben, "attic")), "not-a-member");
+    town.act(&ada, &ChatOperation::Leave { room: "attic".into() }).unwrap();
+    assert_eq!(refused(town.say(&ada, "attic", &text("anybody?"))), "not-a-member");
+    town.join(&ada, "attic").unwrap();
+    town.say(&ada, "attic", &text("back")).unwrap();
+}
