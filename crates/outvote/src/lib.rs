@@ -115,8 +115,7 @@
 //! // One of them, for all: the entries of four or more, 32 random bytes, and no leave to make
 //! // replicas lie.
 //! let text = CommitteeFile::create(entries, salt, false, Parameters::default())?.to_toml();
-//! // Each member, once all have compared its line `cluster`. From now on there is
-//! // `Node::open(home, ...)`.
+//! // Each member, once all have compared its line `cluster`. Then: `Node::open(home, ...)`.
 //! std::fs::write(home.committee(), text)?;
 //! # Ok(()) }
 //! ```

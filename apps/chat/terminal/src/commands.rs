@@ -3,8 +3,8 @@
 use crate::speaker::{Speaker, Who};
 use crate::told::Told;
 use crate::{
-    export, fetch, history, import, invitations, members, notify, register, report, roles, rooms, say, send,
-    show, tail, tui,
+    export, fetch, history, import, invitations, members, notify, register, rename, report, roles, rooms,
+    say, send, show, tail, tui,
 };
 use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
@@ -27,6 +27,7 @@ pub(crate) enum Command {
     Register(register::Register),
     Rooms(rooms::Rooms),
     Create(rooms::Create),
+    Rename(rename::Rename),
     Join(rooms::Join),
     Leave(rooms::Leave),
     Members(members::Members),
@@ -81,6 +82,7 @@ impl Command {
             Self::Register(command) => Box::pin(command.run(speaker)),
             Self::Rooms(command) => Box::pin(command.run(speaker)),
             Self::Create(command) => Box::pin(command.run(speaker)),
+            Self::Rename(command) => Box::pin(command.run(speaker)),
             Self::Join(command) => Box::pin(command.run(speaker)),
             Self::Leave(command) => Box::pin(command.run(speaker)),
             Self::Members(command) => Box::pin(command.run(speaker)),

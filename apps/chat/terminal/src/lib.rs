@@ -16,6 +16,7 @@ mod members;
 mod notify;
 mod reader;
 mod register;
+mod rename;
 mod report;
 mod roles;
 mod room_notes;

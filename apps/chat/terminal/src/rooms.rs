@@ -1,20 +1,21 @@
 //! `outvote chat rooms`, and what opens rooms, enters them and leaves them.
 
 use crate::answers::misfit;
-use crate::invitations;
 use crate::reader::Reader;
 use crate::speaker::Speaker;
 use crate::told::{Told, counted};
+use crate::{invitations, rename};
 use clap::Args;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{People, RoomList};
 use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_MARKS, MAX_PAGE, ReadMark, RoomSummary,
-    RoomView,
+    RoomView, Title,
 };
 use outvote_command::failure::Failure;
 use outvote_types::BoundedVec;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Characters of a room's latest message that are listed at most.
 const LATEST_CHARACTERS: usize = 40;
@@ -64,10 +65,11 @@ impl Rooms {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let (reader, marks) = (speaker.reader().await?, speaker.read_marks()?);
         let (listed, own) = (listed(&reader).await?, own(&reader, &marks).await?);
-        let value = json!({"rooms": in_json(&listed, &own)?});
+        let titles = rename::titles(&reader, listed.iter().map(|view| view.room.clone()).collect()).await?;
+        let value = json!({"rooms": in_json(&listed, &own, &titles)?});
         let mut rooms = RoomList::new(reader.key().unwrap_or_default(), marks);
         rooms.replace(joined(listed, own));
-        Ok(Told::new(value, in_words(&rooms.rooms())))
+        Ok(Told::new(value, in_words(&rooms.rooms(), &titles)))
     }
 }
 
@@ -127,7 +129,11 @@ fn joined(listed: Vec<RoomView>, mut own: Vec<RoomSummary>) -> Vec<RoomSummary> 
 }
 
 /// Rooms by name, with the fields that they always had, then the direct ones.
-fn in_json(listed: &[RoomView], own: &[RoomSummary]) -> Result<Vec<Value>, Failure> {
+fn in_json(
+    listed: &[RoomView],
+    own: &[RoomSummary],
+    titles: &BTreeMap<String, Title>,
+) -> Result<Vec<Value>, Failure> {
     let mut rooms = Vec::new();
     for view in listed {
         let mut room = serde_json::to_value(view).map_err(Failure::failed)?;
@@ -137,6 +143,7 @@ fn in_json(listed: &[RoomView], own: &[RoomSummary]) -> Result<Vec<Value>, Failu
         {
             fields.extend(more);
         }
+        room["shown"] = json!(titles.get(&view.room));
         rooms.push(room);
     }
     let direct = own.iter().filter(|room| room.direct.is_some());
@@ -154,13 +161,14 @@ pub(super) fn title(room: &RoomSummary, people: &People) -> String {
     }
 }
 
-fn in_words(rooms: &[&RoomSummary]) -> String {
+fn in_words(rooms: &[&RoomSummary], titles: &BTreeMap<String, Title>) -> String {
     if rooms.is_empty() {
         return "no rooms yet: `outvote chat create ROOM` opens one".into();
     }
     let mut people = People::default();
     rooms.iter().for_each(|room| people.note_room(room));
-    let mut lines: Vec<String> = rooms.iter().map(|room| line(room, &people)).collect();
+    let mut lines: Vec<String> =
+        rooms.iter().map(|room| line(room, titles.get(&room.room), &people)).collect();
     if let [lobby] = rooms
         && lobby.members == 0
     {
@@ -169,7 +177,7 @@ fn in_words(rooms: &[&RoomSummary]) -> String {
     lines.join("\n")
 }
 
-fn line(room: &RoomSummary, people: &People) -> String {
+fn line(room: &RoomSummary, shown: Option<&Title>, people: &People) -> String {
     let new = match (room.unread, room.mentions) {
         (0, _) => String::new(),
         (unread, 0) => format!("{unread} new, "),
@@ -182,7 +190,8 @@ fn line(room: &RoomSummary, people: &People) -> String {
     let access = if room.access == Access::InviteOnly { "invite-only" } else { "public" };
     let owners: Vec<_> = room.owners.iter().map(|owner| people.shown(&owner.key, &owner.name)).collect();
     let owner = if owners.is_empty() { "nobody yet".into() } else { owners.join(" and ") };
-    format!("{title}  ({new}{access}, {}, owner {owner}){latest}", counted(room.members, "member"))
+    let shown = shown.map(rename::in_words).unwrap_or_default();
+    format!("{title}{shown}  ({new}{access}, {}, owner {owner}){latest}", counted(room.members, "member"))
 }
 
 /// The beginning of the latest message, and who wrote it.

@@ -2,7 +2,7 @@
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::{until, until_is};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// What `chat history lobby` gives: text and block of each message.
 fn history(demo: &Demo, more: &[&str]) -> Vec<(String, u64)> {
@@ -143,4 +143,28 @@ fn only_whom_it_was_left_open_to(demo: &Demo) {
     });
     let outside = demo.run(&["chat", "send", "attic", "let me in", "--as", "ben"]);
     assert_eq!(outside.code, 3, "{outside:?}");
+}
+
+// G11
+#[test]
+fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
+    let demo = Demo::start(&[]);
+    for name in ["ben", "ada"] {
+        demo.done(&["chat", "register", name]);
+    }
+    demo.done(&["chat", "create", "attic", "--invite-only"]);
+    let shown = || room(&demo, "attic", "ada").unwrap()["shown"].clone();
+    demo.done(&["chat", "rename", "attic", "Thursday climbing", "--colour", "green"]);
+    until_is(&json!({"title": "Thursday climbing", "sign": "", "hue": 152}), shown);
+    demo.done(&["chat", "rename", "attic", "--sign", "🧗"]);
+    until_is(&json!({"title": "Thursday climbing", "sign": "🧗", "hue": 152}), shown);
+    let listed = demo.done(&["chat", "rooms"]).out;
+    assert!(listed.contains("attic \"🧗 Thursday climbing\"  (invite-only"), "{listed}");
+    let refused = demo.run(&["chat", "rename", "lobby", "Mine", "--as", "ada"]);
+    assert!(refused.err.contains("only a moderator or an owner"), "{refused:?}");
+    for bad in [&["--sign", "ab"][..], &["--colour", "beige"], &[]] {
+        assert_eq!(demo.run(&[&["chat", "rename", "attic"], bad].concat()).code, 2, "{bad:?}");
+    }
+    demo.done(&["chat", "rename", "attic", "--reset"]);
+    until_is(&Value::Null, shown);
 }
