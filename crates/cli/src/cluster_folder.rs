@@ -6,7 +6,7 @@ use crate::snapshot_source::Source;
 use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
 use outvote_chat::NEWEST_RULES;
 use outvote_client::MemberEntry;
-use outvote_node::START_OVER_FILE;
+use outvote_node::StartOver;
 use outvote_node::atomic_file::DRAFT_ENDING;
 use outvote_node::new_folder::{self, NewFolder};
 use outvote_session::committee_file::machine_names;
@@ -170,9 +170,14 @@ impl ClusterFolder {
         files::create_private_folder(&self.root.join("client/identities"))
     }
 
-    /// Whether somebody wants the demonstration here to begin again. That is asked once.
+    /// Whether somebody wants the demonstration here to begin again now. That is asked once.
     pub(crate) fn take_wish_to_start_over(&self) -> bool {
-        fs::remove_file(self.root.join(START_OVER_FILE)).is_ok()
+        StartOver::read(&self.root).is_some_and(|wish| wish.wait.is_zero()) && self.drop_wish_to_start_over()
+    }
+
+    /// Removes that wish, due or not, and says whether there was one.
+    pub(crate) fn drop_wish_to_start_over(&self) -> bool {
+        StartOver::remove(&self.root).unwrap_or(false)
     }
 
     /// Notes where the state of this cluster was saved.

@@ -37,6 +37,6 @@ pub use process::{EvidenceReport, NodeError, ReplicaReport, Report};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedResult, NodeHandle, clocks};
 pub use start::{
     BatchConfig, FoundingError, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig, LogFormat,
-    Network, Node, NodeConfig, RunningNode, START_OVER_FILE, StoppedReplica, Timeouts, demo_folder,
-    found_homes, liar_refusal, liar_turn, load_committee,
+    Network, Node, NodeConfig, RunningNode, START_OVER_FILE, StartOver, StoppedReplica, Timeouts,
+    demo_folder, found_homes, liar_refusal, liar_turn, load_committee,
 };

@@ -1,5 +1,5 @@
 //! `GET /api/v1/heard`: what the replica of a demonstration hears, for the page to show in slow
-//! motion.
+//! motion, and whether the demonstration is about to start over.
 
 use super::events::UNBUFFERED;
 use super::extract::{Asked, Nothing};
@@ -7,9 +7,11 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, KeepAlive, Sse};
-use futures_util::stream;
-use outvote_node::{ApiError, NodeHandle, Route};
+use futures_util::{Stream, StreamExt, stream};
+use outvote_node::{ApiError, NodeHandle, Route, StartOver, demo_folder};
+use serde_json::{Value, json};
 use std::convert::Infallible;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
@@ -19,9 +21,11 @@ use tokio::sync::broadcast::error::{RecvError, TryRecvError};
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// Lines that travel together at most.
 const LINES_AT_ONCE: usize = 256;
+/// How often a stream looks for an announced start over.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 pub(crate) fn about() -> Route {
-    let about = "Server-sent events `heard`: lines `step time_us from to what`, as `outvote sim --trace` writes them; demonstrations alone";
+    let about = "Server-sent events `heard`: lines `step time_us from to what`, as `outvote sim --trace` writes them, and `start-over`: `{by, in_s}` while one is announced, then `null`; demonstrations alone";
     Route::text(about, "text/event-stream")
 }
 
@@ -34,11 +38,34 @@ pub(crate) async fn heard(
         let hint = "start `outvote demo`, whose genesis allows it";
         ApiError::new(StatusCode::FORBIDDEN, "not-a-demo", "this replica does not tell what it hears", hint)
     })?;
-    let events = stream::unfold(lines, |mut lines| async {
+    let heard = stream::unfold(lines, |mut lines| async {
         let text = next(&mut lines).await?;
-        Some((Ok::<_, Infallible>(Event::default().event("heard").data(text)), lines))
+        Some((Some(Event::default().event("heard").data(text)), lines))
     });
+    // `None` marks the end of the lines, with which the stream ends.
+    let events = stream::select(
+        heard.chain(stream::iter([None])),
+        announcements(demo_folder(handle.home())).map(Some),
+    )
+    .scan((), |(), event| std::future::ready(event.map(Ok::<_, Infallible>)));
     Ok((UNBUFFERED, Sse::new(events).keep_alive(KeepAlive::new().interval(KEEP_ALIVE))))
+}
+
+/// Repeats an announced start over, for tabs that come late, and says once that it is over.
+fn announcements(folder: PathBuf) -> impl Stream<Item = Event> {
+    stream::unfold((folder, false), |(folder, was_announced)| async move {
+        loop {
+            tokio::time::sleep(LOOK_EVERY).await;
+            let wish = StartOver::read(&folder);
+            let is_announced = wish.is_some();
+            if is_announced || was_announced {
+                let in_s = |wish: &StartOver| wish.wait.as_millis().div_ceil(1000);
+                let data = wish.map_or(Value::Null, |wish| json!({"by": wish.by, "in_s": in_s(&wish)}));
+                let event = Event::default().event("start-over").data(data.to_string());
+                return Some((event, (folder, is_announced)));
+            }
+        }
+    })
 }
 
 /// All that waits, up to the bound. What a slow page missed stays missing: it shows what it has.

@@ -71,6 +71,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/sessions/{key}", people::about_session(), people::session)
         .get("/api/v1/heard", heard::about(), heard::heard)
         .post("/api/v1/start-over", start_over::about(), start_over::start_over)
+        .post("/api/v1/keep-chat", start_over::about_keep(), start_over::keep)
         .with_state(handle.clone());
     let acting = AppRoutes::new()
         .post("/api/v1/submit", requests::about_submit(), requests::submit)

@@ -126,3 +126,27 @@ async fn a_demonstration_starts_over_for_an_owner_of_the_lobby_alone() {
     assert_eq!((answer.status, answer.json()), (200, json!({"starts_over": true})));
     cluster.stop().await;
 }
+
+/// The pages of all replicas hear who wants it, and anybody may say no.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_start_over_is_announced_to_everybody_and_anybody_keeps_the_chat() {
+    let cluster = Cluster::start().await;
+    let mut ada = Person::new();
+    ada.does(&cluster, 0, register("ada")).await;
+    let owned = format!("/api/v1/ask?question={}", hex::encode(summary(0).encode()));
+    cluster.get_until(0, &owned, is_adas).await;
+    let wish =
+        |wait_s: u64| json!({"question": ada.question(&cluster, &summary((1 << 53) - 1)), "wait_s": wait_s});
+    assert_eq!(cluster.post(0, "/api/v1/start-over", &wish(61)).await.error(), (400, "bad-input".into()));
+    let mut elsewhere = cluster.listen_at(2, "/api/v1/heard").await;
+    assert_eq!(cluster.post(0, "/api/v1/start-over", &wish(60)).await.status, 200);
+    let told: serde_json::Value = serde_json::from_str(&elsewhere.next("start-over").await).unwrap();
+    assert_eq!(told["by"], "ada");
+    assert!((1..=60).contains(&told["in_s"].as_u64().unwrap()), "{told}");
+    for is_called_off in [true, false] {
+        let answer = cluster.post(3, "/api/v1/keep-chat", &json!({})).await;
+        assert_eq!(answer.json(), json!({"called_off": is_called_off}));
+    }
+    while elsewhere.next("start-over").await != "null" {}
+    cluster.stop().await;
+}

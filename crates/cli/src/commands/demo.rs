@@ -129,7 +129,7 @@ impl Demo {
         }
         // One that was not heeded, as when the demo was being stopped, was meant for what was there
         // then.
-        folder.take_wish_to_start_over();
+        folder.drop_wish_to_start_over();
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         runtime.block_on(self.supervise(folder, program, output, is_greeted))

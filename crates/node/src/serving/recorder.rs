@@ -1,9 +1,9 @@
-//! What this replica hears and notes, line by line, in the form of the simulator's traces: for
-//! people who watch a demonstration. Without a watcher no message is read for it and nothing is
+//! What this replica hears, notes and answers, line by line, in the form of the simulator's traces:
+//! for people who watch a demonstration. Without a watcher no message is read for it and nothing is
 //! written.
 
 use outvote_replica::{Note, in_words};
-use outvote_types::{Message, ReplicaId, Sequence, WallTime, decode};
+use outvote_types::{Message, ReplicaId, Reply, Sequence, WallTime, decode};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::broadcast;
 
@@ -57,6 +57,14 @@ impl Recorder {
     pub fn note(&self, now: WallTime, me: ReplicaId, note: &Note) {
         if self.lines.receiver_count() > 0 && !matches!(note, Note::Ignored { .. }) {
             self.write(now, me, me, None, &format!("note {note:?}"));
+        }
+    }
+
+    /// The replica tells a client what came of a block. Honest replicas all tell the same.
+    pub fn answer(&self, now: WallTime, reply: &Reply) {
+        if self.lines.receiver_count() > 0 {
+            let Reply { sequence, result_root, replica, .. } = *reply;
+            self.write(now, replica, replica, Some(sequence), &format!("ANSWER s{sequence} {result_root:?}"));
         }
     }
 

@@ -38,10 +38,6 @@ pub fn demo_folder(home: &Path) -> PathBuf {
     of_all.map_or_else(|| home.clone(), PathBuf::from)
 }
 
-/// Stands in that folder while somebody wants the demonstration to begin again: `outvote demo`
-/// looks for it.
-pub const START_OVER_FILE: &str = ".start-over";
-
 /// Is held from before the look at the others until the replica lies: of two people who want a liar
 /// at the same instant, the second one sees the first one's. `home` is as for [`liar_refusal`].
 ///

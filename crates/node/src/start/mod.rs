@@ -13,14 +13,16 @@ pub mod new_folder;
 mod node;
 mod only_copy;
 mod running;
+mod start_over;
 mod stopped;
 pub mod text_file;
 
 pub use config::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig, Timeouts};
 pub use founding::{FoundingError, found_homes};
 pub use home::{Home, HomeKeys, load_committee};
-pub use liar_limit::{LiarRefusal, START_OVER_FILE, demo_folder, liar_refusal, liar_turn};
+pub use liar_limit::{LiarRefusal, demo_folder, liar_refusal, liar_turn};
 pub use node::{Listeners, Node};
 pub use running::RunningNode;
 pub(crate) use running::{Ports, queues};
+pub use start_over::{START_OVER_FILE, StartOver};
 pub use stopped::StoppedReplica;

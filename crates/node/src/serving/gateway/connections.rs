@@ -2,7 +2,8 @@
 
 use super::ConnectionId;
 use super::client_queue::{ClientQueue, largest_queue};
-use crate::process::Lies;
+use crate::process::{Clock, Lies};
+use crate::serving::Recorder;
 use outvote_types::{ToClient, encode};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,11 +15,13 @@ pub(super) struct Connections {
     /// Bytes that wait for all connections together, whichever thread put them there.
     waiting_bytes: Arc<AtomicUsize>,
     lies: Lies,
+    /// In a demonstration, it sees answers as they leave: made up, if this replica lies.
+    recorder: Option<Arc<Recorder>>,
 }
 
 impl Connections {
-    pub(super) fn new(waiting_bytes: Arc<AtomicUsize>, lies: Lies) -> Self {
-        Self { by_id: BTreeMap::new(), waiting_bytes, lies }
+    pub(super) fn new(waiting_bytes: Arc<AtomicUsize>, lies: Lies, recorder: Option<Arc<Recorder>>) -> Self {
+        Self { by_id: BTreeMap::new(), waiting_bytes, lies, recorder }
     }
 
     pub(super) fn open(&mut self, id: ConnectionId, frames: ClientQueue) {
@@ -65,6 +68,9 @@ impl Connections {
     pub(super) fn send(&mut self, id: ConnectionId, message: ToClient) -> Option<ConnectionId> {
         let outgoing = self.by_id.get(&id)?;
         let message = self.lies.answer(message)?;
+        if let (Some(recorder), ToClient::Results { reply, .. }) = (&self.recorder, &message) {
+            recorder.answer(Clock::wall(), &reply.body);
+        }
         if !outgoing.push(encode(&message), &self.waiting_bytes) {
             return Some(id);
         }

@@ -105,7 +105,11 @@ impl Lookups {
         gateway: GatewaySender,
     ) -> Self {
         Self {
-            connections: Connections::new(common.waiting_bytes, Lies::new(&state.identity, scheme)),
+            connections: Connections::new(
+                common.waiting_bytes,
+                Lies::new(&state.identity, scheme),
+                state.recorder.clone(),
+            ),
             followers: Followers::new(common.follower_count),
             archive,
             word: state.identity.word(scheme),

@@ -119,7 +119,11 @@ impl Gateway {
         lookups: LookupSender,
     ) -> Self {
         Self {
-            connections: Connections::new(common.waiting_bytes, Lies::new(&state.identity, scheme)),
+            connections: Connections::new(
+                common.waiting_bytes,
+                Lies::new(&state.identity, scheme),
+                state.recorder.clone(),
+            ),
             subscriptions: Subscriptions::default(),
             follower_count: common.follower_count,
             new_blocks: common.new_blocks,
