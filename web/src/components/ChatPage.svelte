@@ -6,7 +6,6 @@
   import Dialogs from './Dialogs.svelte';
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
-  import { toHex } from '../lib/bytes.ts';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
   import { loadStage } from '../stage/panel.ts';
   import type { Chat } from '../state/chat.svelte.ts';
@@ -17,7 +16,7 @@
   let { ready }: { ready: Chat } = $props();
 
   const chat = setChat(untrack(() => ready));
-  const { rooms, committee, replicas } = chat;
+  const { rooms } = chat;
   const phone = new MediaQuery(PHONE, false);
   /** Rooms that are to tell of nothing are not counted. */
   const newsIn = (list: readonly RoomInfo[]) =>
@@ -26,11 +25,9 @@
   let newsElsewhere = $derived(newsIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
 
-  // The first line is worth seeing slowly, too.
-  if (chat.hasStage) {
-    void import('../stage/recorder.svelte.ts').then(({ recording }) =>
-      recording.begin(toHex(committee.cluster), committee.n, replicas.origins),
-    );
+  // The first line is worth seeing slowly, too, and everybody is to hear of a start over.
+  if (chat.committee.demo) {
+    void import('../stage/recorder.svelte.ts').then(({ recorder }) => recorder.begin(chat));
   }
 
   function keyed(event: KeyboardEvent) {
@@ -61,7 +58,7 @@
         {#key rooms.current}<Details room={rooms.current} isAlone={phone.current} />{/key}
       {:else if view.panel === 'stage' && chat.hasStage}
         <div class="panel" role="complementary" aria-label="Stage">
-          {#await loadStage() then { default: Stage }}<Stage scene={view.scene} onclose={() => view.close()} />{/await}
+          {#await loadStage() then { default: Stage }}<Stage onclose={() => view.close()} />{/await}
         </div>
       {/if}
     {:else}

@@ -2,9 +2,11 @@
   import { within } from '../lib/machine-names.ts';
   import { capital } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
+  import { demo } from '../state/demo.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+  import Restart from './Restart.svelte';
 
   const chat = getChat();
 
@@ -42,7 +44,9 @@
 </script>
 
 <div class="slot" role="status">
-  {#if shown?.trust.words === 'Offline'}
+  {#if demo.restart !== null}
+    <Restart />
+  {:else if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write is kept, and sent once.
   {:else if shown?.isOwnSilent === true}
     <span class="desk">
@@ -66,6 +70,9 @@
   {:else if caught !== undefined}
     <span>{cluster.nameOf(Number(caught[0]))} showed something wrong. The others set it right.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
+  {:else if demo.news !== null}
+    <span>{demo.news}</span>
+    <button class="link" onclick={() => view.open('stage', 'news')}>See it slowly</button>
   {:else if first !== null}
     <span class="desk">
       {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.

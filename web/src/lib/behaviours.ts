@@ -13,15 +13,14 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     name: 'equivocate',
     does: 'tell two stories',
     about: 'Another line to some. Costs its vote for good',
-    shows: 'Two stories will cost its vote for good. Write something, and see.',
+    shows: 'It needs something to lie about: write a line.',
   },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
   {
     name: 'corrupt-answers',
     does: 'make up answers',
     about: 'Invents what was written',
-    shows:
-      'It votes as before, and invents answers for whoever asks it. You see none: this page checks them, and asks the others.',
+    shows: 'It votes as before, and invents what came of your line. Write one.',
   },
   {
     name: 'censor',

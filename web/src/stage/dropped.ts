@@ -1,18 +1,31 @@
 /** Traces of the simulator that somebody drops on the Stage. */
 
+import { escapeName } from '../lib/escape.ts';
+import { findStories, isNews } from '../lib/stage/chronicle.ts';
+import { replay } from '../lib/stage/narrator.ts';
+import type { Action, Notice } from '../lib/stage/present.ts';
 import { readTrace } from '../lib/stage/record.ts';
-import { placesIn, type Story, storyOf } from '../lib/stage/story.ts';
+import { summary } from '../lib/stage/story.ts';
 
-/** The longest trace that is read, the most replicas that are drawn, and the most stories. */
-const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [50 * 1024 * 1024, 16, 200];
+/** How much of a trace is read, the most machines that are drawn, and the most stories. */
+const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [2 * 1024 * 1024, 16, 20];
 
-/** All that happens in a trace; nothing if the file is none. */
-export async function storiesOfTrace(file: File): Promise<Story[]> {
-  const heard = file.size > MOST_BYTES ? [] : readTrace(await file.text());
-  const members = Math.max(3, ...heard.map(({ from, to }) => Math.max(from, to) + 1));
-  return members > MOST_MEMBERS
-    ? []
-    : placesIn(heard)
-        .slice(0, MOST_STORIES)
-        .flatMap((place) => storyOf(heard, place, members) ?? []);
+/** Offers what goes wrong in a trace, or else its first block. */
+export async function noticeOfTrace(file: File): Promise<Notice> {
+  const name = escapeName(file.name);
+  const heard = readTrace(await file.slice(0, MOST_BYTES).text());
+  const members = heard.reduce((most, { from, to }) => Math.max(most, from + 1, to + 1), 3);
+  const all = members > MOST_MEMBERS ? [] : findStories(heard, members);
+  const actions = (all.some(isNews) ? all.filter(isNews).slice(0, MOST_STORIES) : all.slice(0, 1)).map((story, at): Action => ({
+    kind: 'show',
+    label: `${at + 1}. ${summary(story)}`,
+    film: replay(story, 'Replay', name),
+  }));
+  return actions.length > 0
+    ? { what: name, why: 'This was recorded elsewhere.', actions }
+    : {
+        what: `${name} holds nothing to show.`,
+        why: 'The Stage reads what “outvote sim --seed 36 --trace FILE” writes.',
+        actions,
+      };
 }

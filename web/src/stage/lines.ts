@@ -1,19 +1,26 @@
 /** What the votes are about: lines of the chat, as far as this page has them. */
 
-import { otherClaim } from '../lib/stage/narrator.ts';
-import type { Heard } from '../lib/stage/record.ts';
+import type { LineAddress } from '../lib/chat/content.ts';
+import type { Line } from '../lib/stage/film.ts';
 import { list } from '../lib/words.ts';
 import type { Chat } from '../state/chat.svelte.ts';
-import { recording } from './recorder.svelte.ts';
+import { recorder } from './recorder.svelte.ts';
 
-export type Line = { text: string; isMine: boolean; room: string; index: number };
+/** The block in which this line stands. */
+export function placeOf(chat: Chat, { room, index }: LineAddress): number | undefined {
+  const sequence = chat.rooms.room(room).lines.at(index)?.entry.sequence;
+  return sequence === undefined ? undefined : sequence - chat.blocksBefore;
+}
 
-/** What stands in the block at this place. */
+/** What the open room has of the block at this place. */
 export function lineAt(chat: Chat, place: number): Line | null {
-  const { rooms, me } = chat;
-  const room = rooms.current;
-  const item = room?.items.find((one) => 'text' in one && room.lines.at(one.index)?.entry.sequence === place + chat.blocksBefore);
-  return room && item && 'text' in item ? { text: item.text, isMine: item.key === me, room: room.name, index: item.index } : null;
+  const room = chat.rooms.current;
+  const item = room?.items.findLast(
+    ({ kind, index }) => kind === 'message' && placeOf(chat, { room: room.name, index }) === place,
+  );
+  return room && item?.kind === 'message'
+    ? { text: item.text, isMine: item.key === chat.me, room: room.name, index: item.index }
+    : null;
 }
 
 export type Told = { to: string; what: string; isLine: boolean };
@@ -23,20 +30,17 @@ export type Told = { to: string; what: string; isLine: boolean };
  * of both.
  */
 export function storiesOf(chat: Chat, liar: number, ids: readonly string[]): Told[] | null {
-  const isOf = (id: string) => (vote: Heard) => vote.by === liar && id.startsWith(vote.id) && vote.id !== '';
-  const story = recording.recorder?.history.find(({ record }) => ids.every((id) => record.some(isOf(id))));
-  if (story === undefined) {
-    return null;
+  for (const story of recorder.news) {
+    const votes = ids.map((id) => story.record.filter((vote) => vote.from === liar && vote.id === id.slice(0, 8)));
+    if ((story.kind === 'lies' || story.kind === 'leader') && votes.every(({ length }) => length > 0)) {
+      const line = lineAt(chat, story.place);
+      const other = story.kind === 'leader' ? 'another version of it' : 'a line that nobody wrote';
+      return votes.map((told) => {
+        const isLine = told[0]?.id === story.id;
+        const to = list([...new Set(told.map((vote) => vote.to))].sort());
+        return { to, what: !isLine ? other : line === null ? 'a line of the chat' : `“${line.text}”`, isLine };
+      });
+    }
   }
-  return ids.map((id) => {
-    const votes = story.record.filter(isOf(id));
-    const whom = [...new Set(votes.filter(({ from, to }) => from === liar && to !== liar).map(({ to }) => to))].sort();
-    const isLine = votes.some(story.isLine);
-    const line = lineAt(chat, story.place);
-    return {
-      to: list(whom),
-      what: !isLine ? otherClaim(story) : line === null ? 'a line of the chat' : `“${line.text}”`,
-      isLine,
-    };
-  });
+  return null;
 }

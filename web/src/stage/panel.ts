@@ -6,10 +6,6 @@
 
 import type { Component } from 'svelte';
 
-export type StageProps = {
-  /** The scene to begin with, such as `agree` or `lies`; `null` for the latest that happened. */
-  scene: string | null;
-  onclose: () => void;
-};
+export type StageProps = { onclose: () => void };
 
 export const loadStage: () => Promise<{ default: Component<StageProps> }> = () => import('./Stage.svelte');

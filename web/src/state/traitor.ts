@@ -1,7 +1,7 @@
 /** Telling a demonstration's replica what to do. */
 
 import { within } from '../lib/machine-names.ts';
-import { field, Refusal } from '../lib/replicas.ts';
+import { Refusal } from '../lib/replicas.ts';
 import { capital, number } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 
@@ -56,42 +56,39 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
   return why;
 }
 
-/** How long a demonstration may take to begin again. */
-const AGAIN_MS = 60_000;
-/** What the visitor is called in the next one, for this tab alone. */
+/** How long everybody in the chat can still keep it. */
+const NOTICE_S = 20;
+/** What the visitor is called in the next demonstration, for this tab alone. */
 const AGAIN = 'outvote.again';
 
-/**
- * The demonstration begins again, and the visitor keeps the name. Says why it did not; `''` if it
- * did: then the page is loaded anew.
- */
-export async function startOver(chat: Chat): Promise<string> {
-  const { name } = chat;
-  const [own] = chat.replicas.origins;
-  if (own === undefined) {
-    return 'No machine answers';
-  }
-  const before = field(chat.description, 'cluster');
-  // The page may see the new chat by itself, and be loaded anew, before this function does.
-  sessionStorage.setItem(AGAIN, name ?? '');
-  try {
-    await chat.replicas.post(own, '/api/v1/start-over', await chat.source.wishToStartOver(), 5_000);
-  } catch (error) {
-    sessionStorage.removeItem(AGAIN);
-    return error instanceof Error ? error.message : String(error);
-  }
-  const deadline = Date.now() + AGAIN_MS;
-  while (Date.now() < deadline) {
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    const now = await chat.replicas.getFrom(own, '/api/v1/cluster', 2_000).catch(() => null);
-    if (now !== null && field(now, 'cluster') !== before) {
-      location.hash = '';
-      location.reload();
+/** Asks one replica after the other. Says why it was not done; `''` if it was. */
+async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
+  let why = 'No machine answers';
+  for (const origin of replicas.order()) {
+    try {
+      await replicas.post(origin, path, body, 5_000);
       return '';
+    } catch (error) {
+      why = error instanceof Error ? error.message : String(error);
+      if (error instanceof Refusal && error.status < 500) {
+        break;
+      }
     }
   }
-  return 'It does not begin again. Stop the demonstration where it was started, and start it there';
+  return why;
 }
+
+/**
+ * Announces that the demonstration begins again; the visitor keeps the name. Each page is loaded
+ * anew once it sees the new chat.
+ */
+export async function startOver(chat: Chat): Promise<string> {
+  sessionStorage.setItem(AGAIN, chat.name ?? '');
+  return postToAny(chat, '/api/v1/start-over', { ...(await chat.source.wishToStartOver()), wait_s: NOTICE_S });
+}
+
+/** Calls that off. */
+export const keepChat = (chat: Chat) => postToAny(chat, '/api/v1/keep-chat', {});
 
 /** The name that was kept over a new beginning; asked for once. */
 export function nameFromBefore(): string {

@@ -25,7 +25,7 @@ const entry = () => history.state as HistoryState | null;
 export class View {
   dialog = $state.raw<Dialog | null>(null);
   panel = $state.raw<Panel | null>(null);
-  /** What the Stage begins with, such as `agree`; `null` for its first scene. */
+  /** What the Stage is to replay: `agree` (the own last line), `lies` or `news`; else "Now". */
   scene = $state.raw<string | null>(null);
   /** The message of which the Stage is to show the votes: its proof led there. */
   line = $state.raw<LineAddress | null>(null);

@@ -3,253 +3,243 @@
  * a terminal.
  */
 
-import { readFileSync } from 'node:fs';
-import { expect, type Locator, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { composer, lines, post, texts, title } from '../support/page.ts';
 import { test } from '../support/real.ts';
+import { recording, SCENES } from '../support/traces.ts';
 
-const says = (page: Page) => page.locator('.say');
-const past = (page: Page) => page.locator('div.past');
+const [DESK, PHONE] = [
+  { width: 1440, height: 900 },
+  { width: 390, height: 844 },
+];
+
+const stage = (page: Page) => page.getByRole('region', { name: 'What the machines tell each other' });
+const says = (page: Page) => page.locator('.narrator .current');
+const head = (page: Page) => page.locator('.frame-head');
+const notice = (page: Page) => page.locator('.notice').first();
 const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true });
+const scene = (page: Page, name: string) => page.getByRole('navigation', { name: 'Scenes' }).getByRole('button', { name });
+const backToNow = (page: Page) => button(page, 'Back to now').first().click();
 
 async function openStage(page: Page): Promise<void> {
   await page.locator('.chip').click();
   await button(page, 'See them vote').click();
+  await expect(stage(page)).toBeVisible();
 }
 
-/** Stops the story, and goes through it from its beginning until the narrator says this. */
-async function stepTo(page: Page, words: string | RegExp): Promise<void> {
-  const moment = page.getByRole('slider', { name: 'Moment' });
-  await moment.press('Home');
-  for (
-    let left = Number(await moment.getAttribute('max'));
-    left > 0 && !new RegExp(words).test((await says(page).textContent()) ?? '');
-    left -= 1
-  ) {
-    await moment.press('ArrowRight');
-  }
-  await expect(says(page)).toContainText(words);
+/** On a busy computer a leader may be replaced at any time, and the Stage then plays that. */
+async function atNow(page: Page, act: () => Promise<unknown>): Promise<void> {
+  await expect(async () => {
+    if (await button(page, 'Back to now').first().isVisible()) {
+      await backToNow(page);
+    }
+    await act();
+  }).toPass();
+}
+const SOON = { timeout: 3_000 };
+const press = (page: Page, name: string | RegExp) => atNow(page, () => button(page, name).click(SOON));
+const expectNow = (page: Page, words: string | RegExp) => atNow(page, () => expect(notice(page)).toContainText(words, SOON));
+/** Asks the Stage's own question, which the machines vote on. */
+const ask = (page: Page) => press(page, 'Write “Does this still arrive?”');
+
+async function expectAccessible(page: Page): Promise<void> {
+  // Colours are judged once nothing fades in.
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  expect(await complaints(page)).toEqual([]);
 }
 
-/** Asks the Stage's own question, which the replicas vote on. */
-const ask = (page: Page) => button(page, 'Write “Does this still arrive?”').click();
+test('a line is replayed in a frame, and a leader’s death plays although nobody writes', async ({ person }) => {
+  const page = await person(1, 'Tove');
+  const other = await person(2, 'Jonas');
+  await post(page, 'Who has the rope?');
+  await post(page, 'And tea?');
+  const seeVotes = async () => {
+    await lines(page, 'Who has the rope?').hover();
+    await lines(page, 'Who has the rope?').getByRole('button', { name: 'Info' }).click();
+    await button(page, 'See it in slow motion').last().click();
+  };
+  await seeVotes();
+  await expect(head(page)).toContainText(/^Replay\s*your line of/);
+  await expect(page.locator('.subject')).toContainText('Who has the rope?');
+  await button(page, /^Step 3/).click();
+  await expect(says(page)).toContainText('Each keeps your line.');
+  await expectAccessible(page);
+  await page.reload();
+  await seeVotes();
+  await expect(notice(page)).toContainText('The votes on this line have not been heard here.');
 
-test('the five scenes play on four real replicas, and nobody needs a terminal', async ({ person, demo }) => {
+  await press(page, 'Stop the leader');
+  await expect(head(page)).toContainText('Just now');
+  // It goes on by itself.
+  await expect(says(page)).toContainText(/Three said “next”: machine\s\d leads\./);
+  await expect(page.locator('.now-line')).toContainText(/Machine \d is away/);
+  await expect(other.locator('.slot')).toContainText(/Machine \d (stopped answering|was too slow)\./);
+  await button(other, 'See it slowly').click();
+  await expect(head(other)).toContainText('Replay');
+  await expectNow(page, /Machine\s\d leads now\./);
+  await expect(page.locator('.frame')).toHaveCount(0);
+  await expect(page.locator('.machine.away')).toContainText('away');
+  await expect(button(page, 'Let one lie')).toHaveCount(0);
+  await expectAccessible(page);
+
+  // A second one is refused.
+  await page.locator('.machine:not(.away)').last().click();
+  await page.getByRole('menuitem', { name: 'fall silent' }).click();
+  await expect(notice(page)).toContainText('the most that four can bear');
+  await press(page, /^Start machine \d again/);
+  await expectNow(page, 'is back, and has learned what it missed.');
+});
+
+test('liars are shown once they have lied, and everybody can keep the chat from starting over', async ({ person, demo }) => {
   // Others may have come before.
   await demo.startOver();
   const page = await person(0, 'Mira');
-  await post(page, 'Who has the rope?');
+  await post(page, 'Hello.');
   await button(page, 'See it slowly').click();
-  await expect(page.locator('.claims')).toContainText('Who has the rope?');
-  // It plays by itself, from the beginning.
-  await expect(button(page, 'Pause')).toBeVisible();
-  await stepTo(page, 'Three equal votes, and your line stands.');
-  await expect(page.locator('.rule')).toHaveText('Three equal votes decide. Four vote, one to spare.');
-  await expect(button(page, 'Play')).toBeVisible();
-  await page.getByRole('slider', { name: 'Moment' }).press('End');
-  // The browser itself checks the votes that the proof carries.
-  const checked: (string | null)[] = [];
-  for (const by of [0, 1, 2, 3]) {
-    await page
-      .getByRole('group', { name: 'Votes that replica 0 has' })
-      .getByRole('button', { name: `From ${by}: the line` })
-      .click();
-    await expect(page.getByRole('dialog')).toContainText('I seal: “Who has the rope?”');
-    await expect(page.getByRole('dialog')).toContainText(`Replica ${by} keeps it.`);
-    checked.push(await page.getByRole('dialog').locator('[data-checked]').getAttribute('data-checked'));
-    await button(page, 'Close').click();
-  }
-  expect(checked.sort()).toEqual(['false', 'true', 'true', 'true']);
-  for (const width of [390, 800, 1000, 1440, 1920]) {
-    await page.setViewportSize({ width, height: 900 });
-    expect(await complaints(page), `${width} pixels`).toEqual([]);
-  }
+  await expect(head(page)).toContainText('Replay');
+  await expectNow(page, 'All four keep the same line.');
 
-  // One dies: the leader falls silent, and the line arrives all the same.
-  await button(page, 'Stop the leader').click();
-  await expect(says(page)).toContainText('falls silent now.');
-  await expect(page.locator('.rep.away')).toHaveCount(1);
+  await press(page, /^Machine 3/);
+  await page.getByRole('menuitem', { name: 'make up answers' }).click();
   await ask(page);
-  await expect(past(page)).toContainText(/Replica \d fell silent\. Replica \d led after .* Nothing was lost\./);
-  await expect(texts(page).last()).toHaveText('Does this still arrive?');
-  const silent = /Replica (\d) fell/.exec((await past(page).textContent()) ?? '')?.[1] ?? '';
-  await page
-    .locator('.rep')
-    .getByRole('button', { name: `Replica ${silent}` })
-    .click();
-  await expect(page.getByRole('menuitem').first()).toHaveText(/^speak again/);
-  await page.keyboard.press('Escape');
-  // It is in the way of another one, and mended with one press.
-  await button(page, 'Let one lie').click();
-  await expect(says(page)).toContainText(
-    `One that fails or lies is the most that four can bear, and replica ${silent} is silent already.`,
-  );
-  await expect(button(page, 'Start over')).toHaveCount(0);
-  await button(page, `Mend replica ${silent}`).click();
-  await expect(says(page)).toContainText('keeps to the rules again.');
-  await expect(says(page)).toContainText('It lost nothing.');
-  await expect(page.locator('.rep.away')).toHaveCount(0);
+  await expect(says(page)).toContainText(/Machine\s3 made up an answer\./);
+  await expectNow(page, 'made up an answer, and was outvoted.');
+  await expect(page.locator('.machine.lies')).toContainText('Machine 3');
+  await press(page, 'Let it be honest');
 
-  // One lies, and pays with its vote.
-  await button(page, 'Let one lie').click();
-  await expect(says(page)).toContainText('has something in mind.');
-  await expect(says(page)).toContainText('Two stories will cost its vote for good.');
-  await expect(page.locator('.rep.lie')).toHaveCount(1);
+  await press(page, 'Let one lie');
+  await expectNow(page, 'will lie from now on.');
+  await expect(page.locator('.machine.lies')).toHaveCount(0);
   await ask(page);
-  await expect(past(page)).toContainText('told two stories. It votes no more.');
-  await page.getByRole('slider', { name: 'Moment' }).press('End');
-  await expect(says(page)).toContainText(/The lie has a price\.|told two stories/);
-  await expect(page.locator('.legend')).toContainText('lied: crossed out');
+  await expect(head(page)).toContainText('Just now');
+  await button(page, /^Step 2/).click();
   await button(page, 'See both signatures').click();
-  await expect(page.getByRole('dialog')).toContainText('signed both');
   await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([
     /To \d.*“Does this still arrive\?”/,
-    /To \d.*a line that nobody wrote/,
+    /To \d.*(a line that nobody wrote|another version of it)/,
   ]);
-  await button(page, 'Close').click();
+  await page.keyboard.press('Escape');
+  await expect(head(page)).toBeVisible();
+  await expectNow(page, 'told two stories, and was outvoted.');
 
-  // A second one would end the chat: that is a recording.
-  await button(page, 'Two lie').click();
-  await stepTo(page, 'Here the promise ends');
-  await expect(page.locator('.try')).toContainText('This is a recording. Here only one can be made to lie');
-  await expect(button(page, 'Start over')).toHaveCount(0);
-  await button(page, 'One lies').click();
-  await button(page, 'Stop the leader').click();
-  await expect(says(page)).toContainText('has lost its vote for good.');
   const other = await person(1, 'Nora');
   // Only who owns the Lobby may delete what all have written.
-  await other.locator('.chip').click();
-  await expect(other.locator('.machines')).toContainText('Mira can start over.');
+  await openStage(other);
+  await expect(other.locator('.try')).toContainText('Mira can start over.');
   await expect(button(other, 'Start over')).toHaveCount(0);
-  await button(page, 'Start over').click();
-  await expect(says(page)).toContainText('for everybody here: all messages, rooms and names go. You stay Mira.');
-  await button(page, 'Start over').click();
+  // The test takes the time that it needs, and then does not wait.
+  const waits = [60, 1];
+  await page.route('**/api/v1/start-over', (route) => {
+    const wish = route.request().postDataJSON() as { wait_s: number };
+    expect(wish.wait_s).toBe(20);
+    return route.continue({ postData: { ...wish, wait_s: waits.shift() } });
+  });
+  await press(page, 'Start over');
+  await expect(other.locator('.slot')).toContainText(/Mira starts over\sin \d+ s\. All lines, rooms and names go/);
+  await other.setViewportSize(PHONE);
+  await expectAccessible(other);
+  await button(other, 'Keep them').click();
+  await expect(page.locator('.slot')).not.toContainText('starts over');
+  await post(page, 'Still here.');
+
+  await press(page, 'Start over');
   await expect(page.locator('.panel')).toHaveCount(0);
   await expect(button(page, 'Your profile, Mira')).toBeVisible();
   await expect(title(page)).toHaveText('Lobby');
   await expect(texts(page)).toHaveCount(0);
-  await expect(other.getByText('The demonstration was begun again, with an empty chat. Take your name anew.')).toBeVisible();
   await expect(other.getByRole('textbox', { name: 'Your name' })).toHaveValue('Nora');
-  await expect(button(other, 'Start chatting')).toHaveClass(/main/);
-  // The newest rules begin to hold while the page is open.
-  await expect(button(page, 'Add a picture or a file')).toBeVisible();
-
-  // The leader lies, in the chat that has begun again.
-  await post(page, 'A new beginning.');
-  await openStage(page);
-  await button(page, 'The leader lies').click();
-  await button(page, 'Let the leader lie').click();
-  await ask(page);
-  await expect(past(page)).toContainText(/Replica \d (gave out two versions of a line|told two stories)/);
-  await expect(texts(page).last()).toHaveText('Does this still arrive?');
 });
 
-test('a scene is stepped through by keyboard, and a recorded trace is shown', async ({ person }) => {
-  const page = await person(1, 'Jonas');
-  await post(page, 'Hello.');
+test('on a phone the tour fits its sheet, and leads through the game to the doors', async ({ person }) => {
+  const page = await person(3, 'Sam');
+  await page.setViewportSize(PHONE);
+  await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   await openStage(page);
-  await button(page, 'One dies').click();
-  await stepTo(page, /missed replica \d, so replica \d leads now\./);
-  const region = page.getByRole('region', { name: 'What the replicas told each other' });
-  // What lies above goes first.
-  const machines = page.locator('.machines');
+  await press(page, 'Begin');
+  const onward = page.locator('.controls .btn');
+  const expectFit = async () => expect(await stage(page).evaluate((all) => all.scrollHeight - all.clientHeight)).toBe(0);
+  for (const { name, film } of SCENES) {
+    await expect(head(page)).toContainText(name);
+    const top = (await onward.boundingBox())?.y;
+    for (const step of film?.steps ?? []) {
+      await expect(says(page)).toContainText(step.what);
+      await expectFit();
+      expect((await onward.boundingBox())?.y, step.what).toBe(top);
+      if (step.more === 'order' && name === 'The leader lies') {
+        await expectAccessible(page);
+      }
+      await onward.click();
+    }
+    if (film === null) {
+      await button(page, 'You tell machine 3: at 7. Press to change').click();
+      await expect(says(page)).toContainText('is one vote short.');
+      await expect(button(page, 'You tell machine 3: at 9. Press to change')).toBeFocused();
+      await expectFit();
+      await button(page, 'Take a second liar').click();
+      await button(page, 'You tell machine 2: at 7. Press to change').click();
+      await button(page, 'Let them compare').click();
+      await expect(says(page)).toContainText('When the two compare, it is too late.');
+      await expectFit();
+      await expectAccessible(page);
+      await button(page, 'Next scene').click();
+    }
+  }
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await page.getByText('Build on it').click();
+  await button(page, 'Copy the whole program').click();
+  await expect(button(page, 'Copied')).toBeVisible();
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('Cluster::start(4, || Notes)');
+  await page.getByText('See what it costs').click();
+  await expect(page.locator('.door[open]')).toHaveText(/^See what it costs.*etcd, three that trust each other\s*\d/);
+  await expectAccessible(page);
+});
+
+test('keys lead through a scene, votes fly unless motion is reduced, and a dropped trace plays', async ({ person }) => {
+  const page = await person(2, 'Noor');
+  await page.setViewportSize(DESK);
+  await openStage(page);
+  await atNow(page, () => scene(page, 'One lies').click(SOON));
+  await expect(button(page, 'Play')).toBeVisible();
+  // What lies above goes first, and what is typed is no command.
   await page.locator('.chip').click();
-  await expect(machines).toBeVisible();
-  await region.focus();
+  await stage(page).focus();
   await page.keyboard.press('Escape');
-  await expect(machines).toHaveCount(0);
-  await page.locator('.chip').click();
-  await composer(page).click();
-  await expect(machines).toHaveCount(0);
-  await region.focus();
-  await page.keyboard.press('ArrowLeft');
-  await expect(says(page)).toContainText('The others miss it.');
-  await page.keyboard.press('ArrowRight');
-  await expect(says(page)).toContainText('leads now.');
+  await expect(page.locator('.machines')).toHaveCount(0);
+  await composer(page).press('ArrowRight');
+  await expect(says(page)).toContainText('tells two stories.');
+  await stage(page).focus();
   await page.keyboard.press('Space');
   await expect(button(page, 'Pause')).toBeVisible();
   await page.keyboard.press('Space');
-  await expect(button(page, 'Play')).toBeVisible();
-  const trace = readFileSync('src/stage/recordings/lies.txt', 'utf8').replaceAll('batches 0/0', 'batches 1/1');
-  const data = await page.evaluateHandle((text) => {
+  await button(page, /^Step 1/).press('Enter');
+  await page.keyboard.press('ArrowRight');
+  await expect(page.locator('.panel > [role="status"]')).toContainText('The lie is its own proof.');
+  const flight = () =>
+    page
+      .locator('.flight')
+      .first()
+      .evaluate((vote) => getComputedStyle(vote).animationName);
+  expect(await flight()).toBe('fly');
+  await expectAccessible(page);
+  expect(await flight()).toBe('none');
+  await expect(page.getByRole('group', { name: 'Machine 0, leads' })).toContainText('2: both answers');
+  await button(page, 'See both signatures').click();
+  await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([/at 7\s*To 0, 1 and 3/, /at 9\s*To 0\s/]);
+  await page.keyboard.press('Escape');
+  await expect(button(page, 'See both signatures')).toBeFocused();
+
+  const dataTransfer = await page.evaluateHandle((text) => {
     const transfer = new DataTransfer();
-    transfer.items.add(new File([text], 'sim-36.trace'));
+    transfer.items.add(new File([text], 'sim-133.trace'));
     return transfer;
-  }, trace);
-  await region.dispatchEvent('drop', { dataTransfer: data });
-  await stepTo(page, 'Replica 2 told two stories.');
-  await page.getByRole('button', { name: 'From 2: the line and something else' }).click();
-  await expect(page.getByRole('dialog')).toContainText('Replica 2 breaks it: it signed both.');
+  }, recording('leader'));
+  await stage(page).dispatchEvent('drop', { dataTransfer });
+  await expect(head(page)).toContainText('sim-133.trace');
   await page.keyboard.press('Escape');
-  await region.focus();
+  await expect(stage(page)).toBeFocused();
+  await expect(page.locator('main')).not.toContainText('sim-133');
+  await expect(button(page, '1. Machine 0 told two stories.')).toBeVisible();
   await page.keyboard.press('Escape');
-  await expect(region).toHaveCount(0);
-});
-
-test('the proof of a line leads to the votes on that very line', async ({ person }) => {
-  const page = await person(3, 'Tove');
-  const see = async (text: string) => {
-    await lines(page, text).hover();
-    await lines(page, text).getByRole('button', { name: 'Info' }).click();
-    await button(page, 'See it in slow motion').click();
-  };
-  await post(page, 'Shall we bring cake?');
-  await post(page, 'And tea?');
-  await see('Shall we bring cake?');
-  await expect(page.locator('.claims')).toContainText('Shall we bring cake?');
-  await page.reload();
-  await see('Shall we bring cake?');
-  await expect(says(page)).toContainText('The votes on this line were not heard here.');
-  // On a phone the controls stay in sight, however much is said.
-  await page.setViewportSize({ width: 390, height: 844 });
-  for (const scene of ['They agree', 'One dies', 'One lies', 'The leader lies', 'Two lie']) {
-    await button(page, scene).click();
-    await page.getByRole('slider', { name: 'Moment' }).press('End');
-    await expect(button(page, 'Next scene')).toBeInViewport({ ratio: 1 });
-  }
-});
-
-test('machines that trust each other keep two histories after one lie', async ({ person }) => {
-  const page = await person(0, 'Noor');
-  await post(page, 'Hello.');
-  await openStage(page);
-  await button(page, 'Two lie').click();
-  await page.getByRole('slider', { name: 'Moment' }).press('End');
-  await button(page, 'Next scene').click();
-  await stepTo(page, 'These three machines trust each other');
-  await stepTo(page, 'One liar splits them.');
-  await expect(page.locator('.rep')).toHaveCount(3);
-  const kept = (id: number) => page.getByRole('group', { name: `Replica ${id} keeps` }).getByRole('listitem');
-  const [one, other] = [await kept(1).allTextContents(), await kept(2).allTextContents()];
-  expect(one.length).toBeGreaterThan(1);
-  expect(one.slice(0, -1)).toEqual(other.slice(0, -1));
-  expect(one.at(-1)).not.toBe(other.at(-1));
-  await button(page, 'Next').click();
-  await expect(says(page)).toContainText('enough when all machines are yours.');
-  await page.setViewportSize({ width: 1366, height: 700 });
-  const edge = async (place: Locator, side: 'top' | 'bottom') =>
-    place.evaluate((element, side) => element.getBoundingClientRect()[side], side);
-  expect(await edge(kept(2).last(), 'bottom')).toBeLessThanOrEqual(await edge(page.locator('.told'), 'top'));
-  for (const width of [390, 1440]) {
-    await page.setViewportSize({ width, height: 900 });
-    expect(await complaints(page), `${width} pixels`).toEqual([]);
-  }
-  await button(page, 'See it outvoted').click();
-  await stepTo(page, 'The leader lied, so replica');
-});
-
-test('with reduced motion nothing travels', async ({ person }) => {
-  const page = await person(2, 'Sam');
-  await post(page, 'Hello.');
-  await openStage(page);
-  const moving = () => page.evaluate(() => document.getAnimations().length);
-  await button(page, 'One lies').click();
-  await expect.poll(moving).toBeGreaterThan(0);
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await button(page, 'One dies').click();
-  await expect(button(page, 'Play')).toBeVisible();
-  await stepTo(page, 'leads now.');
-  await expect(page.locator('.fly')).not.toHaveCount(0);
-  expect(await moving()).toBe(0);
+  await expect(stage(page)).toHaveCount(0);
 });

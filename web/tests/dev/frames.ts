@@ -124,6 +124,7 @@ await measure(browser, page, `Scrolling through ${MESSAGES} messages`, () => scr
 await page.locator('.chip').click();
 await page.getByRole('button', { name: 'See them vote' }).click();
 await page.getByRole('button', { name: 'One lies' }).click();
+await page.getByRole('button', { name: 'Next', exact: true }).click();
 await measure(browser, page, 'Playing the Stage', () => page.waitForTimeout(SECONDS * 1_000));
 await browser.close();
 await gateways.stop();

@@ -3,7 +3,8 @@
  * `outvote sim --trace` writes them.
  */
 
-export type Word = 'PROPOSE' | 'PREPARE' | 'COMMIT' | 'SUSPECT' | 'EVIDENCE' | 'ENTERED' | 'OTHER';
+/** `ANSWER`: a replica tells a client what came of a block. `WROTE`: a client's request arrives. */
+export type Word = 'PROPOSE' | 'PREPARE' | 'COMMIT' | 'SUSPECT' | 'EVIDENCE' | 'ENTERED' | 'ANSWER' | 'WROTE' | 'OTHER';
 
 export type Heard = {
   atUs: number;
@@ -11,12 +12,10 @@ export type Heard = {
   from: number;
   to: number;
   word: Word;
-  /** Who signed it. */
-  by: number;
   view: number;
   /** The block's place; -1 for what is about none. */
   place: number;
-  /** Eight digits of the block's name. */
+  /** Eight digits of the block's name, or of the answer's. */
   id: string;
   /** Whether the block carries lines of people. */
   hasLines: boolean;
@@ -24,60 +23,45 @@ export type Heard = {
   line: string;
 };
 
-const LINE = /^\d+ (\d+) (\d+) (\d+) ([A-Z]+|note Entered|note Suspected)(?: (.*))?$/;
-const BLOCK = /^v(\d+) s(\d+) ([0-9a-f]{8}) (?:by (\d+)|batches \d+\/(\d+))/;
-const VIEW = /^v(\d+) by (\d+)$/;
-const SUSPECTED = /^\{ view: View\((\d+)\)/;
-const ENTERED = /^\{ view: View\((\d+)\), leader: ReplicaId\((\d+)\)/;
+const LINE = /^\d+ (\d{1,16}) (\d{1,3}|client) (\d{1,3}) ([A-Z]+|note Entered|note Suspected)\b(.*)$/;
+const WORDS: Readonly<Record<string, [Word, RegExp]>> = {
+  PROPOSE: ['PROPOSE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) batches \d+\/(?<batches>\d+)/],
+  PREPARE: ['PREPARE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
+  COMMIT: ['COMMIT', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
+  SUSPECT: ['SUSPECT', /^ v(?<view>\d+) by (?<by>\d+)/],
+  'note Suspected': ['SUSPECT', /View\((?<view>\d+)/],
+  'note Entered': ['ENTERED', /View\((?<view>\d+)/],
+  ANSWER: ['ANSWER', /^ s(?<place>\d+) (?<id>\w{8})/],
+  EVIDENCE: ['EVIDENCE', /(?<id>\w{8})/],
+};
 
-/** A line; `null` for what the Stage does not show, such as what clients send. */
+/** A line; `null` if it is none of a trace. */
 export function readLine(line: string): Heard | null {
-  const [, at, from, to, word, rest = ''] = LINE.exec(line) ?? [];
-  if (word === undefined) {
+  const [, at, from, to, name, rest = ''] = LINE.exec(line) ?? [];
+  if (name === undefined) {
     return null;
   }
-  const heard: Heard = {
+  const [word, pattern] = WORDS[name] ?? [];
+  const said = pattern?.exec(rest)?.groups;
+  const { view = 0, place = -1, id = '', batches = 0, by = from } = said ?? {};
+  const isClient = from === 'client';
+  return {
     atUs: Number(at),
-    from: Number(from),
+    from: isClient ? -1 : Number(from),
     to: Number(to),
-    word: 'OTHER',
-    by: Number(from),
-    view: 0,
-    place: -1,
-    id: '',
-    hasLines: false,
+    // Lines are written before signatures are checked: a vote in another's name may be forged.
+    word: isClient ? 'WROTE' : word !== undefined && said !== undefined && by === from ? word : 'OTHER',
+    view: Number(view),
+    place: Number(place),
+    id,
+    hasLines: Number(batches) > 0,
     line,
   };
-  if (word === 'PROPOSE' || word === 'PREPARE' || word === 'COMMIT') {
-    const [, view, place, id = '', by, batches] = BLOCK.exec(rest) ?? [];
-    return {
-      ...heard,
-      word,
-      view: Number(view),
-      place: Number(place),
-      id,
-      by: Number(by ?? from),
-      hasLines: Number(batches ?? 0) > 0,
-    };
-  }
-  if (word === 'SUSPECT') {
-    const [, view, by] = VIEW.exec(rest) ?? [];
-    return { ...heard, word, view: Number(view), by: Number(by) };
-  }
-  if (word === 'note Suspected') {
-    return { ...heard, word: 'SUSPECT', view: Number(SUSPECTED.exec(rest)?.[1]) };
-  }
-  if (word === 'note Entered') {
-    const [, view, leader] = ENTERED.exec(rest) ?? [];
-    return { ...heard, word: 'ENTERED', view: Number(view), by: Number(leader) };
-  }
-  return { ...heard, word: word === 'EVIDENCE' ? word : 'OTHER' };
 }
+
+export const inOrder = (heard: readonly Heard[]) => heard.toSorted((a, b) => a.atUs - b.atUs);
 
 /** A whole trace, in the order in which things were heard. */
 export function readTrace(text: string): Heard[] {
-  const heard = text.split('\n').flatMap((line) => readLine(line.trim()) ?? []);
-  return heard
-    .filter(({ atUs, by, view, place }) => [atUs, by, view, place].every(Number.isSafeInteger))
-    .sort((a, b) => a.atUs - b.atUs);
+  return inOrder(text.split('\n').flatMap((line) => readLine(line.trim()) ?? []));
 }

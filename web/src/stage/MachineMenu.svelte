@@ -5,14 +5,16 @@
 
   const chat = getChat();
 
-  /** What a replica of a demonstration should do. */
+  /** What a machine of a demonstration should do. */
   let { id, onchoose, onclose }: { id: number; onchoose: (behaviour: string) => void; onclose: () => void } = $props();
   let isMore = $state(false);
   let now = $derived(chat.cluster.status?.replicas.find((replica) => replica.id === id));
   let menu = $state<HTMLElement | null>(null);
 
   $effect(() => {
+    const opener = document.activeElement;
     menu?.querySelector<HTMLElement>('[role="menuitem"]')?.focus();
+    return () => opener instanceof HTMLElement && opener.focus();
   });
 
   function keyed(event: KeyboardEvent) {
@@ -29,10 +31,18 @@
       items.at(to % items.length)?.focus();
     }
   }
+
+  /** A machine's box opens and closes its menu by itself. */
+  function pressed({ target }: PointerEvent) {
+    if (target instanceof Element && target.closest('.machine-menu, .machine') === null) {
+      onclose();
+    }
+  }
 </script>
 
-<div class="pop menu" role="menu" aria-label="Replica {id} should" tabindex="-1" bind:this={menu} onkeydown={keyed}>
-  <div class="h" role="presentation">Replica {id} should</div>
+<svelte:window onpointerdown={pressed} />
+<div class="pop menu machine-menu" role="menu" aria-label="Machine {id} should" tabindex="-1" bind:this={menu} onkeydown={keyed}>
+  <div class="h" role="presentation">Machine {id} should</div>
   {#if now !== undefined && isLying(now)}
     <button role="menuitem" onclick={() => onchoose('honest')}>
       {againOf(now.behaviour)}<span>{aboutAgain(now.behaviour)}</span>
@@ -43,20 +53,5 @@
       {does}<span>{about}</span>
     </button>
   {/each}
-  {#if !isMore}<button role="menuitem" onclick={() => (isMore = true)}>More</button>{/if}
+  {#if !isMore}<button role="menuitem" onclick={() => ((isMore = true), menu?.focus())}>More</button>{/if}
 </div>
-
-<style>
-  .menu {
-    inset-inline: 16px;
-    width: auto;
-    bottom: 76px;
-  }
-  @media (max-width: 719px) {
-    .menu {
-      inset-inline: 8px;
-      bottom: 8px;
-      padding: var(--s2);
-    }
-  }
-</style>

@@ -1,0 +1,137 @@
+/** The stories of one block: the votes on it, and what the machines answered about it. */
+
+import { replacement } from './change-story.ts';
+import { quorumOf } from './film.ts';
+import { type Heard, inOrder } from './record.ts';
+import { type Cast, isCommit, isVote, machines, momentAt, quorumTimes } from './seats.ts';
+import type { Plot, Story } from './story.ts';
+
+/** A lie is shown to all within so long. */
+const EVIDENCE_US = 500_000;
+
+const isProposal = ({ word }: Heard) => word === 'PROPOSE';
+const lastUs = (heard: readonly Heard[]) => heard.at(-1)?.atUs ?? 0;
+
+function mostCommon(heard: readonly Heard[]): string | undefined {
+  const backers = (id: string) => new Set(heard.filter((one) => one.id === id).map(({ from }) => from)).size;
+  return [...new Set(heard.map(({ id }) => id))].sort((a, b) => backers(b) - backers(a))[0];
+}
+
+/** Votes that contradict an earlier one of their signer. A proposal is a vote of round one. */
+export function contradictions(votes: readonly Heard[]): Heard[] {
+  const said = new Map<string, string>();
+  return votes.filter((one) => {
+    const question = [one.from, one.view, one.place, isCommit(one)].join();
+    said.set(question, said.get(question) ?? one.id);
+    return said.get(question) !== one.id;
+  });
+}
+
+function agreed(votes: readonly Heard[], cast: Cast): Plot | null {
+  const commits = votes.filter(isCommit);
+  const times = quorumTimes(commits, cast);
+  const [firstUs, keptUs] = [times[0], times.at(-1)];
+  if (firstUs === undefined || keptUs === undefined) {
+    return null;
+  }
+  // Rounds overlap, so each moment shows its own round alone, and none comes after the next.
+  const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
+  const heardUs = Math.min(lastUs(roundOne), keptUs);
+  const proposed = momentAt(Math.min(lastUs(proposals), heardUs), proposals, cast, isProposal);
+  const heard = momentAt(heardUs, roundOne, cast, proposed);
+  const counting = momentAt(lastUs(commits.filter(({ atUs }) => atUs < firstUs)), votes, cast, heard);
+  return { kind: 'agree', proposed, heard, counting, kept: momentAt(keptUs, votes, cast, heard) };
+}
+
+function lied(votes: readonly Heard[], evidence: readonly Heard[], cast: Cast): Plot | null {
+  const isLiars = ({ from }: Heard) => cast.liars.includes(from);
+  const lies = votes.filter((one) => isCommit(one) && isLiars(one));
+  // At first each machine has one story: the false one, if it got both.
+  const storyFor = (id: number) => lies.find((one) => one.to === id && one.id !== cast.id) ?? lies.find(({ to }) => to === id);
+  const firsts = lies.filter((one) => storyFor(one.to) === one);
+  const enough = quorumTimes(
+    votes.filter((one) => isCommit(one) && !isLiars(one)),
+    cast,
+  );
+  if (enough.length === 0) {
+    return null;
+  }
+  const toldUs = contradictions(firsts)[0]?.atUs ?? lastUs(firsts);
+  const told = momentAt(toldUs, [...votes.filter((one) => !isCommit(one)), ...firsts], cast, isCommit);
+  const kept = momentAt(Math.max(...enough, lastUs(lies)), votes, cast, told);
+  const shown = momentAt(Math.max(...enough, lastUs(lies), lastUs(evidence)), votes, cast, kept);
+  return { kind: 'lies', told, kept, shown };
+}
+
+function split(votes: readonly Heard[], cast: Cast): Plot | null {
+  const [oneUs, otherUs] = [true, false].map(
+    (isKept) =>
+      quorumTimes(
+        votes.filter((one) => isCommit(one) && (one.id === cast.id) === isKept),
+        cast,
+      )[0],
+  );
+  if (oneUs === undefined || otherUs === undefined) {
+    return null;
+  }
+  const proposals = votes.filter(isProposal);
+  const proposed = momentAt(lastUs(proposals), proposals, cast, isProposal);
+  return { kind: 'split', proposed, kept: momentAt(Math.max(oneUs, otherUs), votes, cast, proposed) };
+}
+
+/** `null` while the record holds too little of it, and for a block in which nothing happened. */
+export function blockStory(heard: readonly Heard[], place: number, members: number): Story | null {
+  const all = heard.filter((one) => isVote(one) && one.place === place);
+  const view = contradictions(all)[0]?.view ?? Math.max(...all.map((one) => one.view));
+  const votes = all.filter((one) => one.view === view);
+  const lies = contradictions(votes);
+  const liars = machines(members).filter((id) => lies.some(({ from }) => from === id));
+  const leader = view % members;
+  // One that sees a leader's lie before it has voted never votes.
+  const isTwice = lies.some(isProposal);
+  const isThere = (id: number) => votes.some(({ from, to }) => from === id || (isTwice && to === id));
+  const honest = machines(members).filter((id) => isThere(id) && !liars.includes(id));
+  const backed = votes.filter(({ from }) => honest.includes(from));
+  const [first] = votes;
+  if (first === undefined || (liars.length === 0 && !votes.some(({ hasLines }) => hasLines))) {
+    return null;
+  }
+  const id = mostCommon(backed.filter(isCommit)) ?? mostCommon(backed) ?? first.id;
+  const silent = machines(members).filter((id) => !isThere(id));
+  const cast = { members, leader, liars, silent, honest, id, startUs: first.atUs };
+  const story = (plot: Plot | null, more: readonly Heard[] = []) =>
+    plot && { ...plot, machine: liars[0] ?? leader, place, id, atUs: first.atUs, record: inOrder([...votes, ...more]) };
+  const apart = split(votes, cast);
+  if (apart !== null || liars.length === 0) {
+    return story(apart ?? agreed(votes, cast));
+  }
+  if (!isTwice) {
+    const evidence = heard.filter(
+      ({ word, atUs }) => word === 'EVIDENCE' && atUs > first.atUs && atUs < first.atUs + EVIDENCE_US,
+    );
+    return story(lied(votes, evidence, cast), evidence);
+  }
+  const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
+  const proposed = momentAt(lastUs(proposals), proposals, cast, isProposal);
+  const change = replacement(heard, view, cast, proposed, () => true);
+  if (change === null) {
+    return null;
+  }
+  const { replaced, kept, record } = change;
+  const heardUs = Math.max(lastUs(proposals), Math.min(lastUs(roundOne), first.atUs + replaced.ms * 1_000));
+  return story({ kind: 'leader', proposed, heard: momentAt(heardUs, roundOne, cast, proposed), replaced, kept }, record);
+}
+
+/** A machine answered something that enough others contradict; `null` if none did. */
+export function answerStory(heard: readonly Heard[], place: number, members: number): Story | null {
+  const record = heard.filter((one) => one.word === 'ANSWER' && one.place === place);
+  const id = mostCommon(record);
+  const liar = record.find((one) => one.id !== id);
+  const isAlike = (from: number) => from !== liar?.from && record.some((one) => one.from === from && one.id === id);
+  if (liar === undefined || machines(members).filter(isAlike).length <= members - quorumOf(members)) {
+    return null;
+  }
+  const seats = machines(members).map((from) => (isAlike(from) ? 'a' : ''));
+  const answered = { ms: 0, leader: -1, liars: [liar.from], silent: [], seats };
+  return { kind: 'made', answered, machine: liar.from, place, atUs: liar.atUs, record };
+}

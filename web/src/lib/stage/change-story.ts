@@ -1,0 +1,67 @@
+/** The story of a change of leaders. */
+
+import { type Heard, inOrder } from './record.ts';
+import { type Cast, isCommit, machines, type Moment, momentAt, quorumTimes } from './seats.ts';
+import type { Story } from './story.ts';
+
+/** The machines miss a leader after so long. */
+const SILENCE_US = 500_000;
+/** A leader that was heard so soon before and after the others gave up on it was only late. */
+const AWAKE_US = 300_000;
+
+type Replacement = { replaced: Moment; kept: Moment | undefined; place: number; record: Heard[] };
+
+/**
+ * How the leader of this view was replaced, and how the next one had the first block kept that
+ * `isWanted` picks; `null` if the view has not ended.
+ */
+export function replacement(
+  heard: readonly Heard[],
+  view: number,
+  cast: Cast,
+  before: Moment,
+  isWanted: (proposal: Heard) => boolean,
+): Replacement | null {
+  const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view);
+  const entered = heard.filter((one) => one.word === 'ENTERED' && one.view === view + 1);
+  const endUs = quorumTimes(wishes, cast).at(-1);
+  if (endUs === undefined || entered.length === 0) {
+    return null;
+  }
+  const next = { ...cast, leader: (view + 1) % cast.members };
+  const absent = [...cast.silent, ...cast.liars];
+  const replaced = momentAt(endUs, wishes, next, before, absent);
+  const later = heard.filter((one) => one.view === view + 1 && one.atUs < endUs + SILENCE_US);
+  const proposal = later.find((one) => one.word === 'PROPOSE' && isWanted(one));
+  const commits = later.filter((one) => isCommit(one) && one.id === proposal?.id);
+  const keptUs = quorumTimes(commits, cast).at(-1);
+  if (proposal === undefined || keptUs === undefined) {
+    return { replaced, kept: undefined, place: -1, record: [...wishes, ...entered] };
+  }
+  const kept = momentAt(keptUs, commits, { ...next, id: proposal.id }, replaced, absent);
+  return { replaced, kept, place: proposal.place, record: [...wishes, ...entered, proposal, ...commits] };
+}
+
+/** The end of this view, for a leader that has not lied; `null` if the record holds too little. */
+export function changeStory(heard: readonly Heard[], view: number, members: number): Story | null {
+  const leader = view % members;
+  const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view && one.from !== leader);
+  const missedUs = wishes[0]?.atUs ?? 0;
+  const isLeaders = ({ from, to }: Heard) => from === leader && to !== leader;
+  const last = heard.findLast((one) => isLeaders(one) && one.atUs < missedUs);
+  const again = heard.find((one) => isLeaders(one) && one.atUs >= missedUs && one.atUs < missedUs + AWAKE_US);
+  const isLate = last !== undefined && again !== undefined && last.atUs > missedUs - AWAKE_US;
+  const start = last ?? heard.find(({ word, atUs }) => word === 'WROTE' && atUs < missedUs);
+  const startUs = start?.atUs ?? missedUs - SILENCE_US;
+  const honest = machines(members).filter((id) => wishes.some(({ from }) => from === id));
+  const silent = machines(members).filter((id) => !honest.includes(id) && !(isLate && id === leader));
+  const cast = { members, leader: isLate ? leader : -1, liars: [], silent, honest, id: '', startUs };
+  const missed = momentAt(startUs, [], cast, () => false);
+  const change = replacement(heard, view, cast, missed, ({ hasLines }) => hasLines);
+  if (change === null) {
+    return null;
+  }
+  const { replaced, kept, place } = change;
+  const record = inOrder([...new Set([start ?? [], again ?? [], change.record].flat())]);
+  return { kind: 'dies', missed, replaced, kept, machine: leader, place, atUs: startUs, record };
+}

@@ -1,0 +1,60 @@
+/**
+ * What the doors take from the project's own files, so that no figure and no code is typed twice.
+ * `vite.config.ts` calls this while the page is built, and the page holds the result alone.
+ */
+
+/** A system's figure as the manual writes it, and its bar: 100 for the largest. */
+export type Bar = { name: string; isOurs: boolean; figure: string; percent: number };
+
+export type Documents = {
+  /** Where the manual's pages are. */
+  manual: string;
+  /** A whole program, and the part of it that is shown. */
+  program: string;
+  excerpt: string;
+  writes: Bar[];
+  latency: Bar[];
+};
+
+/** The page's name for a system, how its row begins, and its members. */
+const SYSTEMS = [
+  ['Outvote, four: one may lie', 'Outvote, byzantine, each', '4'],
+  ['Outvote, three that trust each other', 'Outvote, federated, each', '3'],
+  ['etcd, three that trust each other', 'etcd', '3'],
+] as const;
+
+function found<T>(value: T | undefined, what: string): T {
+  if (value === undefined) {
+    throw new Error(`the Stage shows ${what}, which is not there: bring it back, or change web/src/lib/stage/documents.ts`);
+  }
+  return value;
+}
+
+function barsOf(performance: string, heading: string): Bar[] {
+  const rows = performance.split('\n').map((row) => row.split('|').map((cell) => cell.trim()));
+  const at = rows.findIndex((row) => row[1] === 'system' && row.includes(heading));
+  const column = found(rows[at], `the column "${heading}" of docs/performance.md`).indexOf(heading);
+  const bars = SYSTEMS.map(([name, system, members]) => {
+    const row = rows.slice(at).find((cells) => cells[1]?.startsWith(system) === true && cells[2] === members);
+    const what = `"${heading}" of "${system}" with ${members} members in docs/performance.md`;
+    // Of "p50 / p99" the first. Bars in different units could not be compared.
+    const figure = found(/^[\d,.]+( ms)?(?= \/|$)/.exec(row?.[column] ?? '')?.[0], what);
+    return { name, isOurs: system !== 'etcd', figure, percent: parseFloat(figure.replaceAll(',', '')) };
+  });
+  const largest = Math.max(...bars.map(({ percent }) => percent));
+  return bars.map((bar) => ({ ...bar, percent: Math.round((100 * bar.percent) / largest) }));
+}
+
+/** `read` gives a file of the repository. */
+export function readDocuments(read: (path: string) => string): Documents {
+  const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/performance.md')];
+  const repository = found(/^repository = "(.+)"/m.exec(read('Cargo.toml'))?.[1], 'the repository of Cargo.toml');
+  const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
+  return {
+    manual: `${repository}/blob/main/docs`,
+    program: program.replace(/^#\[rustfmt.*\n/m, ''),
+    excerpt: found(/^impl Application[^]*?^\}/m.exec(program)?.[0], 'the application of notes.rs'),
+    writes: barsOf(performance, 'writes a second'),
+    latency: barsOf(performance, 'p50 / p99 one in flight'),
+  };
+}

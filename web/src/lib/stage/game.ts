@@ -1,0 +1,105 @@
+/**
+ * The game in which the visitor lies, as machine 0. It shows both rounds as one, and is counted:
+ * an honest machine votes once, for what it heard, and a liar's vote differs for each.
+ */
+
+import { DINNER, type Picture, quorumOf } from './film.ts';
+
+export type Answer = 'a' | 'b';
+
+export type Game = {
+  /** What the liars tell each honest machine. */
+  told: Readonly<Record<number, Answer>>;
+  /** With two liars: whether the honest machines have compared. */
+  hasMet: boolean;
+  /** The ways that were tried with one liar. */
+  tried: readonly string[];
+};
+
+export type Outcome = Picture & {
+  what: string;
+  why: string;
+  isSplit: boolean;
+  /** For each answer, its voters. */
+  tally: readonly { answer: Answer; voters: readonly string[]; result: string }[];
+};
+
+const MACHINES = [0, 1, 2, 3];
+export const QUORUM = quorumOf(MACHINES.length);
+export const WAYS = 8;
+const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
+
+export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasMet: false, tried: [] };
+export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasMet: false, tried: [] };
+
+/** This machine is told the other answer. */
+export function turnCard(game: Game, to: number): Game {
+  const told = { ...game.told, [to]: game.told[to] === 'a' ? 'b' : 'a' } as const;
+  return { told, hasMet: false, tried: [...new Set([...game.tried, Object.values(told).join('')])] };
+}
+
+function wordsForTwo(isSplit: boolean, hasMet: boolean): [string, string] {
+  if (!isSplit) {
+    return ['Now machine 3 lies with you.', 'You two tell the same. Can you make machines 1 and 2 keep different answers?'];
+  }
+  return hasMet
+    ? [
+        'When the two compare, it is too late.',
+        'Each had three, and kept its answer without waiting. Two liars have split the chat.',
+      ]
+    : [
+        'You told each honest machine another answer.',
+        'Its own vote and yours make three. So it keeps that answer, and does not wait.',
+      ];
+}
+
+function wordsForOne(tries: number, kept: Answer, misled: number | undefined): [string, string] {
+  const [all, order] = [`They all keep “${DINNER[kept]}”.`, 'You chose the order, but split nobody.'];
+  if (tries === 0) {
+    return [
+      'You lead, and you lie. Each honest machine passes on what you told it.',
+      'Can you make two of them keep different answers?',
+    ];
+  }
+  if (tries === WAYS) {
+    return [
+      'All 8 ways tried: you cannot split them.',
+      'Two answers need six votes. You have two, and three honest machines have one each: five.',
+    ];
+  }
+  return misled === undefined
+    ? [all, order]
+    : [`“At ${kept === 'a' ? 9 : 7}” is one vote short. ${all}`, `Machine ${misled} learns it from the others. ${order}`];
+}
+
+export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
+  const [honest, liars] = [MACHINES.filter((id) => id in told), MACHINES.filter((id) => !(id in told))];
+  const tally = (['a', 'b'] as const).map((answer) => {
+    const backers = honest.filter((id) => told[id] === answer).map(String);
+    const voters = backers.length === 0 ? [] : [...backers, ...liars.map((id) => LIARS[id] ?? '')];
+    return { answer, voters, result: ['no votes', 'too few', 'one short'][voters.length] ?? 'kept' };
+  });
+  const kept = tally.filter(({ voters }) => voters.length >= QUORUM).map(({ answer }) => answer);
+  const [winner = 'a'] = kept;
+  const isSplit = kept.length > 1;
+  // Split machines do not wait for each other's vote.
+  const seat = (to: number, from: number) =>
+    liars.includes(from) ? told[to] : isSplit && !hasMet && from !== to ? '.' : told[from];
+  const seats = MACHINES.map((to) => (to in told ? MACHINES.map((from) => seat(to, from)).join('') : ''));
+  const verdictOf = (id: number) => {
+    const answer = told[id] ?? 'a';
+    const equal = [...(seats[id] ?? '')].filter((card) => card === answer).length;
+    return equal >= QUORUM ? `${equal} equal: keeps ${DINNER[answer]}` : `only ${equal}: learns ${DINNER[winner]}`;
+  };
+  const isAlone = liars.length === 1;
+  const misled = honest.find((id) => told[id] !== winner);
+  const [what, why] = isAlone ? wordsForOne(tried.length, winner, misled) : wordsForTwo(isSplit, hasMet);
+  const own = isAlone ? 'They pass on what you tell. Press a card to change it.' : 'Press a card: you both change what you tell.';
+  return {
+    ...{ leader: -1, liars, silent: [], seats, what, why, isSplit, tally },
+    rest: liars.flatMap((from) => honest.map((to) => ({ from, to, card: told[to] ?? 'a' }))),
+    roles: Object.fromEntries(liars.map((id) => [id, LIARS[id] ?? ''])),
+    notes: { 0: own, 3: 'Says what you say.' },
+    verdicts: Object.fromEntries(honest.map((id) => [id, verdictOf(id)])),
+  };
+}

@@ -1,0 +1,169 @@
+/** "Now": what is said of the machines at this moment, and what the visitor can do to them. */
+
+import { BEHAVIOURS, MORE_BEHAVIOURS } from '../behaviours.ts';
+import { capital, list, number, ordinal, plural } from '../words.ts';
+import { type Film, quorumOf } from './film.ts';
+import type { Story } from './story.ts';
+
+export type Machine = {
+  id: number;
+  /** One that was told to lie is `here` until it has lied. `proven`: it signed two stories. */
+  state: 'here' | 'away' | 'voteless' | 'lies' | 'proven';
+  leads: boolean;
+  /** What it was told to do; empty if it is honest. */
+  behaviour: string;
+  /** Lines of the open room that it lacks. */
+  behind: number;
+  /** The time of day at which it went away, if that is known. */
+  since: string;
+};
+
+export type Facts = {
+  machines: readonly Machine[];
+  /** The lines of the open room; `null` where the page has not all of them. */
+  lines: number | null;
+  /** Lies and changes of leaders, the latest first. */
+  news: readonly Story[];
+  /** The votes on the visitor's last line. */
+  own: Story | undefined;
+  /** A machine that came back, and the one that this visitor told what to do. */
+  back: number | null;
+  told: number | null;
+};
+
+export type Action = { label: string } & (
+  | { kind: 'replay'; story: Story }
+  | { kind: 'show'; film: Film }
+  | { kind: 'tell'; id: number; behaviour: string }
+  | { kind: 'write' | 'why-three' | 'start-over' }
+);
+export type Notice = { what: string; why: string; actions: Action[] };
+
+export const QUESTION = 'Does this still arrive?';
+const WRITE: Action = { kind: 'write', label: `Write “${QUESTION}”` };
+
+export const isLiar = ({ state }: Machine) => state === 'lies' || state === 'proven';
+const isGone = ({ state }: Machine) => state === 'away' || state === 'voteless';
+const isBroken = (machine: Machine) => machine.state !== 'here' || machine.behaviour !== '';
+const replay = (story: Story | undefined, label: string): Action[] =>
+  story === undefined ? [] : [{ kind: 'replay', story, label }];
+const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGone(one)).length < quorumOf(machines.length);
+
+/** The line above each frame. */
+export function inShort(machines: readonly Machine[]): string {
+  const [liar, gone] = [machines.find(isLiar), machines.find(isGone)];
+  if (isStuck(machines)) {
+    return 'New lines wait';
+  }
+  return liar ? `Machine ${liar.id} lies` : gone ? `Machine ${gone.id} is away` : `All ${number(machines.length)} agree`;
+}
+
+/** What stands in a machine's box. */
+export function aboutMachine({ state, behind, since }: Machine, { lines, machines }: Facts): string {
+  const keeps =
+    lines === null
+      ? behind === 0
+        ? 'keeps every line'
+        : `lacks ${plural(behind, 'line')}`
+      : `keeps ${plural(lines - behind, 'line')}`;
+  return {
+    here: isStuck(machines) ? `${keeps}, waits` : keeps,
+    away: since === '' ? 'no word from it' : `since ${since}`,
+    voteless: 'votes no more',
+    lies: 'outvoted',
+    proven: 'outvoted, never leads',
+  }[state];
+}
+
+function ofTrouble({ machines, news }: Facts): Notice | null {
+  const quorum = quorumOf(machines.length);
+  const [liar, gone, leader] = [machines.find(isLiar), machines.filter(isGone), machines.find(({ leads }) => leads)];
+  const told = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
+  if (isStuck(machines)) {
+    return {
+      what: `${capital(gone.length)} are away. New lines wait for a ${ordinal(quorum)}.`,
+      why: 'Nothing is lost. What you write is agreed on once enough are back.',
+      actions: [{ kind: 'why-three', label: `Why ${number(quorum)}?` }],
+    };
+  }
+  if (liar) {
+    const isProven = liar.state === 'proven';
+    const story = news.find(({ kind, machine }) => machine === liar.id && kind !== 'dies' && (kind === 'made') !== isProven);
+    const what = `Machine ${liar.id} ${isProven ? 'told two stories' : 'made up an answer'}, and was outvoted.`;
+    return { what, why: 'Your chat has none of it.', actions: replay(story, 'See it in slow motion') };
+  }
+  if (told) {
+    const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === told.behaviour) ?? {};
+    const what = `Machine ${told.id} will ${does === undefined || told.behaviour === 'equivocate' ? 'lie' : does} from now on.`;
+    return { what, why: shows ?? 'Write a line, and see that it arrives all the same.', actions: [WRITE] };
+  }
+  if (gone.length === 0) {
+    return null;
+  }
+  if (leader && isGone(leader)) {
+    return { what: `Machine ${leader.id} leads, and is silent.`, why: 'The others are about to miss it.', actions: [] };
+  }
+  const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && gone.some(({ id }) => id === machine));
+  const away = gone.length === 1 ? `Machine ${gone[0]?.id} is away.` : `Machines ${list(gone.map(({ id }) => id))} are away.`;
+  return {
+    what: change && leader ? `Machine ${leader.id} leads now.` : away,
+    why: `Write something: ${number(quorum)} are enough.`,
+    actions: [...replay(change, 'See again how it took over'), WRITE],
+  };
+}
+
+/** What matters most at this moment. */
+export function noticeOf(facts: Facts): Notice {
+  const { machines, lines, news, own, back } = facts;
+  const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
+  const trouble = ofTrouble(facts);
+  if (trouble !== null) {
+    return trouble;
+  }
+  const isLevel = machines.every(({ behind }) => behind === 0);
+  if (back !== null) {
+    const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && machine === back);
+    return {
+      what: `Machine ${back} is back, and ${isLevel ? 'has learned' : 'learns'} what it missed.`,
+      why: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} goes on leading.`,
+      actions: replay(change, 'See again how it took over'),
+    };
+  }
+  const same = lines === null ? 'lines' : lines === 1 ? 'line' : `${lines} lines`;
+  const what = lines === 0 || !isLevel ? `All ${all} are here.` : `All ${all} keep the same ${same}.`;
+  return own === undefined
+    ? { what, why: `Write something, and see ${all} machines agree on it.`, actions: [WRITE] }
+    : { what, why: `Your last line took ${three} equal votes.`, actions: replay(own, 'See it in slow motion') };
+}
+
+/** The footer: only what is still possible. */
+export function footerOf({ machines, told }: Facts): { text: string; actions: Action[] } {
+  const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
+  const [all, quorum] = [number(machines.length), quorumOf(machines.length)];
+  const most = machines.length - quorum;
+  const tell = (label: string, machine: Machine | undefined, behaviour: string): Action[] =>
+    machine === undefined ? [] : [{ kind: 'tell', label, id: machine.id, behaviour }];
+  const mendable = broken.find(({ state, behaviour }) => behaviour !== '' && state !== 'proven' && state !== 'voteless');
+  const mend = tell(
+    mendable?.behaviour === 'mute' ? `Start machine ${mendable.id} again` : 'Let it be honest',
+    mendable,
+    'honest',
+  );
+  if (well.length > quorum) {
+    const [leader, other] = [well.find(({ leads }) => leads), well.findLast(({ leads }) => !leads)];
+    const actions = [...tell('Stop the leader', leader, 'mute'), ...tell('Let one lie', other, 'equivocate'), ...mend];
+    return { text: 'Break it yourself:', actions };
+  }
+  if (isStuck(machines)) {
+    return { text: `It takes ${number(quorum)}.`, actions: mend };
+  }
+  if (broken.some(({ state }) => state === 'proven' || state === 'voteless')) {
+    const text = `${capital(most)} ${most === 1 ? 'liar is' : 'liars are'} the most that ${all} can bear.`;
+    return { text, actions: [{ kind: 'start-over', label: 'Start over' }] };
+  }
+  if (mendable !== undefined && mendable.behaviour !== 'mute') {
+    const { id } = mendable;
+    return { text: told === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: mend };
+  }
+  return { text: `${capital(most)} ${most === 1 ? 'is' : 'are'} the most that ${all} can do without.`, actions: mend };
+}

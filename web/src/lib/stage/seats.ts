@@ -1,0 +1,82 @@
+/** From recorded votes to pictures: what each honest machine had received at a moment. */
+
+import { type Card, type Picture, quorumOf, type Vote } from './film.ts';
+import type { Heard } from './record.ts';
+
+/** A picture, and when it was so. */
+export type Moment = Picture & { ms: number };
+
+/** Who takes part in a story, and as what. */
+export type Cast = {
+  members: number;
+  leader: number;
+  liars: readonly number[];
+  silent: readonly number[];
+  honest: readonly number[];
+  /** The id of the block that most honest machines backed. */
+  id: string;
+  startUs: number;
+};
+
+export const isCommit = ({ word }: Heard) => word === 'COMMIT';
+export const isVote = (one: Heard) => one.word === 'PROPOSE' || one.word === 'PREPARE' || isCommit(one);
+export const machines = (members: number) => Array.from({ length: members }, (_, id) => id);
+
+/** A machine has its own vote from when the first of the others has it. */
+const has = (id: number) => (one: Heard) => one.to === id || one.from === id;
+
+export function cardOf(one: Heard, { id }: Cast): Card {
+  const [first, second] = one.id === id ? (['a', 'A'] as const) : (['b', 'B'] as const);
+  return one.word === 'SUSPECT' ? 'k' : isCommit(one) ? second : first;
+}
+
+/** The times at which honest machines had these votes from enough machines, the earliest first. */
+export function quorumTimes(votes: readonly Heard[], { honest, members }: Cast): number[] {
+  const times = honest.flatMap((id) => {
+    const voters = new Set<number>();
+    return votes.find((one) => has(id)(one) && voters.add(one.from).size >= quorumOf(members))?.atUs ?? [];
+  });
+  return times.sort((a, b) => a - b);
+}
+
+function seatOf(votes: readonly Heard[], cast: Cast): Card | undefined {
+  const cards = new Set(votes.map((one) => cardOf(one, cast)));
+  const [one, other] = cards.has('A') || cards.has('B') ? (['A', 'B'] as const) : (['a', 'b'] as const);
+  return cards.has(one) && cards.has(other) ? 'D' : (['k', one, other] as const).find((card) => cards.has(card));
+}
+
+/**
+ * What had come of these votes by then. After an earlier moment the votes fly that have changed a
+ * seat since. In a first one those rest on their wires that `rests` picks.
+ */
+export function momentAt(
+  atUs: number,
+  votes: readonly Heard[],
+  cast: Cast,
+  since: Moment | ((vote: Heard) => boolean),
+  absent = cast.silent,
+): Moment {
+  const { members, leader, liars, silent, honest, startUs } = cast;
+  const come = votes.filter((one) => one.atUs <= atUs);
+  const seatsOf = (to: number) => {
+    const had = come.filter(has(to));
+    const seat = (from: number) =>
+      seatOf(
+        had.filter((one) => one.from === from),
+        cast,
+      );
+    return machines(members).map((from) => seat(from) ?? (absent.includes(from) ? '-' : '.'));
+  };
+  const seats = machines(members).map((to) => (honest.includes(to) ? seatsOf(to).join('') : ''));
+  const sent = come.filter(({ from, to }) => from !== to && honest.includes(to));
+  // One card for each wire: the latest.
+  const onWires = (these: Heard[]): Vote[] =>
+    these
+      .filter((one) => these.findLast(({ from, to }) => from === one.from && to === one.to) === one)
+      .map((one) => ({ from: one.from, to: one.to, card: cardOf(one, cast) }));
+  const moving =
+    typeof since === 'function'
+      ? { rest: onWires(sent.filter(since)) }
+      : { fly: onWires(sent.filter(({ from, to }) => since.seats[to]?.[from] !== seats[to]?.[from])) };
+  return { ms: Math.max(0, atUs - startUs) / 1_000, leader, liars, silent, seats, ...moving };
+}

@@ -1,0 +1,11 @@
+<script lang="ts">
+  /** A vote: outlined in round one, filled and ticked in round two. `from` is the voter. */
+  type Props = { card: string; word: string; from?: number; kind?: string };
+  let { card, word, from, kind = '' }: Props = $props();
+</script>
+
+<span class="ballot {kind}" data-card={card}>
+  {#if from !== undefined}<small>{from}</small>{/if}{word}{#if card === 'A' || card === 'B'}
+    <svg viewBox="0 0 10 10" aria-hidden="true"><path d="m1.5 5.5 2.5 2.5 4.5-6" /></svg>
+  {/if}
+</span>

@@ -1,0 +1,51 @@
+<script lang="ts">
+  import { DINNER } from '../lib/stage/film.ts';
+  import { type Game, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
+  import Arena from './Arena.svelte';
+  import Ballot from './Ballot.svelte';
+  import Frame from './Frame.svelte';
+  import Words from './Words.svelte';
+
+  let { title, game = $bindable(), onnext }: { title: string; game: Game; onnext: () => void } = $props();
+
+  /** After so many tries the second liar is urged. */
+  const ENOUGH_TRIES = 3;
+  let outcome = $derived(outcomeOf(game));
+  let tries = $derived(game.tried.length);
+  let isAlone = $derived(outcome.liars.length === 1);
+  let [label, isMain, press] = $derived<[string, boolean, () => void]>(
+    isAlone
+      ? ['Take a second liar', tries >= ENOUGH_TRIES, () => (game = TWO_LIARS)]
+      : outcome.isSplit && !game.hasMet
+        ? ['Let them compare', true, () => (game = { ...game, hasMet: true })]
+        : ['Next scene', outcome.isSplit, onnext],
+  );
+</script>
+
+<Frame {title} how="a game, not your chat">
+  <Arena picture={outcome} answers={DINNER} onturn={(to) => (game = turnCard(game, to))} isCompared={game.hasMet} />
+  <ul class="tally" aria-label="Votes for each answer">
+    {#each outcome.tally as { answer, voters, result } (answer)}
+      <li>
+        <Ballot card={answer} word={DINNER[answer]} />
+        {#each { length: Math.max(QUORUM, voters.length) }, at (at)}
+          {@const voter = voters[at] ?? ''}
+          <i class={{ lie: /\D/.test(voter), none: voter === '' }}>{voter}</i>
+        {/each}
+        <b class={{ ok: voters.length >= QUORUM }}>{result}</b>
+      </li>
+    {/each}
+  </ul>
+  <div class="narrator"><div class="current"><Words what={outcome.what} why={outcome.why} /></div></div>
+  <div class="controls">
+    <span class="tries">
+      {#if isAlone}
+        {#each { length: WAYS }, way (way)}<i class={{ on: way < tries }}></i>{/each}
+        <span>{tries} of {WAYS} <span class="desk">ways tried</span></span>
+      {:else if game.hasMet}
+        Four machines bear one liar. Seven bear two.
+      {/if}
+    </span>
+    <button class={['btn', { main: isMain }]} onclick={press}>{label}</button>
+  </div>
+</Frame>

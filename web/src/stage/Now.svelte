@@ -1,0 +1,53 @@
+<script lang="ts">
+  import Icon from '../components/Icon.svelte';
+  import { aboutMachine, type Action, type Facts, isLiar, type Notice } from '../lib/stage/present.ts';
+  import { capital } from '../lib/words.ts';
+  import Heading from './Heading.svelte';
+  import Scenes from './Scenes.svelte';
+  import Words from './Words.svelte';
+
+  /** The machines at this moment: on paper, without a frame. */
+  type Props = {
+    facts: Facts;
+    notices: readonly Notice[];
+    /** The machine whose menu is open. */
+    menu: number | null;
+    onact: (action: Action) => void;
+    onscene: (scene: number) => void;
+  };
+  let { facts, notices, menu = $bindable(), onact, onscene }: Props = $props();
+</script>
+
+<p class="now-line bare">
+  <b class="live">Now</b><span class="dim">{capital(facts.machines.length)} machines keep this chat, all on one computer.</span>
+</p>
+<div class="present">
+  {#each facts.machines as machine (machine.id)}
+    {@const { id, state, leads } = machine}
+    <button
+      class={['machine', { lies: isLiar(machine), away: state === 'away' || state === 'voteless' }]}
+      aria-haspopup="menu"
+      aria-expanded={menu === id}
+      onclick={() => (menu = menu === id ? null : id)}
+    >
+      <Heading {id} role={isLiar(machine) ? 'lies' : state === 'away' ? 'away' : leads ? 'leads' : ''} isLiar={isLiar(machine)} />
+      <span class="remark">{aboutMachine(machine, facts)}</span>
+      <Icon name="more" small />
+    </button>
+  {/each}
+</div>
+{#each notices as notice, at (at)}<div class="notice">
+    <Words what={notice.what} why={notice.why} />
+    {#each notice.actions as action (action.label)}
+      <button class="btn small" onclick={() => onact(action)}>
+        {#if action.kind !== 'write'}<Icon name="play" small />{/if}{action.label}
+      </button>
+    {/each}
+  </div>{/each}
+<div>
+  <div class="question">
+    <h3>How can four machines outvote a liar?</h3>
+    <button class="btn small main" onclick={() => onscene(0)}>Begin</button>
+  </div>
+  <Scenes onopen={onscene} />
+</div>

@@ -1,0 +1,116 @@
+<script lang="ts">
+  import Dialog from '../components/Dialog.svelte';
+  import Icon from '../components/Icon.svelte';
+  import { DINNER, duration, readingMs, type Step, whoWasTold, wordOn } from '../lib/stage/film.ts';
+  import type { Player, Screening } from '../lib/stage/player.ts';
+  import { list } from '../lib/words.ts';
+  import { getChat } from '../state/context.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Arena from './Arena.svelte';
+  import Ballot from './Ballot.svelte';
+  import Frame from './Frame.svelte';
+  import Words from './Words.svelte';
+
+  /** One step of a film, with the buttons that lead through it. */
+  let { screening, player, onward }: { screening: Screening; player: Player; onward: string } = $props();
+
+  const chat = getChat();
+  let { film, at, isPlaying, isFlying } = $derived(screening);
+  let { answers, steps } = $derived(film);
+  let step = $derived(steps[at] as Step);
+  let isLast = $derived(at === steps.length - 1);
+  /** The step whose two signatures are open. */
+  let signed = $state.raw<Step | null>(null);
+
+  /** The old leader, the new one, and on until the first comes again that may lead. */
+  function orderOf({ leader, liars, seats: { length } }: Step): number[] {
+    return Array.from({ length: length + 1 + liars.length }, (_, turn) => (leader + length - 1 + turn) % length);
+  }
+
+  /** Of a lie in this chat the page has the real evidence, which can be saved. */
+  function showSignatures() {
+    player.goTo(at);
+    const evidence = chat.cluster.evidence.find(({ check }) => check?.kind === 'proven' && check.accused === step.liars[0]);
+    if (film.here !== undefined && evidence !== undefined) {
+      view.dialog = { kind: 'evidence', id: evidence.said.id };
+    } else {
+      signed = step;
+    }
+  }
+
+  function showProof() {
+    const { room = '', index = 0 } = film.here?.line ?? {};
+    view.dialog = { kind: 'proof', room, index };
+  }
+</script>
+
+<Frame title={film.title} how={film.how}>
+  <div class="subject">
+    {#if answers === DINNER}
+      <span class="grow">Which was first?</span>
+      <Ballot card="a" word={answers.a} />Mira <Ballot card="b" word={answers.b} />Sam
+    {:else}
+      {#if steps.some(({ seats }) => /a/i.test(seats.join()))}<Ballot card="a" word={answers.a} />{/if}
+      <bdi class="cut">{film.subject}</bdi>
+    {/if}
+  </div>
+  <Arena picture={step} {answers} before={isFlying ? (steps[at - 1]?.seats ?? []) : undefined} />
+  <!-- The words of all steps lie on top of each other, so that "Next" keeps its place. -->
+  <div class="narrator">
+    {#each steps as one (one)}
+      <div class={{ current: one === step }}>
+        <Words what={one.what} why={one.why} />
+        {#if one.more === 'order'}
+          {@const order = orderOf(one)}
+          <div class="order" role="img" aria-label="Order of leaders: {order.filter((id) => !one.liars.includes(id)).join(', ')}">
+            {#each order as id, turn (turn)}
+              {turn > 0 ? '→' : ''}<i class={{ on: turn === 1, off: turn === 0 || one.liars.includes(id) }}>{id}</i>
+            {/each}
+          </div>
+        {:else if one.more === 'signatures'}
+          <button class="link t13" onclick={showSignatures}>See both signatures</button>
+        {:else if one.more === 'proof'}
+          <button class="link t13" onclick={showProof}>See the proof</button>
+        {/if}
+      </div>
+    {/each}
+  </div>
+  <div class="reading" aria-hidden="true">
+    {#if isPlaying}{#key step}<i style:animation-duration="{readingMs(step)}ms"></i>{/key}{/if}
+  </div>
+  <div class="controls">
+    {#if steps.length > 1}
+      <button class="icon" aria-label="Step back" disabled={at === 0} onclick={() => player.stepBy(-1)}>
+        <Icon name="back" />
+      </button>
+      <button class="icon play" aria-label={isPlaying ? 'Pause' : 'Play'} onclick={() => player.toggle()}>
+        <Icon name={isPlaying ? 'pause' : 'play'} />{at === 0 && !isPlaying ? 'Play' : ''}
+      </button>
+      <div class="steps">
+        {#each steps as one, number (one)}
+          <button class={{ on: number <= at }} aria-label="Step {number + 1}: {one.what}" onclick={() => player.goTo(number)}
+          ></button>
+        {/each}
+        {#if step.ms !== undefined}<span class={{ desk: isLast }}>{duration(step.ms)}</span>{/if}
+      </div>
+    {/if}
+    <button class="btn main" onclick={() => player.next()}>{isLast ? onward : 'Next'}</button>
+  </div>
+</Frame>
+{#if signed !== null}
+  {@const [liar] = signed.liars}
+  <Dialog title="Machine {liar} signed both" onclose={() => (signed = null)}>
+    <ul class="signatures">
+      {#each ['aAD', 'bBD'] as cards (cards)}
+        <li>
+          <Ballot card={cards.charAt(0)} word={wordOn(cards.charAt(0), answers)} />
+          <b>To {list(whoWasTold(signed, cards))}</b>
+          <span><Icon name="pen" small />by machine {liar}</span>
+        </li>
+      {/each}
+    </ul>
+    <p>
+      Only machine {liar} can write its signature. It signed two answers to one question. So the two together prove the lie, to anybody.
+    </p>
+  </Dialog>
+{/if}

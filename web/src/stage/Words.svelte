@@ -1,0 +1,8 @@
+<script lang="ts">
+  /** What happened, and why that is so. */
+  let { what, why }: { what: string; why: string } = $props();
+  const unbroken = (text: string) => text.replace(/\b(at|machines?) (\d)/gi, '$1\u00a0$2');
+</script>
+
+<b>{unbroken(what)}</b>
+<p>{unbroken(why)}</p>

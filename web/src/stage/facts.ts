@@ -1,0 +1,45 @@
+/** What the page knows of the machines at this moment, as "Now" needs it. */
+
+import type { Facts, Machine } from '../lib/stage/present.ts';
+import type { ReplicaStatus } from '../lib/status.ts';
+import { clock } from '../lib/times.ts';
+import { isLying } from '../lib/trust.ts';
+import type { Chat } from '../state/chat.svelte.ts';
+import { placeOf } from './lines.ts';
+import { recorder } from './recorder.svelte.ts';
+
+/** A machine lies once it has lied, whatever it was told. */
+function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
+  const { id } = replica;
+  const side = cluster.side(replica);
+  const hasMadeUp = recorder.news.some(({ kind, machine }) => kind === 'made' && machine === id) || cluster.caught[id]?.length;
+  if (cluster.evidence.some(({ check }) => check?.kind === 'proven' && check.accused === id)) {
+    return 'proven';
+  }
+  return side === 'away' || side === 'voteless' ? side : replica.behaviour === 'corrupt-answers' && hasMadeUp ? 'lies' : 'here';
+}
+
+export function factsOf(chat: Chat): Omit<Facts, 'back' | 'told'> {
+  const { cluster, rooms } = chat;
+  const room = rooms.current;
+  const messages = room?.items.filter((item) => item.kind === 'message' && !item.isDeleted) ?? [];
+  const place = (index: number) => placeOf(chat, { room: room?.name ?? '', index }) ?? 0;
+  const machines = (cluster.status?.replicas ?? []).map((replica): Machine => {
+    const sinceMs = cluster.awaySince(replica.id);
+    return {
+      id: replica.id,
+      state: stateOf(chat, replica),
+      leads: replica.leader,
+      behaviour: isLying(replica) ? replica.behaviour : '',
+      behind: cluster.lag(replica) === 0 ? 0 : messages.filter(({ index }) => place(index) > replica.committed).length,
+      since: sinceMs === null ? '' : clock(sinceMs * 1_000),
+    };
+  });
+  const last = messages.findLast(({ key }) => key === chat.me);
+  return {
+    machines: machines.sort((a, b) => a.id - b.id),
+    lines: room === null || room.hasEarlier ? null : messages.length,
+    news: recorder.news,
+    own: last && recorder.plain.find((story) => story.place === place(last.index)),
+  };
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { findStories } from '../../src/lib/stage/chronicle.ts';
+import { aboutMachine, type Facts, footerOf, inShort, type Machine, noticeOf } from '../../src/lib/stage/present.ts';
+import { readTrace } from '../../src/lib/stage/record.ts';
+import { trace } from '../support/traces.ts';
+
+const DIED = findStories(readTrace(trace('leader-dies')), 4);
+const MUTE: Partial<Machine> = { state: 'away', behaviour: 'mute' };
+
+/** Machine 1 leads, and all is well but for these changes. */
+function facts(changes: Record<number, Partial<Machine>>, more: Partial<Facts> = {}, length = 4): Facts {
+  const well = { state: 'here', behaviour: '', behind: 0, since: '' } as const;
+  const machines = Array.from({ length }, (_, id) => ({ ...well, id, leads: id === 1, ...changes[id] }));
+  return { machines, lines: 12, news: [], own: undefined, back: null, told: null, ...more };
+}
+
+/** The line above frames, the news, and the buttons of the footer. */
+const shown = (now: Facts) => [inShort(now.machines), noticeOf(now).what, ...footerOf(now).actions.map(({ label }) => label)];
+
+test('the footer offers only what is still possible', () => {
+  assert.deepEqual(shown(facts({})), ['All four agree', 'All four keep the same 12 lines.', 'Stop the leader', 'Let one lie']);
+  assert.deepEqual(shown(facts({ 0: MUTE }, { news: DIED })), [
+    'Machine 0 is away',
+    'Machine 1 leads now.',
+    'Start machine 0 again',
+  ]);
+  assert.deepEqual(shown(facts({ 2: { state: 'proven', behaviour: 'equivocate' } })), [
+    'Machine 2 lies',
+    'Machine 2 told two stories, and was outvoted.',
+    'Start over',
+  ]);
+  // A process that was killed is started again by the demonstration.
+  assert.deepEqual(shown(facts({ 0: { state: 'away' }, 3: MUTE })), [
+    'New lines wait',
+    'Two are away. New lines wait for a third.',
+    'Start machine 3 again',
+  ]);
+  assert.deepEqual(shown(facts({ 0: MUTE }, {}, 7)).slice(2), ['Stop the leader', 'Let one lie', 'Start machine 0 again']);
+});
+
+test('a machine that was told to lie looks honest until it has lied', () => {
+  const told = facts({ 2: { behaviour: 'equivocate' } });
+  assert.deepEqual(shown(told), ['All four agree', 'Machine 2 will lie from now on.', 'Let it be honest']);
+  assert.deepEqual(
+    [null, 2].map((by) => footerOf({ ...told, told: by }).text),
+    ['Machine 2 was told to lie.', 'You told machine 2 to lie.'],
+  );
+});
+
+test('a machine that is back has learned what it missed only once it has', () => {
+  const behind = facts({ 0: { behind: 2 } }, { back: 0 });
+  assert.equal(noticeOf(behind).what, 'Machine 0 is back, and learns what it missed.');
+  assert.equal(aboutMachine(behind.machines[0] as Machine, behind), 'keeps 10 lines');
+  assert.equal(noticeOf(facts({}, { back: 0 })).what, 'Machine 0 is back, and has learned what it missed.');
+});

@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { Chronicle, findStories } from '../../src/lib/stage/chronicle.ts';
+import { type Film, verdict } from '../../src/lib/stage/film.ts';
+import { type Known, replay } from '../../src/lib/stage/narrator.ts';
+import { type Heard, inOrder, readLine, readTrace } from '../../src/lib/stage/record.ts';
+import { recording, trace } from '../support/traces.ts';
+
+const MINE: Known = { line: { text: 'Dinner?', isMine: true, room: 'lobby', index: 0 }, waitedMs: 72 };
+
+/** The replay of the only story in these lines. */
+function filmOf(lines: string | Heard[], members = 4): Film {
+  const [story, ...more] = findStories(typeof lines === 'string' ? readTrace(lines) : lines, members);
+  assert.ok(story !== undefined);
+  assert.deepEqual(more, []);
+  return replay(story, 'Replay', '', MINE);
+}
+
+const says = ({ steps }: Film) => steps.map(({ what }) => what);
+const signOfLife = (atUs: number) => `1 ${atUs} 1 2 HEARTBEAT v1 proposed 1 committed 1`;
+const answers = (...ids: string[]) => ids.map((id, by) => `1 ${100 + by} ${by} ${by} ANSWER s7 ${id.repeat(8)}`).join('\n');
+
+test('lines are read as the simulator and the replicas write them', () => {
+  const { atUs, from, to, word, place, id } = readLine('41 10002383 2 0 COMMIT v0 s1 d08a1a8c by 2') ?? {};
+  assert.deepEqual([atUs, from, to, word, place, id], [10002383, 2, 0, 'COMMIT', 1, 'd08a1a8c']);
+  assert.equal(readLine('136 10532537 0 2 PROPOSE v0 s4 29e6d64a batches 1/1')?.hasLines, true);
+  assert.equal(readLine('22 10000903 0 3 PROPOSE v0 s1 40054797 batches 0/0')?.hasLines, false);
+  assert.equal(readLine('30 10500383 3 3 note Entered { view: View(1), leader: ReplicaId(1) }')?.view, 1);
+  assert.deepEqual(readTrace('step time_us from to what\n\nPREPARE v0\n9 9e99 0 1 PREPARE v0 s1 00000000 by 0'), []);
+});
+
+test('a vote that is forged in the name of another machine makes no liar of that one', () => {
+  const film = filmOf(`${recording('agree')}9 10489000 3 0 COMMIT v0 s2 00000000 by 1`);
+  assert.deepEqual(film.steps.at(-1)?.liars, []);
+});
+
+test('the replay of a line has both rounds, and the times that were measured', () => {
+  const film = filmOf(recording('agree'));
+  assert.deepEqual(says(film), [
+    'Machine 0 leads, and gives your line its place.',
+    'Round one: all four heard the same.',
+    'Round two: three have counted three. Each keeps your line.',
+  ]);
+  assert.equal(film.steps.at(-1)?.why, 'The vote took 5 of the 72 ms that you waited.');
+});
+
+test('a machine that is late changes nothing in the order of the steps', () => {
+  for (const name of ['agree', 'lies', 'leader', 'dies']) {
+    for (const late of [1, 2, 3]) {
+      const heard = readTrace(recording(name));
+      const later = inOrder(heard.map((one) => (one.from === late ? { ...one, atUs: one.atUs + 20_000 } : one)));
+      const [first, moved] = [heard, later].map((lines) => replay(findStories(lines, 4)[0] ?? assert.fail(name), '', '').steps);
+      assert.equal(moved?.length, first?.length, `${name}, ${late} late`);
+      const times = moved?.map(({ ms = 0 }) => ms);
+      assert.deepEqual(
+        times,
+        times?.toSorted((a, b) => a - b),
+        `${name}, ${late} late`,
+      );
+    }
+  }
+});
+
+test('without the votes of one that tells two stories the others still count three', () => {
+  const film = filmOf(recording('lies'));
+  const [told, kept] = film.steps;
+  assert.equal(told?.why, 'To machine 1 it says your line, and to machine 0 something that nobody wrote.');
+  assert.ok(kept !== undefined);
+  assert.deepEqual(
+    [0, 1, 3].map((id) => verdict(kept, id, film.answers)),
+    Array(3).fill('3 equal: keeps it'),
+  );
+});
+
+test('a machine that gets the true story before the false one is shown with the false one', () => {
+  const [told] = filmOf(recording('lies').replace('45 10002616 2 0', '45 10002360 2 0')).steps;
+  assert.deepEqual(told?.notes, { 2: 'To 1: your line\nTo 0: another one' });
+});
+
+test('a leader that lies is replaced, also where one machine never voted', () => {
+  const film = filmOf(trace('leader-lies'));
+  assert.deepEqual(says(film).slice(0, 3), ['Machine 1 leads, and lies.', 'Round one gives it away.', 'So machine 2 leads now.']);
+  assert.deepEqual(film.steps[0]?.notes, { 1: 'To 0 and 3: your line\nTo 2: another one' });
+  assert.deepEqual(film.steps.at(-1)?.seats, ['A-AA', '', 'A-AA', 'A-AA']);
+});
+
+test('the death of a leader is a story although nobody writes', () => {
+  const film = filmOf(trace('leader-dies'));
+  assert.deepEqual(says(film), ['Machine 0 led, and fell silent.', 'Three said “next”: machine 1 leads.']);
+  assert.deepEqual(film.steps[1]?.seats, ['', '-kkk', '-kkk', '-kkk']);
+});
+
+test('a leader that is replaced while it speaks is not called silent', () => {
+  const missedUs = readTrace(trace('leader-dies')).find(({ word }) => word === 'SUSPECT')?.atUs ?? 0;
+  const alive = [-50_000, 50_000].map((us) => `1 ${missedUs + us} 0 1 HEARTBEAT v0\n`).join('');
+  assert.equal(says(filmOf(alive + trace('leader-dies')))[0], 'Machine 0 led, and was too slow.');
+});
+
+test('two liars make each honest machine keep another line', () => {
+  const film = filmOf(trace('two-liars'));
+  const [first, last] = film.steps;
+  assert.ok(first !== undefined && last !== undefined);
+  assert.equal(
+    `${first.what} ${first.why} ${last.what}`,
+    'They tell each honest machine another line. Its own vote and theirs make three. When the two compare, it is too late.',
+  );
+  assert.deepEqual([1, 2].map((id) => verdict(last, id, film.answers)).sort(), ['3 equal: keeps it', '3 equal: keeps other']);
+});
+
+test('an answer is made up only if two others contradict it', () => {
+  assert.deepEqual(says(filmOf(answers('a', 'a', 'b'))), ['Machine 2 made up an answer.']);
+  assert.deepEqual(findStories(readTrace(answers('a', 'b')), 4), []);
+  assert.deepEqual(findStories(readTrace(answers('a', 'a', 'a', 'a')), 4), []);
+});
+
+test('a record that lacks too much makes no story', () => {
+  assert.deepEqual(findStories(readTrace(recording('agree')).slice(0, 14), 4), []);
+});
+
+test('a story is told once, when it has ended, and is there at the next visit', () => {
+  const chronicle = new Chronicle(4);
+  chronicle.take(recording('lies'));
+  chronicle.take(signOfLife(10_300_000));
+  assert.equal(chronicle.news.length, 0);
+  [10_600_000, 10_900_000].forEach((atUs) => chronicle.take(signOfLife(atUs)));
+  chronicle.take(recording('agree').replaceAll(' 104', ' 114'));
+  chronicle.take(signOfLife(12_100_000));
+  assert.deepEqual(
+    [chronicle.news, chronicle.plain].map((stories) => stories.map(({ kind }) => kind)),
+    [['lies'], ['agree']],
+  );
+  assert.deepEqual(new Chronicle(4, chronicle.save()).news, chronicle.news);
+  assert.deepEqual(new Chronicle(4, '{').news, []);
+});
+
+test('each kind of story is made again from its own record', () => {
+  for (const lines of [trace('leader-lies'), trace('leader-dies'), recording('dies'), answers('a', 'a', 'b')]) {
+    const [story] = findStories(readTrace(lines), 4);
+    assert.ok(story !== undefined);
+    assert.deepEqual(findStories(story.record, 4)[0], story);
+  }
+});
