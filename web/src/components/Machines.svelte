@@ -136,7 +136,7 @@
       dates are, too, once the clocks get there.
     </p>{/if}
   {#if isAlone}<p class="t13 about">
-      This page reaches your own machine alone. It proves each line that it shows, but it could keep new ones from you.
+      This page reaches your own machine alone. It cannot make anything up, and you would see if it kept new lines from you.
     </p>{/if}
   <details>
     <summary><Icon name="next" small />Details</summary>

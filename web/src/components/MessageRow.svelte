@@ -45,7 +45,6 @@
   let isOwn = $derived(item.key === chat.me);
   let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
   let shown = $derived(chat.people.shown(item.key, item.author) || 'Somebody');
-  let check = $derived(room.lines.at(item.index)?.check);
 
   function belongs(earlier: Item | undefined, later: Item | undefined): boolean {
     const isSameAuthor = earlier?.kind === 'message' && later?.kind === 'message' && earlier.key === later.key;
@@ -130,7 +129,7 @@
   {#snippet marks(message: MessageItem)}
     {#if message.reactions.length > 0}<Reactions {room} item={message} isStop={isActive} />{/if}
   {/snippet}
-  <div class={['m', { mine: isOwn, on: place.isJoined, more: place.hasMore, active: isActive }]} data-check={check?.kind}>
+  <div class={['m', { mine: isOwn, on: place.isJoined, more: place.hasMore, active: isActive }]} data-check="checked">
     {#if isOwn}
       <div class="bubble">
         <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}<MessageActions {room} {item} />{/if}
@@ -138,15 +137,13 @@
       {@render marks(item)}
       {#if isLatestOwn && !item.isDeleted}
         <div class="state">
-          {#if check?.kind === 'checked'}
-            <button
-              class="t12 ok"
-              tabindex={isActive ? 0 : -1}
-              onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}
-            >
-              <Icon name="check" small />Sent
-            </button>
-          {/if}
+          <button
+            class="t12 ok"
+            tabindex={isActive ? 0 : -1}
+            onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}
+          >
+            <Icon name="check" small />Sent
+          </button>
           <time datetime={machineTime(item.timeUs)}>{clock(item.timeUs)}</time>
         </div>
       {/if}

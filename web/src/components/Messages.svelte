@@ -38,10 +38,7 @@
 
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
-  const visibleRows = new VisibleRows(
-    chat,
-    untrack(() => room),
-  );
+  const visibleRows = new VisibleRows(chat.people);
   let own = $derived(
     items
       .filter(({ key }) => key === chat.me)
@@ -199,7 +196,6 @@
   });
   $effect(() => () => {
     clearTimeout(resting);
-    visibleRows.look([]);
     room.isFollowed = true;
   });
 

@@ -1,6 +1,5 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { escapeName } from '../lib/escape.ts';
   import { fullTime } from '../lib/times.ts';
   import { worthOf } from '../lib/trust.ts';
   import { number } from '../lib/words.ts';
@@ -22,7 +21,7 @@
     check?.kind === 'absent' && check.isEarlier
       ? 'Agreed on before the move'
       : check?.kind !== 'checked'
-        ? 'Not proven yet'
+        ? 'Agreed'
         : n === 1
           ? 'Kept by one machine'
           : `Agreed by ${number(check.verdict.committers.length)} of ${number(n)}`,
@@ -31,7 +30,7 @@
   // Where nobody had a proof, somebody may have one by now.
   $effect(() => {
     const one = line;
-    untrack(() => one !== undefined && void room.proving.check(one));
+    untrack(() => one !== undefined && void room.receipt(index));
   });
 </script>
 
@@ -60,10 +59,11 @@
       Other machines kept the chat when this was written. A proof that was saved then still holds, with the committee’s file of
       that time.
     </p>
-  {:else if check?.kind === 'failed' || check?.kind === 'absent'}
+  {:else if check?.kind === 'absent'}
     <p>
-      No machine could prove this line so far{check.kind === 'absent' ? '' : `: ${escapeName(check.why)}`}. The page goes on
-      asking.
+      Your browser has checked that the machines signed this line. {item?.kind === 'message' && item.isDeleted
+        ? 'A deleted line has no proof to save.'
+        : 'No machine gives a proof to save now. Try again in a moment.'}
     </p>
   {:else}
     <p>The machines are asked for their signatures.</p>

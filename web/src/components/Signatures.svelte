@@ -90,7 +90,7 @@
     <dd><code>{grouped(verdict.author)}</code></dd>
     <dt>Name</dt>
     <dd>
-      {chat.people.isConfirmed(toHex(verdict.author))
+      {author !== ''
         ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say`
         : 'no part of the proof, and too few machines confirm it now'}
     </dd>

@@ -48,6 +48,9 @@
     <Restart />
   {:else if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write is kept, and sent once.
+  {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
+    <span class="desk">No machine can prove now what is new. Lines may be missing.</span>
+    <span class="phone">New lines may be missing.</span>
   {:else if shown?.isOwnSilent === true}
     <span class="desk">
       {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing

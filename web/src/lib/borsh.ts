@@ -7,6 +7,8 @@ import { concat, utf8 } from './bytes.ts';
 
 export class BorshError extends Error {}
 
+const STRICT_UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
 export class Writer {
   #parts: Uint8Array[] = [];
 
@@ -114,7 +116,7 @@ export class Reader {
   }
   string(most: number): string {
     try {
-      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.blob(most));
+      return STRICT_UTF8.decode(this.blob(most));
     } catch (error) {
       throw error instanceof BorshError ? error : new BorshError('a string is not UTF-8');
     }

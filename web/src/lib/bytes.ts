@@ -1,23 +1,32 @@
 /** Bytes as lower-case hexadecimal and back, and the few things that arrays of bytes lack. */
 
-const DIGITS = '0123456789abcdef';
+// Answers are up to a megabyte long, so both ways go by tables, and make no string for a byte.
+const DIGITS = utf8('0123456789abcdef');
+const VALUES = new Int8Array(128).fill(-1);
+DIGITS.forEach((digit, value) => (VALUES[digit] = value));
+const ASCII = new TextDecoder();
 
 export function toHex(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) {
-    text += DIGITS.charAt(byte >> 4) + DIGITS.charAt(byte & 15);
-  }
-  return text;
+  const digits = new Uint8Array(2 * bytes.length);
+  bytes.forEach((byte, at) => {
+    digits[2 * at] = DIGITS[byte >> 4] ?? 0;
+    digits[2 * at + 1] = DIGITS[byte & 15] ?? 0;
+  });
+  return ASCII.decode(digits);
 }
 
 /** Lower-case digits only: one spelling per value. `null` for anything else. */
 export function fromHex(text: string): Uint8Array | null {
-  if (text.length % 2 !== 0 || !/^[0-9a-f]*$/.test(text)) {
+  if (text.length % 2 !== 0) {
     return null;
   }
   const bytes = new Uint8Array(text.length / 2);
   for (let at = 0; at < bytes.length; at += 1) {
-    bytes[at] = Number.parseInt(text.slice(2 * at, 2 * at + 2), 16);
+    const byte = ((VALUES[text.charCodeAt(2 * at)] ?? -1) << 4) | (VALUES[text.charCodeAt(2 * at + 1)] ?? -1);
+    if (byte < 0) {
+      return null;
+    }
+    bytes[at] = byte;
   }
   return bytes;
 }

@@ -12,9 +12,14 @@ export class JsonError extends Error {}
 
 /** Nesting at most, so that a hostile text cannot exhaust the stack. */
 const MOST_LEVELS = 64;
+/** Values at most, so that a hostile text cannot hold up the page. Any receipt has fewer. */
+const MOST_VALUES = 1 << 15;
+/** The time to read a whole number grows faster than its length. */
+const MOST_DIGITS = 400;
 
 class Parser {
   #at = 0;
+  #values = 0;
   readonly #text: string;
 
   constructor(text: string) {
@@ -50,6 +55,10 @@ class Parser {
   #value(level: number): Json {
     if (level > MOST_LEVELS) {
       this.#fail('nested too deeply');
+    }
+    this.#values += 1;
+    if (this.#values > MOST_VALUES) {
+      this.#fail('too many values');
     }
     this.#space();
     switch (this.#text.charAt(this.#at)) {
@@ -139,6 +148,9 @@ class Parser {
     if (match === null) {
       this.#fail('a value is missing');
     }
+    if (match[0].length > MOST_DIGITS) {
+      this.#fail('a number is too long');
+    }
     this.#at += match[0].length;
     // A zero below zero is no whole number, though `BigInt` would take it for one.
     const isWhole = match[1] === undefined && match[2] === undefined && match[0] !== '-0';
@@ -148,6 +160,12 @@ class Parser {
 
 export function parseJson(text: string): Json {
   return new Parser(text).document();
+}
+
+/** A field of an object, if it is one and has it. */
+export function field(value: Json | undefined, name: string): Json | undefined {
+  const isObject = value !== null && typeof value === 'object' && !Array.isArray(value);
+  return isObject && Object.hasOwn(value, name) ? value[name] : undefined;
 }
 
 /** A number as replicas count; `null` for anything else. */

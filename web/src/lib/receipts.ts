@@ -1,122 +1,51 @@
-/**
- * Fetching and checking receipts, a few at a time, so that a long history does not freeze the page.
- */
+/** The receipt of an entry, for the visitor who wants to see it or keep it. */
 
+import { type Entry, isReceiptOf } from './chat/entries.ts';
 import type { Json } from './json.ts';
-import { type Origin, Refusal, type Replicas } from './replicas.ts';
+import { type OnLie, Refusal, type Replicas } from './replicas.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 
-const AT_ONCE = 4;
-/**
- * What is checked because it is in sight: so many at once, and then so many a second. Where much is
- * written, a sample has to do.
- */
-const BURST = 100;
-const A_SECOND = 2;
-
-type Liar = { replica: number; why: string };
 export type Checked =
-  | { kind: 'checked'; verdict: VerifiedReceipt; receipt: Json; liars?: Liar[] }
-  /**
-   * Replicas answered, and nothing that they said proves this. The liars among them sent what is no
-   * proof of anything.
-   */
-  | { kind: 'failed'; why: string; liars: Liar[] }
-  /** Nobody had one; of what an earlier committee agreed on nobody ever will. */
-  | { kind: 'absent'; why: string; isEarlier?: boolean };
+  | { kind: 'checked'; verdict: VerifiedReceipt; receipt: Json }
+  /** No replica had one. None ever will of what an earlier committee agreed on. */
+  | { kind: 'absent'; isEarlier: boolean };
 
-export class ReceiptChecker {
+export class Receipts {
   readonly #replicas: Replicas;
   readonly #committee: Committee;
-  /** How many blocks earlier committees ordered, as the page's own replica says. */
-  readonly blocksBefore: number;
-  #running = 0;
-  #left = BURST;
-  #countedAtMs = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #onLie: OnLie;
 
-  constructor(replicas: Replicas, committee: Committee, blocksBefore = 0) {
+  constructor(replicas: Replicas, committee: Committee, onLie: OnLie) {
     this.#replicas = replicas;
     this.#committee = committee;
-    this.blocksBefore = blocksBefore;
+    this.#onLie = onLie;
   }
 
-  /**
-   * The proof of the operation at this place. `contradicts` says why a sound proof is not the
-   * wanted one; the replicas are asked one after the other until one has it. `access` shows them
-   * that the visitor may see it. With `isWanted` it can wait, and is not asked for if nobody wants
-   * it any more when its turn comes.
-   */
-  async check(
-    { sequence, position }: { sequence: number; position: number },
-    access: () => Promise<string>,
-    contradicts: (verdict: VerifiedReceipt) => string | null,
-    {
-      from = this.#replicas.order(),
-      isWanted,
-    }: { from?: readonly Origin[] | undefined; isWanted?: (() => boolean) | undefined } = {},
-  ): Promise<Checked> {
-    if (isWanted !== undefined) {
-      await this.#pace();
-    }
-    await this.#turn();
+  /** `access` shows the replicas that the visitor may see the entry. */
+  async of(entry: Entry, access: string): Promise<Checked> {
+    const path = `/api/v1/receipts?sequence=${entry.sequence}&position=${entry.position}${access}`;
     try {
-      if (isWanted?.() === false) {
-        return { kind: 'absent', why: 'nobody looks at it' };
-      }
-      return await this.#ask(`/api/v1/receipts?sequence=${sequence}&position=${position}${await access()}`, contradicts, from);
-    } finally {
-      this.#running -= 1;
-      this.#waiting.shift()?.();
-    }
-  }
-
-  async #ask(path: string, contradicts: (verdict: VerifiedReceipt) => string | null, from: readonly Origin[]): Promise<Checked> {
-    const liars: Liar[] = [];
-    let contradiction: string | undefined;
-    let absent = 'no replica answers';
-    let refused = 0;
-    for (const origin of from) {
-      try {
+      return await this.#replicas.first(async (origin): Promise<Checked> => {
         const receipt = await this.#replicas.getFrom(origin, path);
-        const verdict = await verifyReceipt(receipt, this.#committee);
-        const why = contradicts(verdict);
-        if (why === null) {
-          return { kind: 'checked', verdict, receipt, liars };
+        try {
+          const verdict = await verifyReceipt(receipt, this.#committee);
+          if (!isReceiptOf(entry, verdict)) {
+            throw new ReceiptError('it proves something else');
+          }
+          return { kind: 'checked', verdict, receipt };
+        } catch (error) {
+          if (error instanceof ReceiptError) {
+            this.#onLie(origin.id, `asked for the proof of a line of ${entry.room}, it sent what is none: ${error.message}`);
+          }
+          throw error;
         }
-        // Whoever named this place may be the liar, and not who has a sound proof of what stands
-        // there.
-        contradiction ??= why;
-      } catch (error) {
-        if (error instanceof ReceiptError) {
-          liars.push({ replica: origin.id, why: error.message });
-        } else {
-          absent = error instanceof Error ? error.message : String(error);
-          refused += error instanceof Refusal && error.code === 'earlier-committee' ? 1 : 0;
-        }
-      }
+      });
+    } catch (error) {
+      const troubles: unknown[] = error instanceof AggregateError ? error.errors : [];
+      const earlier = troubles.filter((one) => one instanceof Refusal && one.code === 'earlier-committee');
+      return { kind: 'absent', isEarlier: earlier.length >= Math.min(this.#committee.weak, this.#replicas.origins.length) };
     }
-    const why = contradiction ?? liars[0]?.why;
-    return why === undefined
-      ? { kind: 'absent', why: absent, isEarlier: refused >= this.#committee.weak }
-      : { kind: 'failed', why, liars };
-  }
-
-  async #pace(): Promise<void> {
-    const nowMs = Date.now();
-    this.#left = Math.min(BURST, this.#left + ((nowMs - this.#countedAtMs) / 1_000) * A_SECOND) - 1;
-    this.#countedAtMs = nowMs;
-    if (this.#left < 0) {
-      await new Promise((resolve) => setTimeout(resolve, (-this.#left / A_SECOND) * 1_000));
-    }
-  }
-
-  async #turn(): Promise<void> {
-    if (this.#running >= AT_ONCE) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
-    this.#running += 1;
   }
 }

@@ -3,7 +3,9 @@
  * asked.
  */
 
-import { type Json, JsonError, parseJson } from './json.ts';
+import { field, type Json, JsonError, parseJson } from './json.ts';
+
+export { field };
 
 /** How long one answer may take. */
 const PATIENCE_MS = 5_000;
@@ -17,8 +19,10 @@ export const HEDGE_MS = 300;
  * would wait behind them.
  */
 const MOST_POSTS = 3;
-/** An answer's characters at most. */
-const MOST_CHARACTERS = 32 * 1024 * 1024;
+/** A replica that failed is asked last for so long. */
+const SHUNNED_MS = 30_000;
+/** An answer's bytes at most: the longest that replicas give, in hexadecimal, and its proof. */
+export const MOST_ANSWER_BYTES = 2.25 * 1024 * 1024;
 
 /** A replica answered with a refusal. */
 export class Refusal extends Error {
@@ -34,21 +38,39 @@ export class Refusal extends Error {
 /** A replica did not answer, or not in JSON. */
 export class Unreachable extends Error {}
 
+/** Hears that a replica sent what no honest one sends. */
+export type OnLie = (replica: number, why: string) => void;
+
 export type Origin = { id: number; url: string };
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
+/** The body, read no further than any answer is long; `null` if it is longer. */
+async function textOf({ body }: Response): Promise<string | null> {
+  const [reader, decoder] = [body?.getReader(), new TextDecoder()];
+  let [text, length] = ['', 0];
+  for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
+    length += part.value.length;
+    if (length > MOST_ANSWER_BYTES) {
+      void reader?.cancel();
+      return null;
+    }
+    text += decoder.decode(part.value, { stream: true });
+  }
+  return text + decoder.decode();
+}
+
 async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: number): Promise<Json> {
   let status: number;
-  let text: string;
+  let text: string | null;
   try {
     const response = await fetching(url, { ...init, cache: 'no-store', signal: AbortSignal.timeout(patienceMs) });
     status = response.status;
-    text = await response.text();
+    text = await textOf(response);
   } catch {
     throw new Unreachable(`${new URL(url).host} does not answer`);
   }
-  if (text.length > MOST_CHARACTERS) {
+  if (text === null) {
     throw new Unreachable('the answer is too long');
   }
   let json: Json;
@@ -63,20 +85,6 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: 
   // The hint beside the message is for people who call the interface themselves.
   const error = field(json, 'error');
   throw new Refusal(status, String(field(error, 'code') ?? status), String(field(error, 'message') ?? 'it refuses'));
-}
-
-/** A field of an object, if it is one and has it. */
-export function field(value: Json | undefined, name: string): Json | undefined {
-  const isObject = value !== null && typeof value === 'object' && !Array.isArray(value);
-  return isObject && Object.hasOwn(value, name) ? value[name] : undefined;
-}
-
-/**
- * A name as a part of a path. Browsers take `.` and `..` there for steps from folder to folder,
- * percent-encoded or not: these two come behind a control character, which no name has.
- */
-export function segment(name: string): string {
-  return encodeURIComponent(name === '.' || name === '..' ? `\u0001${name}` : name);
 }
 
 /** The members' pages, as the committee names them. Not every member has one that others reach. */
@@ -100,6 +108,12 @@ export function different(origins: readonly Origin[]): Origin[] {
 
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 
+/** Those that a page at this address may ask: from afar, loopback is the visitor's computer. */
+export function reachableFrom(here: string, origins: readonly Origin[]): Origin[] {
+  const isLoopback = (url: string) => /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(url);
+  return origins.filter(({ url }) => isLoopback(here) || !isLoopback(url));
+}
+
 /**
  * The same page at the replica's own address, if that is only another name of this very machine;
  * else `null`.
@@ -118,22 +132,12 @@ export function otherLoopback(here: string, own: string): string | null {
   }
 }
 
-/**
- * Of several failures the one that says most: a reason, else that there is no such thing, else that
- * nobody answers.
- */
-function worst(troubles: readonly unknown[]): unknown {
-  // 503: it is up and cannot serve now.
-  const refusals = troubles.filter((trouble) => trouble instanceof Refusal && trouble.status < 500) as Refusal[];
-  const last = troubles.at(-1) ?? new Unreachable('there is no replica to ask');
-  return refusals.find(({ status }) => status !== 404) ?? refusals[0] ?? last;
-}
-
 export class Replicas {
   /** All of them, the one that served this page first. */
   readonly origins: Origin[];
   readonly #fetch: Fetch;
-  readonly #silent = new Set<number>();
+  /** When each was last found silent or lying. */
+  readonly #failedMs = new Map<number, number>();
   readonly #posts = new Map<number, { running: number; waiting: (() => void)[] }>();
 
   constructor(origins: Origin[], fetching: Fetch = (url, init) => fetch(url, init)) {
@@ -141,17 +145,17 @@ export class Replicas {
     this.#fetch = fetching;
   }
 
-  /** In the order in which to ask: those last found silent come last. */
+  /** In the order in which to ask: those that failed lately come last. */
   order(): Origin[] {
-    const isSilent = (origin: Origin) => this.#silent.has(origin.id);
+    const isSilent = (origin: Origin) => performance.now() - (this.#failedMs.get(origin.id) ?? -Infinity) < SHUNNED_MS;
     return [...this.origins.filter((origin) => !isSilent(origin)), ...this.origins.filter(isSilent)];
   }
 
   mark(origin: Origin, answers: boolean): void {
     if (answers) {
-      this.#silent.delete(origin.id);
+      this.#failedMs.delete(origin.id);
     } else {
-      this.#silent.add(origin.id);
+      this.#failedMs.set(origin.id, performance.now());
     }
   }
 
@@ -176,33 +180,37 @@ export class Replicas {
   }
 
   /**
-   * The first answer. The next replica is asked when one fails, or takes its time. That there is no
-   * such thing counts only if nobody else has it, or refuses it for another reason: a replica may
-   * not have heard of it yet.
+   * The first result of `attempt`. The next replica is tried when one fails or takes its time, and
+   * one that was overtaken is asked last for a while. Fails with an `AggregateError` if all do.
    */
-  get(path: string, from: readonly Origin[] = this.order()): Promise<{ json: Json; origin: Origin }> {
+  first<T>(attempt: (origin: Origin) => Promise<T>): Promise<T> {
+    const from = this.order();
     return new Promise((resolve, reject) => {
       const troubles: unknown[] = [];
+      const waited = new Set<Origin>();
       let [asked, isDone] = [0, false];
       let timer: ReturnType<typeof setTimeout> | undefined;
       const askNext = () => {
         clearTimeout(timer);
-        const origin = from[asked];
+        const [origin, earlier] = [from[asked], from.slice(0, asked)];
         if (isDone || origin === undefined) {
-          if (!isDone && troubles.length >= from.length) {
-            reject(worst(troubles));
+          if (troubles.length >= from.length) {
+            reject(new AggregateError(troubles));
           }
           return;
         }
         asked += 1;
+        waited.add(origin);
         timer = setTimeout(askNext, HEDGE_MS);
-        this.getFrom(origin, path).then(
-          (json) => {
+        attempt(origin).then(
+          (result) => {
+            earlier.filter((other) => !isDone && waited.has(other)).forEach((other) => this.mark(other, false));
             isDone = true;
             clearTimeout(timer);
-            resolve({ json, origin });
+            resolve(result);
           },
           (error: unknown) => {
+            waited.delete(origin);
             troubles.push(error);
             askNext();
           },

@@ -12,7 +12,7 @@ import type { Sending, SendingState } from './sending.svelte.ts';
 
 export class Arrival {
   invitation = $state.raw<Secret | null>(null);
-  /** The key of who invites, and the room, as a replica says; `''` before it has. */
+  /** The key of who invites, and the room; `''` before they are proven. */
   inviter = $state('');
   room = $state('');
   /** Whether somebody who has a name is asked before they go in. */

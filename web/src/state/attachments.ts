@@ -3,12 +3,8 @@
  * what the message names.
  */
 
-import { concat, fromHex, toHex } from '../lib/bytes.ts';
 import type { File } from '../lib/chat/content.ts';
-import { asAddress, MOST_FILE_BYTES } from '../lib/files.ts';
-import { count } from '../lib/json.ts';
-import { field, type Origin } from '../lib/replicas.ts';
-import { digest } from '../lib/verify/digest.ts';
+import { asAddress } from '../lib/files.ts';
 import type { Chat } from './chat.svelte.ts';
 
 const MOST_KEPT = 60;
@@ -45,30 +41,7 @@ export class Attachments {
     this.#pictures.set(file, Promise.resolve(address));
   }
 
-  async bytes(room: string, author: string, { file }: Named): Promise<Uint8Array> {
-    for (const origin of this.#chat.replicas.order()) {
-      const bytes = await this.#from(origin, room, author, file).catch(() => null);
-      if (bytes !== null && toHex(digest(bytes)) === file) {
-        return bytes;
-      }
-      if (bytes !== null) {
-        this.#chat.cluster.catchLiar(origin.id, 'it sent another file than the one that a message names');
-      }
-    }
-    throw new Error('no machine has this file now');
-  }
-
-  async #from(origin: Origin, room: string, author: string, file: string): Promise<Uint8Array> {
-    const parts: Uint8Array[] = [];
-    let [from, length] = [0 as number | null, 0];
-    while (from !== null && length <= MOST_FILE_BYTES) {
-      const answer = await this.#chat.source.file(room, author, file, from, [origin]);
-      const part = fromHex(String(field(answer, 'data') ?? '')) ?? new Uint8Array();
-      parts.push(part);
-      length += part.length;
-      const next = count(field(answer, 'next'));
-      from = next !== null && next > from && part.length > 0 ? next : null;
-    }
-    return concat(...parts);
+  bytes(room: string, author: string, { file }: Named): Promise<Uint8Array> {
+    return this.#chat.source.file(room, author, file);
   }
 }

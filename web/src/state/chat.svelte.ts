@@ -1,6 +1,7 @@
 /** A chat that is ready: the visitor, the rooms, and what talks to the replicas. */
 
 import { lookOf, meant } from '../lib/alike.ts';
+import { Asker } from '../lib/asker.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
@@ -10,9 +11,9 @@ import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
 import { namesOf } from '../lib/machine-names.ts';
 import { clusterBefore } from '../lib/handover.ts';
-import { Names } from '../lib/names.ts';
-import { ReceiptChecker } from '../lib/receipts.ts';
-import { different, field, originsIn, Replicas } from '../lib/replicas.ts';
+import { Receipts } from '../lib/receipts.ts';
+import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
+import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Arrival } from './arrival.svelte.ts';
@@ -62,7 +63,7 @@ export class Chat {
   version = $state(1);
   /** The visitor's latest message of this visit that was agreed, and how long that took. */
   agreed = $state.raw<{ room: string; index: number; tookMs: number; by: number; isFirst: boolean } | null>(null);
-  readonly #names: Names;
+  readonly #statements: Statements;
   readonly #live: Live;
 
   private constructor(description: Json, committee: Committee, key: OwnKey, isAnew: boolean) {
@@ -75,13 +76,15 @@ export class Chat {
     this.key = key;
     this.isAnew = isAnew;
     this.me = toHex(key.publicKey);
-    this.replicas = new Replicas(different([{ id: own, url: home() }, ...originsIn(description)]));
-    this.source = new Source(this.replicas, key, committee.clientDomain);
+    this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
+    const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
+    this.#statements = new Statements(this.replicas, committee, onLie);
+    const asker = new Asker(this.replicas, committee, this.#statements, onLie);
+    this.source = new Source(asker, key, committee.clientDomain);
     const { replicas, source, me } = this;
-    const checker = new ReceiptChecker(replicas, committee, this.blocksBefore);
-    this.#names = new Names(replicas, committee.weak);
-    this.people = new People(this.#names);
-    this.rooms = new Rooms({ replicas, checker, cluster, source }, new Reading(clusterId), me, (room, entry) =>
+    const receipts = new Receipts(replicas, committee, onLie);
+    this.people = new People(source);
+    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) =>
       notices.tell(room, entry, me, () => this.open(room.name)),
     );
     this.sender = new Sender(
@@ -92,12 +95,13 @@ export class Chat {
       (outcome, sending) => this.#agreed(outcome, sending),
       clusterBefore(clusterId),
     );
-    this.#live = new Live(this, cluster, () => this.learnVersion());
+    this.#live = new Live(this, this.#statements, asker);
   }
 
   /** Resolves once it is known whether the visitor has a name. The rooms follow. */
   static async open(description: Json, committee: Committee, isAnew: boolean): Promise<Chat> {
     const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), isAnew);
+    void chat.#live.survey();
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
     // Who is new takes a name with it.
     chat.arrival.read(committee.cluster);
@@ -112,17 +116,21 @@ export class Chat {
   async #learnName(): Promise<void> {
     this.name = localStorage.getItem(this.#nameSlot);
     // Nobody knows a key that was made just now.
-    const asked = this.key.isNew ? Promise.resolve(null) : this.#names.nameOf(this.me);
+    const asked = this.key.isNew ? Promise.resolve(null) : this.source.nameOf(this.me);
     const named = asked.then((name) => this.#named(name ?? this.name));
     if (this.name === null) {
       await Promise.race([named, new Promise((resolve) => setTimeout(resolve, NAME_MS))]);
     }
   }
 
-  /** New rules hold once all replicas can follow them, also while pages are open. */
-  async learnVersion(): Promise<void> {
-    await this.source.learnVersion();
+  /** Says whether it is known which rules hold. New ones begin also while pages are open. */
+  async learnVersion(): Promise<boolean> {
+    const isKnown = await this.source.learnVersion().then(
+      () => true,
+      () => false,
+    );
     this.version = this.source.version;
+    return isKnown;
   }
 
   /** The name that the visitor had before, for a demonstration that was begun again. */
@@ -244,6 +252,8 @@ export class Chat {
   /** A proven agreement: a message shows at its place at once, proof included. */
   #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): void {
     const { rooms } = this;
+    // Whatever is asked from now on shows what the visitor did.
+    this.#statements.reached(Number(verdict.sequence));
     const entry = provenEntry(verdict, this.name ?? '');
     if (entry === null) {
       void rooms.refresh();
@@ -267,7 +277,9 @@ export class Chat {
       };
       localStorage.setItem('outvote.wrote', 'yes');
     }
-    void room.refresh();
+    if (room.lines.newest < entry.index) {
+      void room.refresh();
+    }
   }
 
   /** How many blocks earlier committees ordered: the chat numbers its own on. */
@@ -282,7 +294,7 @@ export class Chat {
 
   /** Asks every replica what it says of itself. */
   async refreshSelves(): Promise<void> {
-    await this.#live.refreshSelves();
+    await this.#live.survey();
   }
 
   /** Asks for people whose names begin so, also for those who never wrote here. */
@@ -293,7 +305,7 @@ export class Chat {
     found.flat().forEach(({ key, name }) => this.people.hear(key, name));
   }
 
-  /** Other people's names that look like this one, in a replica's word. */
+  /** Other people's names that look like this one. */
   async findAlike(name: string): Promise<string[]> {
     const found = await this.source.directory('', MOST_COMPARED).catch(() => []);
     return found
@@ -301,7 +313,7 @@ export class Chat {
       .map((other) => other.name);
   }
 
-  /** The key of whom a text means: a key, or a name that is theirs, as enough replicas say. */
+  /** The key of whom a text means: a key, or a name that is theirs. */
   async memberKey(text: string): Promise<Uint8Array | null> {
     const { name, tag } = meant(text);
     const key = /^[0-9a-f]{64}$/.test(name) ? name : await this.people.keyOf(name);

@@ -1,22 +1,22 @@
-/** The replicas as one of them reports them, the evidence, and whom this page itself has caught. */
+/** The members as their own statements show them, the evidence, and whom this page has caught. */
 
+import { fromHex, toHex } from '../lib/bytes.ts';
 import { type Happening, happenings } from '../lib/happenings.ts';
-import { type Json, parseJson } from '../lib/json.ts';
+import { field, type Json } from '../lib/json.ts';
 import { replicaName } from '../lib/machine-names.ts';
 import type { Origin } from '../lib/replicas.ts';
-import { type Evidence, readEvidence, readStatus, type ReplicaStatus, type Status } from '../lib/status.ts';
+import type { Statements } from '../lib/statements.ts';
+import { type ReplicaStatus, type Status, statusOf } from '../lib/status.ts';
 import { isLying, type Mark, markOf, OFFLINE, type Side, sideOf, type Trust, trust } from '../lib/trust.ts';
 import type { Committee } from '../lib/verify/committee.ts';
+import { digest } from '../lib/verify/digest.ts';
 import { checkEvidence, type EvidenceCheck } from '../lib/verify/evidence.ts';
 
-/** Evidence that somebody shows, and what its proof says once that is checked. */
-export type ShownEvidence = { said: Evidence; by: number; check: EvidenceCheck | null };
+/** Evidence that holds. Its `id` comes from its bytes, whatever a replica calls it. */
+export type ShownEvidence = { said: { id: string; accused: number; proof: string }; check: EvidenceCheck & { kind: 'proven' } };
 
-/**
- * Pieces of evidence taken from each replica, so that one that invents some neither fills the page
- * nor keeps others' out.
- */
-const MOST_EVIDENCE = 50;
+/** Pieces of evidence kept against one member, which can make any number of them. */
+const MOST_EVIDENCE = 8;
 /** Reasons kept per replica, so that a persistent liar cannot fill the page. */
 const MOST_REASONS = 5;
 /** Lines on what happened. */
@@ -26,28 +26,11 @@ const TROUBLE_MS = 2_000;
 
 export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean };
 
-/** What a replica sent, unless it is no JSON. */
-function parsed(data: string): Json {
-  try {
-    return parseJson(data);
-  } catch {
-    return null;
-  }
-}
-
 export class Cluster {
   status = $state.raw<Status | null>(null);
-  /** The same as it was reported. */
-  #reported: Status | null = null;
-  /** Those that answered this page before, and do not now: the others may notice only later. */
-  #silent = $state.raw<ReadonlySet<number>>(new Set());
-  /** What each replica says of itself, where the reporter does not know. */
-  #selves = new Map<number, ReplicaStatus>();
-  /** What each replica says that new messages are dated. */
-  readonly #dates = new Map<number, number | null>();
-  /** That date, if an honest replica says so: see `Status`. */
-  datedUs = $state.raw<number | null>(null);
-  /** Who reports. */
+  /** Members that say they hold evidence which the page has not seen. */
+  witnesses: readonly number[] = [];
+  /** The replica that the page listens to. */
   reporter = $state.raw<Origin | null>(null);
   /** Whether live updates flow. */
   isLive = $state(false);
@@ -72,11 +55,18 @@ export class Cluster {
   noticed = $state.raw<{ accused: number; id: string } | null>(null);
   /** Since when a replica has been away, by the visitor's clock. */
   readonly #awayFromMs = new Map<number, number>();
+  /** Whether it is known how things stood when the page came: what changes from then on is news. */
   #isWatching = false;
+  /** Members that were accused by then. */
+  #accusedBefore: readonly number[] = [];
+
+  /** The date that new messages carry, where it is ahead of the clocks. */
+  get datedUs(): number | null {
+    return this.status?.dated_us ?? null;
+  }
 
   side(replica: ReplicaStatus): Side {
-    const isSilent = this.#silent.has(replica.id) || (replica.id === this.me && this.isOwnSilent);
-    return isSilent ? 'away' : sideOf(replica);
+    return replica.id === this.me && this.isOwnSilent && sideOf(replica) !== 'lies' ? 'away' : sideOf(replica);
   }
 
   /** Since when it has been away, if the page saw it go. */
@@ -85,19 +75,18 @@ export class Cluster {
   }
 
   /** Whether its vote is lost for good: it told two stories, and that is proven. */
-  isLost({ id, observer }: ReplicaStatus): boolean {
-    return observer || this.evidence.some(({ check }) => check?.kind === 'proven' && check.accused === id);
+  isLost({ observer }: ReplicaStatus): boolean {
+    return observer;
   }
 
-  /** Who was told to fail or lie, or has lost its vote, by its own latest word. */
+  /** Who was told to fail or lie, by its own latest word, or has lost its vote. */
   get broken(): ReplicaStatus[] {
-    const latest = (this.status?.replicas ?? []).map((replica) => this.#selves.get(replica.id) ?? replica);
-    return latest.filter((replica) => isLying(replica) || this.isLost(replica));
+    return (this.status?.replicas ?? []).filter((replica) => isLying(replica) || this.isLost(replica));
   }
 
   /** On which side each replica is, by its number. */
   get sides(): Side[] {
-    return [...(this.status?.replicas ?? [])].sort((a, b) => a.id - b.id).map((replica) => this.side(replica));
+    return (this.status?.replicas ?? []).map((replica) => this.side(replica));
   }
 
   /**
@@ -107,6 +96,7 @@ export class Cluster {
   look(): void {
     const { sides, committee, isLive, isOwnSilent } = this;
     if (committee === null || (sides.length === 0 && isLive)) {
+      this.#next = null;
       return;
     }
     sides.forEach((side, id) => {
@@ -116,11 +106,13 @@ export class Cluster {
         this.#awayFromMs.set(id, Date.now());
       }
     });
-    const isOnline = isLive && navigator.onLine;
+    // A stream alone says nothing: it takes somebody's fresh statement to be there.
+    const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
+    const isOnline = isLive && navigator.onLine && here > 0;
     const next = {
       trust: isOnline ? trust(sides, committee) : OFFLINE,
       marks: isOnline ? sides.map(markOf) : committee.members.map((): Mark => 'away'),
-      isOwnSilent: isOnline && isOwnSilent,
+      isOwnSilent: isOnline && isOwnSilent && here > committee.f,
     };
     this.#next = next;
     const isWell = next.marks.every((mark) => mark === 'agrees');
@@ -128,6 +120,7 @@ export class Cluster {
       clearTimeout(this.#troubleTimer);
       this.#troubleTimer = undefined;
       this.shown = next;
+      this.#isWatching = true;
     } else {
       this.#troubleTimer ??= setTimeout(() => {
         this.#troubleTimer = undefined;
@@ -136,74 +129,25 @@ export class Cluster {
     }
   }
 
-  /** Everybody was asked how things stand: from now on what changes is news. */
-  watch(): void {
-    this.#isWatching = true;
-  }
-
-  take(data: string): void {
-    const status = readStatus(parsed(data));
-    if (status !== null) {
-      this.#reported = status;
-      this.#complete();
-      status.evidence.forEach((evidence) => this.#keep(evidence, this.reporter?.id ?? -1));
+  /** Takes the members' newest statements, once it is known of each whether it is here. */
+  take(members: Statements['all']): void {
+    const { committee, status: before } = this;
+    if (members === null || committee === null) {
+      return;
     }
-  }
-
-  /**
-   * Another replica's report: of it, its word on itself is kept, where the reporter has none, and
-   * the evidence, which speaks for itself. A traitor that reports on the cluster shows none against
-   * itself.
-   */
-  takeSelf(id: number, data: string): void {
-    this.#silent = new Set([...this.#silent].filter((other) => other !== id));
-    const report = readStatus(parsed(data));
-    report?.evidence.forEach((evidence) => this.#keep(evidence, id));
-    this.#dates.set(id, report?.dated_us ?? null);
-    const dates = [...this.#dates.values()].filter((date) => date !== null).sort((a, b) => b - a);
-    this.datedUs = dates[this.committee?.f ?? 0] ?? null;
-    const own = report?.replicas.find((replica) => replica.id === id);
-    if (own !== undefined) {
-      this.#selves.set(id, own);
-      this.#complete();
+    const convicts = this.evidence.map(({ check }) => check.accused);
+    const accusations = members.map(({ statement, isAway }) => (isAway ? [] : (statement?.accuses ?? [])));
+    this.witnesses = accusations.flatMap((accused, id) => (accused.every((one) => convicts.includes(one)) ? [] : id));
+    const now = statusOf(members, convicts, committee);
+    if (before === null) {
+      this.#accusedBefore = accusations.flat();
     }
-  }
-
-  /** A replica did not answer when it was asked about itself. */
-  missSelf(id: number): void {
-    if (this.#selves.has(id)) {
-      this.#silent = new Set([...this.#silent, id]);
-      this.look();
-    }
-  }
-
-  /**
-   * What is shown is always made of the report as it came: what was filled in once is no word of
-   * the reporter's.
-   */
-  #complete(): void {
-    const status = this.#reported;
-    if (status !== null) {
-      const [before, now] = [this.status, { ...status, replicas: status.replicas.map((replica) => this.#completed(replica)) }];
+    // An idle cluster says the same twice a second.
+    if (JSON.stringify(now) !== JSON.stringify(before)) {
       this.status = now;
       this.look();
-      if (before !== null && this.#isWatching) {
-        this.#tell(happenings(before, now, this.nameOf));
-      }
+      this.#tell(before === null ? [] : happenings(before, now, this.nameOf));
     }
-  }
-
-  #completed(replica: ReplicaStatus): ReplicaStatus {
-    const own = this.#selves.get(replica.id);
-    const isUnknown = replica.behaviour === '' && replica.id !== this.reporter?.id;
-    if (!isUnknown || own === undefined) {
-      return replica;
-    }
-    const { behaviour, repairing } = own;
-    const observer = own.observer || replica.observer;
-    // One that is mute is no laggard, though the others have not heard how far it is.
-    const [view, committed] = [Math.max(replica.view, own.view), Math.max(replica.committed, own.committed)];
-    return { ...replica, behaviour, observer, repairing, view, committed };
   }
 
   #tell(news: readonly Happening[]): void {
@@ -214,10 +158,27 @@ export class Cluster {
     }
   }
 
-  takeEvidence(data: string): void {
-    const evidence = readEvidence(parsed(data));
-    if (evidence !== null) {
-      this.#keep(evidence, this.reporter?.id ?? -1);
+  /** Keeps a piece of evidence if it holds, whoever shows it. Any JSON may come. */
+  async takeEvidence(json: Json): Promise<void> {
+    const proof = field(json, 'proof');
+    if (typeof proof !== 'string' || this.committee === null) {
+      return;
+    }
+    const check = await checkEvidence(proof, this.committee);
+    if (check.kind !== 'proven') {
+      return;
+    }
+    const { accused } = check;
+    const id = toHex(digest(fromHex(proof) ?? new Uint8Array()));
+    const known = this.evidence.filter(({ said }) => said.accused === accused);
+    if (known.length >= MOST_EVIDENCE || known.some(({ said }) => said.id === id)) {
+      return;
+    }
+    this.evidence = [...this.evidence, { said: { id, accused, proof }, check }];
+    if (this.status !== null && !this.#accusedBefore.includes(accused)) {
+      const text = `${this.nameOf(accused)} was caught: it signed two different things for one place, and that proves the lie.`;
+      this.#tell([{ about: `evidence ${accused}`, text }]);
+      this.noticed = { accused, id };
     }
   }
 
@@ -228,11 +189,6 @@ export class Cluster {
     }
   }
 
-  /** It may only have been slow. */
-  forgive(replica: number, why: string): void {
-    this.caught = { ...this.caught, [replica]: (this.caught[replica] ?? []).filter((other) => other !== why) };
-  }
-
   /**
    * How many blocks a replica is behind the furthest one whose word counts: `f` liars may claim any
    * number.
@@ -240,27 +196,6 @@ export class Cluster {
   lag(replica: ReplicaStatus): number {
     const stated = (this.status?.replicas ?? []).map((other) => other.committed).sort((a, b) => b - a);
     const furthest = stated[this.committee?.f ?? 0] ?? 0;
-    // A reporter may not have heard how much of it another one has executed.
-    return Math.max(0, furthest - Math.max(replica.executed, replica.committed));
-  }
-
-  #keep(said: Evidence, by: number): void {
-    const { committee } = this;
-    const isFull = this.evidence.filter((one) => one.by === by).length >= MOST_EVIDENCE;
-    if (isFull || this.evidence.some(({ said: known }) => known.id === said.id)) {
-      return;
-    }
-    this.evidence = [...this.evidence, { said, by, check: null }];
-    const isNews = this.#isWatching;
-    if (committee !== null) {
-      void checkEvidence(said.proof, committee).then((check) => {
-        this.evidence = this.evidence.map((one) => (one.said.id === said.id ? { ...one, check } : one));
-        if (isNews && check.kind === 'proven') {
-          const text = `${this.nameOf(check.accused)} was caught: it signed two different things for one place, and that proves the lie.`;
-          this.#tell([{ about: `evidence ${check.accused}`, text }]);
-          this.noticed = { accused: check.accused, id: said.id };
-        }
-      });
-    }
+    return Math.max(0, furthest - replica.committed);
   }
 }

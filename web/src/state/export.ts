@@ -18,7 +18,7 @@ const AT_ONCE = 8;
 /** Saves it, and says what is left out; `''` if nothing. `tell` hears how far it has come. */
 export async function exportRoom(chat: Chat, name: string, title: string, tell: (words: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);
-  await room.refresh(undefined, false);
+  await room.refresh();
   if (room.error !== '' || !(await room.reach(0))) {
     throw new Error('nothing was saved: the machines did not show all messages. Try again');
   }
@@ -58,7 +58,6 @@ function fileOf(chat: Chat, room: Room, { key, file }: MessageItem): Promise<Zip
 }
 
 async function receiptOf(room: Room, index: number): Promise<ZipEntry | null> {
-  await room.proving.checkRow(index);
-  const check = room.lines.at(index)?.check;
-  return check?.kind === 'checked' ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
+  const check = await room.receipt(index);
+  return check.kind === 'checked' ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
 }

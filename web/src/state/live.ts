@@ -1,240 +1,285 @@
-/** Keeps an open page up to date: it hears what one replica tells, and asks for the rest. */
+/**
+ * Keeps an open page up to date. It listens to one replica, which can prove news and cannot invent
+ * any. What that replica leaves out shows in the members' statements, and is asked for.
+ */
 
-import { committeeIn } from '../lib/pinned-committee.ts';
+import type { Asker } from '../lib/asker.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
-import { readEntry } from '../lib/chat/entries.ts';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
-import { Events, type News } from '../lib/events.ts';
-import { home } from '../lib/home.ts';
-import { formatJson, type Json, parseJson } from '../lib/json.ts';
-import { field, type Origin } from '../lib/replicas.ts';
+import { Events, type News, type Told } from '../lib/events.ts';
+import { count, field, type Json, parseJson } from '../lib/json.ts';
+import { committeeIn } from '../lib/pinned-committee.ts';
+import type { Origin } from '../lib/replicas.ts';
 import { SharedStream } from '../lib/shared-stream.ts';
-import type { Cluster } from './cluster.svelte.ts';
+import type { Statements } from '../lib/statements.ts';
+import { Backlog } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
 
-/**
- * While something happens, the list of rooms, which tells of news in all of them, is asked for
- * again so often; by a page that nobody sees only so that its title can tell of news.
- */
-const ROOMS_MS = 2_000;
-const UNSEEN_MS = 20_000;
-/** A page that nobody sees, and that shares no stream, gives its own back after so long. */
-const REST_MS = 5_000;
-/** Under the old rules the page looks for new ones: so soon, and then less and less often. */
-const RULES_MS = [500, 10_000] as const;
-/** How long a replica may take to say how it is. */
-const SELF_MS = 3_000;
-/** Replicas give a sign of life each second, and one that hangs is left within two. */
+const LOOK_MS = 250;
+/** While something happens, the open room and the list of rooms are asked for so often. */
+const [ROOM_MS, LIST_MS] = [1_000, 2_000];
+/** All replicas are asked how the members are: so often in doubt, and while one is away. */
+const [DOUBT_MS, AWAY_MS] = [1_000, 5_000];
+/** How long a new stream may take to bring fresh statements. */
+const GRACE_MS = 1_000;
+/** The page returns to its own replica so soon, and later each time that it has to leave again. */
+const RETURN_MS = [2_000, 60_000] as const;
+/** A page that nobody sees, and that shares no stream, gives its own back, and asks seldom. */
+const [REST_MS, RESTING_MS] = [5_000, 20_000];
+/** Under older rules the page looks for newer ones so often, while something happens. */
+const RULES_MS = 2_000;
+/** A member that says it holds evidence is asked for it so often. */
+const EVIDENCE_MS = 30_000;
+/** After so long without news the tab that holds the stream is taken to stand still. */
 const SILENCE_MS = 4_000;
+/** Events that wait to be checked. The page asks for what it drops. */
+const MOST_WAITING = 32;
 
-/** What a replica sent; `undefined` if it is no JSON. */
-function parsed(data: string): Json | undefined {
+/** What a replica sent; `null` if it is no JSON. */
+function parsed(data: string): Json {
   try {
     return parseJson(data);
   } catch {
-    return undefined;
+    return null;
   }
 }
 
 export class Live {
   readonly #chat: Chat;
-  readonly #cluster: Cluster;
-  readonly #learnVersion: () => Promise<void>;
+  readonly #statements: Statements;
+  readonly #asker: Asker;
   readonly #stream: SharedStream<News>;
-  /** How things stand, for tabs that come late. */
-  readonly #latest = new Map<'open' | 'status', News>();
-  #next: ReturnType<typeof setTimeout> | undefined;
-  #nextAtMs = Infinity;
-  /** Rounds of questions to all replicas about themselves, and the latest that each answered. */
-  #selvesAsked = 0;
-  readonly #selvesTaken = new Map<number, number>();
+  /** The connection, in the tab that holds it. */
+  #events: Events | null = null;
+  #isResting = false;
+  /** By member, when the newest statement that the stream brought was signed. */
+  readonly #carried = new Map<number, number>();
+  #openedMs = 0;
+  #returnMs: number = RETURN_MS[0];
+  #surveys = 0;
+  /** The mark at the last look, and when the rules were last asked for. */
+  readonly #marks = { looked: 0, rules: -1 };
+  #isListHinted = false;
+  /** When each recurring question was last asked. */
+  readonly #askedMs = new Map<string, number>();
+  // Apart, so that no flood of entries makes the members look away.
+  readonly #words = new Backlog<Told>(1, (told) => this.#takeStatements(told));
+  readonly #news = new Backlog<Told>(MOST_WAITING, (told) => this.#take(told));
 
-  constructor(chat: Chat, cluster: Cluster, learnVersion: () => Promise<void>) {
-    [this.#chat, this.#cluster, this.#learnVersion] = [chat, cluster, learnVersion];
-    const { replicas, source, committee } = chat;
-    this.#stream = new SharedStream({
-      name: `outvote.events.${toHex(committee.cluster)}`,
+  constructor(chat: Chat, statements: Statements, asker: Asker) {
+    [this.#chat, this.#statements, this.#asker] = [chat, statements, asker];
+    const { replicas, source, committee, cluster } = chat;
+    this.#stream = new SharedStream<News>({
+      name: `outvote.live.${toHex(committee.cluster)}`,
       source: (tell) => {
-        const events = new Events(replicas.origins, () => source.eventsPath(), tell);
-        events.start();
-        return () => events.stop();
+        const events = new Events(replicas, () => source.livePath(), tell);
+        this.#events = events;
+        void events.listen();
+        return () => {
+          events.stop();
+          this.#events = this.#events === events ? null : this.#events;
+        };
       },
       hear: (news) => this.#hear(news),
-      recap: () => [...this.#latest.values()],
+      recap: () => (cluster.isLive && cluster.reporter !== null ? [{ kind: 'open', origin: cluster.reporter }] : []),
       silenceMs: SILENCE_MS,
     });
   }
 
   start(): void {
     this.#stream.start();
-    this.#awaitRules(RULES_MS[0]);
+    setInterval(() => this.#look(), LOOK_MS);
     let rest: ReturnType<typeof setTimeout> | undefined;
     document.addEventListener('visibilitychange', () => {
       clearTimeout(rest);
       if (document.visibilityState === 'visible') {
+        this.#isResting = false;
         this.#stream.start();
-        this.refreshSoon(0);
+        // The page's clock stands still while its computer sleeps.
+        void this.survey();
       } else if (!this.#stream.isShared) {
         rest = setTimeout(() => {
+          this.#isResting = true;
           this.#stream.stop();
-          this.refreshSoon();
         }, REST_MS);
       }
     });
     for (const change of ['online', 'offline']) {
-      addEventListener(change, () => this.#cluster.look());
+      addEventListener(change, () => this.#chat.cluster.look());
     }
   }
 
   #hear(news: News): void {
-    const cluster = this.#cluster;
-    switch (news.kind) {
-      case 'open':
-        this.#latest.clear();
-        this.#latest.set('open', news);
-        this.#chat.replicas.mark(news.origin, true);
-        cluster.reporter = news.origin;
-        [cluster.isLive, cluster.isOwnSilent] = [true, news.origin.id !== cluster.me];
-        cluster.look();
-        void this.#catchUp(news.origin);
-        break;
-      case 'lost':
-        this.#latest.clear();
-        this.#chat.replicas.mark(news.origin, false);
-        cluster.isLive = false;
-        cluster.look();
-        // Another cluster refuses what was signed for this one.
-        void this.#leaveIfReplaced(news.origin);
-        break;
-      case 'status': {
-        this.#latest.set('status', news);
-        const before = this.#executed();
-        cluster.take(news.data);
-        if (this.#executed() > before) {
-          this.#chat.sender.hurry();
-        }
-        // Also where nothing is executed: what replicas say of themselves may have changed.
-        this.refreshSoon();
-        break;
-      }
-      case 'evidence':
-        cluster.takeEvidence(news.data);
-        break;
-      case 'room': {
-        const name = field(parsed(news.data), 'room');
-        void this.#chat.rooms.opened.find((room) => room.name === name)?.hear();
-        // Also unseen: it may be a letter to the visitor, who is told of it.
-        this.refreshSoon(ROOMS_MS);
-        break;
-      }
-      case 'message': {
-        const entry = readEntry(parsed(news.data) ?? null);
-        if (entry !== null && cluster.reporter !== null) {
-          this.#chat.rooms.hear(entry, cluster.reporter);
-          this.refreshSoon();
-        }
-        break;
-      }
-      case 'alive':
-    }
-  }
-
-  /** New rules begin to hold by themselves, also where nothing else happens. */
-  #awaitRules(waitMs: number): void {
-    const { source } = this.#chat;
-    const { version } = source;
-    if (version >= NEWEST_RULES) {
+    const { cluster, replicas, sender } = this.#chat;
+    if ('data' in news) {
+      (news.kind === 'statements' ? this.#words : this.#news).add(news);
       return;
     }
-    setTimeout(() => {
-      void this.#learnVersion().then(() => {
-        if (source.version > version) {
-          this.refreshSoon(0);
-        }
-        this.#awaitRules(Math.min(2 * waitMs, RULES_MS[1]));
-      });
-    }, waitMs);
+    const { origin } = news;
+    cluster.isLive = news.kind === 'open';
+    replicas.mark(origin, cluster.isLive);
+    if (cluster.isLive) {
+      [cluster.reporter, cluster.isOwnSilent] = [origin, origin.id !== cluster.me];
+      this.#carried.clear();
+      this.#openedMs = performance.now();
+      sender.hurry();
+    }
+    cluster.look();
+    void this.#leaveIfReplaced(origin);
   }
 
-  /** Grows when the reporter has executed something. Of the others it does not know. */
-  #executed(): number {
-    return (this.#cluster.status?.replicas ?? []).reduce((sum, { executed }) => sum + executed, 0);
+  async #takeStatements({ data, origin }: Told): Promise<void> {
+    const signed = await this.#statements.take(parsed(data), origin);
+    signed.forEach((signedMs, id) => this.#carried.set(id, signedMs));
+    this.#look();
+  }
+
+  async #take({ kind, data, origin }: Told): Promise<void> {
+    const { cluster, rooms, source } = this.#chat;
+    const json = parsed(data);
+    if (kind === 'evidence') {
+      await cluster.takeEvidence(json);
+    } else if (kind === 'entries') {
+      const page = await source.told(json, origin);
+      if (page !== null) {
+        rooms.hear(page.room, page, page.block);
+      }
+    } else {
+      // A hint proves nothing, and only makes the page ask.
+      this.#asker.hint(origin, count(field(json, 'sequence')) ?? 0);
+      this.#isListHinted = true;
+      void rooms.opened.find(({ name }) => name === field(json, 'room'))?.refresh();
+    }
+  }
+
+  /** Says whether so long has passed since this was last due. */
+  #isDue(what: string, everyMs: number): boolean {
+    const nowMs = performance.now();
+    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= (this.#isResting ? RESTING_MS : everyMs);
+    if (isDue) {
+      this.#askedMs.set(what, nowMs);
+    }
+    return isDue;
+  }
+
+  /** Shows how the members are, and asks again for whatever is older than the mark. */
+  #look(): void {
+    const { cluster, committee, rooms, sender, source } = this.#chat;
+    const { mark, present, isDoubtful, all } = this.#statements;
+    cluster.take(all);
+    const isPoor = this.#carries() < Math.min(committee.quorum, present);
+    const isMissed = present < committee.n || cluster.isOwnSilent;
+    if (
+      this.#surveys === 0 &&
+      (isDoubtful || isPoor || isMissed) &&
+      this.#isDue('survey', isDoubtful || isPoor ? DOUBT_MS : AWAY_MS)
+    ) {
+      void this.survey();
+    }
+    if (mark > this.#marks.looked) {
+      this.#marks.looked = mark;
+      sender.hurry();
+    }
+    if (rooms.current !== null && rooms.current.block < mark && this.#isDue('room', ROOM_MS)) {
+      void rooms.current.refresh();
+    }
+    if ((rooms.block < mark || this.#isListHinted) && this.#isDue('list', LIST_MS)) {
+      this.#isListHinted = false;
+      void rooms.refresh();
+    }
+    // New rules begin to hold with a block.
+    if (source.version < NEWEST_RULES && this.#marks.rules < mark && this.#isDue('rules', RULES_MS)) {
+      void this.#learnVersion(mark);
+    }
+    for (const id of cluster.witnesses) {
+      if (this.#isDue(`evidence ${id}`, EVIDENCE_MS)) {
+        void this.#fetchEvidence(id);
+      }
+    }
+  }
+
+  async #learnVersion(mark: number): Promise<void> {
+    const { version, rooms } = this.#chat;
+    this.#marks.rules = (await this.#chat.learnVersion()) ? mark : -1;
+    if (this.#chat.version > version) {
+      await Promise.all([rooms.refresh(), rooms.current?.refresh()]);
+    }
+  }
+
+  /** This member says that it holds evidence, and the stream has not shown it. */
+  async #fetchEvidence(id: number): Promise<void> {
+    const { replicas, cluster, committee } = this.#chat;
+    const origin = replicas.origins.find((one) => one.id === id) ?? cluster.reporter;
+    const report = origin && (await replicas.getFrom(origin, '/status').catch(() => null));
+    const evidence = field(report, 'evidence');
+    for (const one of Array.isArray(evidence) ? evidence.slice(0, 4 * committee.n) : []) {
+      await cluster.takeEvidence(one);
+    }
+  }
+
+  /** Of how many members the stream brings fresh statements. A new one is given time. */
+  #carries(): number {
+    const isNew = performance.now() - this.#openedMs < GRACE_MS;
+    return isNew
+      ? this.#chat.committee.n
+      : [...this.#carried.values()].filter((signedMs) => this.#statements.isFresh(signedMs)).length;
+  }
+
+  /** Asks all replicas how the members are, and moves to one that knows more than the stream. */
+  async survey(): Promise<void> {
+    this.#surveys += 1;
+    this.#askedMs.set('survey', performance.now());
+    await this.#statements.survey((origin, count) => {
+      this.#consider(origin, count);
+      // The statements of another cluster count for nothing here.
+      if (count === 0) {
+        void this.#leaveIfReplaced(origin);
+      }
+      this.#chat.cluster.take(this.#statements.all);
+    });
+    this.#surveys -= 1;
+    this.#chat.cluster.take(this.#statements.all);
+  }
+
+  /** This replica has just shown fresh statements of so many members. */
+  #consider(origin: Origin, count: number): void {
+    const { cluster, committee, replicas } = this.#chat;
+    const { reporter, isLive } = cluster;
+    if (!isLive || reporter === null || reporter.id === origin.id) {
+      return;
+    }
+    const carries = Math.min(this.#carries(), committee.quorum);
+    const isHome =
+      origin.id === cluster.me && count > 0 && count >= carries && performance.now() - this.#openedMs > this.#returnMs;
+    if (isHome) {
+      this.#returnMs = Math.min(2 * this.#returnMs, RETURN_MS[1]);
+    }
+    if (isHome || (count > carries && carries < committee.quorum)) {
+      replicas.mark(reporter, isHome);
+      this.#openedMs = performance.now();
+      void this.#events?.listen(origin);
+    }
   }
 
   /**
    * Begins anew if this page's own replica belongs to another cluster, as after "Start over":
    * nothing here holds for that one. The start asks whether to trust it.
    */
-  async #leaveIfReplaced(origin: Origin): Promise<boolean> {
-    if (origin.url !== home()) {
-      return false;
+  async #leaveIfReplaced(origin: Origin): Promise<void> {
+    if (origin.id !== this.#chat.cluster.me) {
+      return;
     }
     try {
       const shown = committeeIn(await this.#chat.replicas.getFrom(origin, '/api/v1/cluster'));
-      const isReplaced = !areEqual(shown.cluster, this.#chat.committee.cluster);
-      if (isReplaced) {
+      if (!areEqual(shown.cluster, this.#chat.committee.cluster)) {
         if (shown.demo) {
           // The room that the address names is gone.
           history.replaceState(null, '', location.pathname + location.search);
         }
         location.reload();
       }
-      return isReplaced;
     } catch {
-      return false; // Who says nothing sound replaces nobody.
+      // A replica that says nothing sound replaces nobody.
     }
-  }
-
-  /**
-   * What came while no connection stood. Not the report: the stream begins with it, and one that
-   * was asked for could come after a newer one.
-   */
-  async #catchUp(origin: Origin): Promise<void> {
-    if (await this.#leaveIfReplaced(origin)) {
-      return;
-    }
-    const { sender, rooms } = this.#chat;
-    sender.hurry();
-    const selves = this.refreshSelves().then(() => this.#cluster.watch());
-    await Promise.all([selves, rooms.refresh(), rooms.current?.refresh(), this.#learnVersion()]);
-  }
-
-  /** Looks for news in a while, however often this is called. */
-  refreshSoon(waitMs = document.visibilityState === 'visible' ? ROOMS_MS : UNSEEN_MS): void {
-    if (this.#nextAtMs <= Date.now() + waitMs) {
-      return;
-    }
-    clearTimeout(this.#next);
-    this.#nextAtMs = Date.now() + waitMs;
-    this.#next = setTimeout(() => {
-      this.#nextAtMs = Infinity;
-      void Promise.all([this.#chat.rooms.refresh(), this.refreshSelves()]);
-      if (document.visibilityState !== 'visible' && !this.#stream.isShared) {
-        this.refreshSoon();
-      }
-    }, waitMs);
-  }
-
-  /**
-   * Asks every replica what it says of itself. An answer to an earlier question that comes late
-   * does not count any more.
-   */
-  async refreshSelves(): Promise<void> {
-    const { replicas } = this.#chat;
-    this.#selvesAsked += 1;
-    const asked = this.#selvesAsked;
-    await Promise.all(
-      replicas.origins.map(async (origin) => {
-        const json = await replicas.getFrom(origin, '/status', SELF_MS).catch(() => undefined);
-        if (asked > (this.#selvesTaken.get(origin.id) ?? 0)) {
-          this.#selvesTaken.set(origin.id, asked);
-          if (json === undefined) {
-            this.#cluster.missSelf(origin.id);
-          } else {
-            this.#cluster.takeSelf(origin.id, formatJson(json));
-          }
-        }
-      }),
-    );
   }
 }

@@ -1,41 +1,37 @@
-/**
- * What people are called. A name is no part of a receipt: it is believed when more replicas state
- * it than can lie.
- */
+/** What people are called. Each name came in a proven answer, and names never change. */
 
 import { lookOf, looksTagged, tagged } from '../lib/alike.ts';
+import type { Source } from '../lib/chat/source.ts';
 import { escapeName } from '../lib/escape.ts';
-import type { Names } from '../lib/names.ts';
 
 /** What there is to a name alone. */
 type Look = { escaped: string; look: string; isTagged: boolean };
 
 export class People {
-  readonly #confirmed = new Map<string, string>();
-  readonly #stated = new Map<string, string>();
+  readonly #names = new Map<string, string>();
   readonly #asked = new Set<string>();
   /** Whose names look alike, by that look. */
   readonly #alike = new Map<string, readonly string[]>();
   readonly #looks = new Map<string, Look>();
-  readonly #names: Names;
+  readonly #source: Pick<Source, 'nameOf' | 'keyOf'>;
   /**
    * Another one whenever more is known. Each row of a room reads names: to follow one value costs
    * it less than to follow those of all maps.
    */
   #news = $state.raw({});
 
-  constructor(names: Names) {
-    this.#names = names;
+  constructor(source: Pick<Source, 'nameOf' | 'keyOf'>) {
+    this.#source = source;
   }
 
   /** The name of a key, as far as it is known. */
   nameOf(key: string): string {
     void this.#news;
-    return this.#confirmed.get(key) ?? this.#stated.get(key) ?? '';
+    return this.#names.get(key) ?? '';
   }
 
   /**
-   * What a person is called where people read it; `said` is the name in a replica's word. Who could
+   * What a person is called where people read it; `said` is the name beside their entry. Who could
    * be taken for somebody else is told apart by the beginning of the key.
    */
   shown(key: string, said = ''): string {
@@ -54,47 +50,29 @@ export class People {
     return look;
   }
 
-  #note(key: string, name: string): void {
-    const { look } = this.#look(name);
-    const known = this.#alike.get(look) ?? [];
-    if (!known.includes(key)) {
-      this.#alike.set(look, [...known, key]);
-    }
-    this.#news = {};
-  }
-
-  /** Whether enough replicas state this name. */
-  isConfirmed(key: string): boolean {
-    void this.#news;
-    return this.#confirmed.has(key);
-  }
-
-  /** A replica says so, or nothing at all; the others are asked. */
+  /** A proven answer names this person. Where it has only the key, the name is asked for. */
   hear(key: string, name: string): void {
-    if (name !== '' && !this.#stated.has(key)) {
-      this.#stated.set(key, name);
-      this.#note(key, name);
+    if (this.#names.has(key)) {
+      return;
     }
-    if (!this.#asked.has(key)) {
+    if (name !== '') {
+      const { look } = this.#look(name);
+      this.#names.set(key, name);
+      this.#alike.set(look, [...(this.#alike.get(look) ?? []), key]);
+      this.#news = {};
+    } else if (!this.#asked.has(key)) {
       this.#asked.add(key);
-      void this.#names.nameOf(key).then((known) => {
-        if (known === null) {
-          this.#asked.delete(key);
-        } else {
-          this.#confirmed.set(key, known);
-          this.#note(key, known);
-        }
-      });
+      void this.#source.nameOf(key).then((known) => (known === null ? this.#asked.delete(key) : this.hear(key, known)));
     }
   }
 
   keyOf(name: string): Promise<string | null> {
-    return this.#names.keyOf(name);
+    return this.#source.keyOf(name);
   }
 
   /** Everybody who was heard of. */
   get all(): { key: string; name: string }[] {
     void this.#news;
-    return [...new Set([...this.#stated.keys(), ...this.#confirmed.keys()])].map((key) => ({ key, name: this.nameOf(key) }));
+    return [...this.#names].map(([key, name]) => ({ key, name }));
   }
 }

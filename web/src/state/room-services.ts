@@ -1,8 +1,6 @@
 /** What every room works with. */
 
 import type { Source } from '../lib/chat/source.ts';
-import type { ReceiptChecker } from '../lib/receipts.ts';
-import type { Replicas } from '../lib/replicas.ts';
-import type { Cluster } from './cluster.svelte.ts';
+import type { Receipts } from '../lib/receipts.ts';
 
-export type RoomServices = { replicas: Replicas; checker: ReceiptChecker; cluster: Cluster; source: Source };
+export type RoomServices = { source: Source; receipts: Receipts };

@@ -1,13 +1,12 @@
 /** One room: what stands in it, what is being written, and how far it was read. */
 
-import { type Entry, nextIndexIn, readEntries } from '../lib/chat/entries.ts';
+import type { EntryPage } from '../lib/chat/answers.ts';
+import type { Entry } from '../lib/chat/entries.ts';
 import { isClosedFor, isLostFor } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/receipts.ts';
-import type { Origin } from '../lib/replicas.ts';
-import { Filling } from './filling.ts';
+import { coalesced } from '../lib/tasks.ts';
 import { Lines } from './lines.svelte.ts';
-import { Proving } from './proving.ts';
 import type { RoomServices } from './room-services.ts';
 import { Writing } from './writing.svelte.ts';
 
@@ -23,14 +22,17 @@ const [MOST_FAILURES, PAUSE_MS] = [5, 500];
 const FAR = 500;
 /**
  * Rows kept of a room of which the newest are read; once there are more, half as many are left. A
- * page may be open for weeks.
+ * page may be open for weeks. No more new entries than this are fetched to catch up.
  */
-const MOST_KEPT = 2_000;
+export const MOST_KEPT = 2_000;
+
+const NO_RECEIPT: Checked = { kind: 'absent', isEarlier: false };
 
 export class Room {
   readonly name: string;
   readonly lines = new Lines();
-  readonly proving: Proving;
+  /** Nothing that happened here up to this block is missing. */
+  block = -1;
   /** Whether earlier entries are on their way. */
   isLoading = $state(false);
   hasEarlier = $state(false);
@@ -41,24 +43,13 @@ export class Room {
   isLost = $state(false);
   /** Whether its newest messages were had: before that nobody knows what stands here. */
   isLoaded = $state(false);
-  /**
-   * Whether the newest messages are in sight, or none: somebody who reads further up keeps what is
-   * there.
-   */
-  isFollowed = true;
   /** Where the line "New" stands: the first entry that was not read when the room was opened. */
   firstNew = $state<number | null>(null);
   readonly writing: Writing;
   readonly #services: RoomServices;
-  readonly #filling: Filling;
-  /**
-   * How many entries the list of rooms counted when they were last asked for because of that. It
-   * may have been a lie, however high.
-   */
-  #heeded = 0;
-  #isHeeding = false;
-  #isHearing = false;
-  #isStale = false;
+  #hasPage = false;
+  /** Entries taken since the visitor began to read further up; `null` while they do not. */
+  #takenAside: number | null = null;
   /** How many wait to be led to an earlier entry: none is forgotten then. */
   #reaching = 0;
   #earlier: Promise<void> | null = null;
@@ -66,8 +57,6 @@ export class Room {
   constructor(name: string, services: RoomServices) {
     this.name = name;
     this.#services = services;
-    this.proving = new Proving(name, this.lines, services);
-    this.#filling = new Filling(name, this.lines, services, this.proving);
     this.writing = new Writing(name);
   }
 
@@ -76,37 +65,32 @@ export class Room {
   }
 
   /**
-   * A replica tells that something new stands here, and not what: closed rooms are read with a
-   * signature.
+   * Whether the newest messages are in sight, or none: somebody who reads further up keeps what is
+   * there.
    */
-  async hear(): Promise<void> {
-    this.#isStale = true;
-    if (this.#isHearing) {
-      return;
-    }
-    this.#isHearing = true;
-    while (this.#isStale) {
-      this.#isStale = false;
-      await this.refresh(undefined, false);
-    }
-    this.#isHearing = false;
+  get isFollowed(): boolean {
+    return this.#takenAside === null;
   }
 
-  /**
-   * The newest page, or whatever came after what is known. With `isThorough` the other replicas are
-   * asked whether there is more.
-   */
-  async refresh(after?: number, isThorough = true): Promise<void> {
-    const { replicas, source } = this.#services;
-    // Until a page was had, the newest one is asked for, even if single entries arrived on their
-    // own.
-    const last = after ?? (this.isLoaded ? this.lines.newest : undefined);
+  set isFollowed(isFollowed: boolean) {
+    if (isFollowed && this.#isFull) {
+      void this.refresh();
+    }
+    this.#takenAside = isFollowed ? null : (this.#takenAside ?? 0);
+  }
+
+  /** Nothing can be forgotten under a reader's eyes, so new entries wait until they are wanted. */
+  get #isFull(): boolean {
+    return (this.#takenAside ?? 0) >= MOST_KEPT;
+  }
+
+  /** The newest page, or whatever came after what is known. */
+  readonly refresh = coalesced(async () => {
+    const { mark } = this.#services.source;
     try {
-      const path = await source.entriesPath(this.name, last === undefined ? { limit: PAGE } : { after: last, limit: MOST });
-      const { json, origin } = await replicas.get(path);
-      const entries = readEntries(json, this.name);
-      this.add(entries, origin);
-      this.hasEarlier = this.lines.first > 0;
+      while (!this.#isFull && !(await this.#loadNewer())) {
+        // A page is short when its messages are long, so more may follow any page.
+      }
       [this.error, this.isClosed] = ['', false];
       // The room begins with what is new, unless that is far away.
       if (!this.isLoaded && this.firstNew !== null && this.lines.newest - this.firstNew < FAR) {
@@ -117,37 +101,55 @@ export class Room {
         await this.loadEarlier();
       }
       this.isLoaded ||= this.items.length > 0 || !this.hasEarlier;
-      this.proving.checkAgain();
-      // A page is short when its messages are long, so its length does not tell whether it is the
-      // last.
-      const [edge, next] = [entries.at(-1)?.index, nextIndexIn(json)];
-      if (last !== undefined && edge !== undefined && edge > last && next !== null && edge + 1 < next) {
-        await this.refresh(edge, isThorough);
-      } else if (isThorough) {
-        void this.#filling.checkTail(origin);
-      }
+      this.block = this.#isFull || !this.isLoaded ? this.block : Math.max(this.block, mark);
     } catch (error) {
       this.#failed(error);
+      this.block = this.isClosed ? mark : -1;
     }
+  });
+
+  /** Says whether the page that came was the last. */
+  async #loadNewer(): Promise<boolean> {
+    const { source } = this.#services;
+    if (this.#hasPage) {
+      const page = await source.entries(this.name, { after: this.lines.newest, limit: MOST });
+      if (page.nextIndex - this.lines.newest <= MOST_KEPT || !this.isFollowed || this.#reaching > 0) {
+        return this.#take(page);
+      }
+    }
+    // What lies in between would be forgotten as soon as it came.
+    const page = await source.entries(this.name, { limit: PAGE });
+    this.lines.beginAt(page.entries[0]?.index ?? 0);
+    const wasLoaded = this.isLoaded;
+    [this.#hasPage, this.hasEarlier] = [true, this.lines.first > 0];
+    this.#take(page);
+    this.isLoaded = wasLoaded && this.items.length > 0;
+    return true;
   }
 
-  /**
-   * The list of rooms counts so many entries here. Not all come over the stream: a replica that
-   * fetched a state tells nothing of the blocks before it. What failed is tried again, too.
-   */
-  async heed(nextIndex: number): Promise<void> {
-    if (this.#isHeeding) {
-      return;
+  /** Takes new entries, and says whether they are the last. */
+  #take({ entries, nextIndex }: EntryPage): boolean {
+    const { lines } = this;
+    const before = lines.newest;
+    lines.add(entries.filter(({ index }) => index >= lines.first));
+    lines.show();
+    if (this.#takenAside !== null) {
+      this.#takenAside += lines.newest - before;
+    } else if (this.#reaching === 0 && this.items.length > MOST_KEPT) {
+      lines.trim(this.items.at(-MOST_KEPT / 2)?.index ?? 0);
+      this.hasEarlier = true;
     }
-    this.#isHeeding = true;
-    const isBehind = this.isLoaded && nextIndex > this.lines.newest + 1 && nextIndex !== this.#heeded;
-    if (isBehind || this.error !== '') {
-      await this.refresh();
-      this.#heeded = this.error === '' ? nextIndex : this.#heeded;
+    return lines.newest + 1 >= nextIndex;
+  }
+
+  /** Proven entries that came over the stream, as the room stood after this block. */
+  hear(page: EntryPage, block: number): void {
+    const isNext = this.#hasPage && (page.entries[0]?.index ?? Infinity) <= this.lines.newest + 1;
+    if (isNext && !this.#isFull && this.#take(page) && this.isLoaded) {
+      this.block = Math.max(this.block, block);
+    } else {
+      void this.refresh();
     }
-    this.proving.checkAgain();
-    await this.#filling.lookAgain();
-    this.#isHeeding = false;
   }
 
   #failed(error: unknown): void {
@@ -175,24 +177,19 @@ export class Room {
     }
     this.isLoading = true;
     try {
-      const { replicas, source } = this.#services;
       // Small pages are taken without a halt while somebody scrolls.
       const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MOST : PAGE;
-      const { json, origin } = await replicas.get(await source.entriesPath(this.name, { before: first, limit }));
-      this.add(readEntries(json, this.name), origin);
+      const { entries } = await this.#services.source.entries(this.name, { before: first, limit });
+      // Entries may have been forgotten meanwhile, and these would stand before a gap.
       if (this.lines.first === first) {
-        await this.#filling.fill({ after: Math.max(-1, first - PAGE - 1), before: first }, origin);
+        this.lines.add(entries);
+        this.lines.show();
       }
-      // What nobody has now is not asked for again and again.
-      this.hasEarlier = this.lines.first > 0 && this.lines.first !== first;
+      this.hasEarlier = this.lines.first > 0;
       [this.error, this.isClosed] = ['', false];
     } catch (error) {
       this.#failed(error);
-    } finally {
-      // Whether more is needed is seen by what came, but for who is led further back.
-      if (this.#reaching === 0) {
-        this.lines.show(true);
-      }
+      this.block = -1;
     }
   }
 
@@ -205,21 +202,20 @@ export class Room {
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));
     }
     this.#reaching -= 1;
-    // Whoever is led there needs its row now.
-    this.lines.show(true);
     return this.lines.first <= index;
   }
 
-  /** Entries that a replica showed. */
-  add(entries: readonly Entry[], origin: Origin): void {
-    const own = entries.filter(({ room }) => room === this.name);
-    own.forEach(({ timeUs }) => this.#services.source.saw(timeUs));
-    this.lines.add(own, origin.id).forEach((entry) => void this.proving.contest(entry, origin));
-    this.#filling.fillAll(origin);
-    if (this.isFollowed && this.#reaching === 0 && this.items.length > MOST_KEPT && !this.#filling.isRunning) {
-      this.lines.trim(MOST_KEPT / 2);
-      this.hasEarlier = true;
+  /** The receipt of an entry. Nobody hands out that of a hidden one: it would say the text. */
+  async receipt(index: number): Promise<Checked> {
+    const { receipts, source } = this.#services;
+    const line = this.lines.at(index);
+    if (line === undefined) {
+      return NO_RECEIPT;
     }
+    if (line.check?.kind !== 'checked') {
+      line.check = line.entry.isHidden ? NO_RECEIPT : await receipts.of(line.entry, await source.receiptAccess(this.name, index));
+    }
+    return line.check;
   }
 
   /**
@@ -228,12 +224,8 @@ export class Room {
    */
   addOwn(entry: Entry, check: Checked): void {
     if (this.isLoaded && entry.index >= this.lines.first) {
-      const known = this.lines.at(entry.index);
-      const isOther = known !== undefined && known.entry.content !== entry.content && known.check.kind !== 'checked';
-      this.lines.prove(entry, check);
-      if (isOther) {
-        this.proving.outvoted(known.from, entry.index);
-      }
+      this.lines.add([entry], check);
+      this.lines.show();
     }
   }
 }

@@ -1,12 +1,13 @@
 /** The rooms that the visitor sees, latest message first, and which of them is open. */
 
 import { toHex } from '../lib/bytes.ts';
-import { contentOfText, decodeContent } from '../lib/chat/content.ts';
-import { type Entry, readEntries } from '../lib/chat/entries.ts';
+import type { EntryPage } from '../lib/chat/answers.ts';
+import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
+import type { Entry } from '../lib/chat/entries.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { Source } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
-import type { Origin, Replicas } from '../lib/replicas.ts';
+import { coalesced } from '../lib/tasks.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';
 import type { RoomServices } from './room-services.ts';
@@ -19,6 +20,10 @@ const MOST_PREVIEWS = 30;
 /** What was done to it is sought among so many entries. */
 const MOST_BEHIND = 100;
 
+/** Of messages that come together, so many are told of, and the latest that names the visitor. */
+const MOST_TOLD = 3;
+
+const isSaid = (content: Content) => ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
 const saying = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
 const withoutLatest = (room: RoomInfo): RoomInfo => ({
   ...room,
@@ -30,10 +35,13 @@ export class Rooms {
   current = $state.raw<Room | null>(null);
   /** The title of the room that the visitor was put out of just now. */
   lost = $state('');
+  /** The list shows all that happened up to this block. */
+  block = -1;
+  /** Whether no replica gave a current list when it was last asked for. */
+  isBehind = $state(false);
   readonly reading: Reading;
   readonly #services: RoomServices;
   readonly #source: Source;
-  readonly #replicas: Replicas;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
   /** What somebody else said, as soon as it is heard of. */
@@ -42,7 +50,6 @@ export class Rooms {
   constructor(services: RoomServices, reading: Reading, me: string, onNews: (room: RoomInfo, entry: Entry) => void) {
     this.#services = services;
     this.#source = services.source;
-    this.#replicas = services.replicas;
     this.reading = reading;
     this.#me = me;
     this.#onNews = onNews;
@@ -75,29 +82,43 @@ export class Rooms {
     return news === 0 || unread === null || !this.reading.knows(name) ? news : unread;
   }
 
-  async refresh(): Promise<void> {
+  readonly refresh = coalesced(async () => {
+    const { mark } = this.#source;
     try {
       const listed = await this.#source.rooms(
         this.list.length === 0 ? this.reading.places : this.list.map(({ name }) => [name, this.reading.next(name)]),
       );
-      const previewed = await (this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed));
-      this.reading.take(previewed);
-      const known = this.list.filter((room) => !previewed.some(({ name }) => name === room.name));
-      const before = this.list;
-      this.list = latestFirst([...previewed, ...known.filter((room) => this.#rooms.has(room.name))]);
-      for (const room of before.length === 0 ? [] : previewed) {
-        const earlier = before.find(({ name }) => name === room.name)?.latest;
-        if (room.latest !== null && room.latest.index > (earlier?.index ?? -1)) {
-          this.#tell(room, room.latest);
-        }
-      }
-      const open = this.info(this.current?.name ?? '');
-      if (open !== undefined) {
-        // Something new may stand there, or the room itself, or the visitor was let in.
-        void this.current?.heed(open.nextIndex);
-      }
+      this.#take(await (this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed)));
+      [this.block, this.isBehind] = [mark, false];
     } catch {
-      // The list stays as it was.
+      // The list stays as it was, and is asked for again.
+      [this.block, this.isBehind] = [-1, true];
+    }
+  });
+
+  #take(listed: readonly RoomInfo[]): void {
+    this.reading.take(listed);
+    const before = new Map(this.list.map((room) => [room.name, room]));
+    const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
+    for (const room of listed) {
+      const known = before.get(room.name);
+      // The stream may have told of more while the list was on its way.
+      const isOvertaken = known !== undefined && known.nextIndex > room.nextIndex;
+      now.set(
+        room.name,
+        isOvertaken
+          ? { ...room, nextIndex: known.nextIndex, latest: known.latest, unread: known.unread, mentions: known.mentions }
+          : room,
+      );
+      if (before.size > 0 && room.latest !== null && room.latest.index > (known?.latest?.index ?? -1)) {
+        this.#tell(room, room.latest);
+      }
+    }
+    this.list = latestFirst([...now.values()]);
+    // A visitor who was put out of a public room learns why only by asking in their own name.
+    const open = this.current?.name ?? '';
+    if (before.get(open)?.role !== now.get(open)?.role) {
+      void this.current?.refresh();
     }
   }
 
@@ -114,11 +135,9 @@ export class Rooms {
           return { ...room, latest: known.latest };
         }
         try {
-          const { json } = await this.#replicas.get(
-            await this.#source.entriesPath(name, { after: latest.index - 1, limit: MOST_BEHIND }),
-          );
+          const { entries } = await this.#source.entries(name, { after: latest.index - 1, limit: MOST_BEHIND });
           const timeline = new Timeline();
-          readEntries(json, name).forEach((entry) => timeline.take(entry));
+          entries.forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
           if (item?.kind === 'message' && item.isDeleted) {
             return withoutLatest(room);
@@ -142,8 +161,8 @@ export class Rooms {
           return { ...room, latest: known };
         }
         try {
-          const { json } = await this.#replicas.get(await this.#source.entriesPath(room.name, { limit: 1 }));
-          return { ...room, latest: readEntries(json, room.name).at(-1) ?? known };
+          const { entries } = await this.#source.entries(room.name, { limit: 1 });
+          return { ...room, latest: entries.at(-1) ?? known };
         } catch {
           return { ...room, latest: known };
         }
@@ -151,23 +170,37 @@ export class Rooms {
     );
   }
 
-  /** A replica told of this over its stream. */
-  hear(entry: Entry, origin: Origin): void {
-    this.#rooms.get(entry.room)?.add([entry], origin);
-    const content = decodeContent(entry.content);
-    if (content.kind === 'hidden' && content.index === this.info(entry.room)?.latest?.index) {
-      // Its text goes at once. The message before it comes with the list.
-      this.list = this.list.map((room) => (room.name === entry.room ? withoutLatest(room) : room));
-      void this.refresh();
-    }
-    const room = this.info(entry.room);
-    if (room === undefined || entry.index < room.nextIndex) {
+  /** Proven entries that came over the stream, as their room stood after this block. */
+  hear(name: string, page: EntryPage, block: number): void {
+    this.#rooms.get(name)?.hear(page, block);
+    const known = this.info(name);
+    const news = page.entries.filter(({ index }) => index >= (known?.nextIndex ?? Infinity));
+    if (known === undefined || news.length === 0) {
       return;
     }
-    const isMessage = ['text', 'file', 'unknown'].includes(content.kind);
-    // An edit is news to those whom it names.
-    const isTold = isMessage || (content.kind === 'edit' && entry.notify.includes(this.#me));
-    const isNews = isTold && entry.key !== this.#me;
+    const now = news.reduce((room, entry) => this.#after(room, entry), known);
+    this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
+    const said = news.filter((entry) => this.#isTold(entry));
+    const naming = said.findLast(({ notify }) => notify.includes(this.#me));
+    said.filter((entry, at) => entry === naming || at >= said.length - MOST_TOLD).forEach((entry) => this.#tell(now, entry));
+  }
+
+  /** A message is news, and so is an edit to those whom it names. */
+  #isTold(entry: Entry): boolean {
+    const content = decodeContent(entry.content);
+    return isSaid(content) || (content.kind === 'edit' && entry.notify.includes(this.#me));
+  }
+
+  /** The room as it is listed once this entry stands in it. */
+  #after(room: RoomInfo, entry: Entry): RoomInfo {
+    const content = decodeContent(entry.content);
+    if (content.kind === 'hidden' && content.index === room.latest?.index) {
+      // Its text goes at once. The message before it comes with the list.
+      void this.refresh();
+      return { ...withoutLatest(room), nextIndex: entry.index + 1 };
+    }
+    const isMessage = isSaid(content);
+    const isNews = this.#isTold(entry) && entry.key !== this.#me;
     const mentions = room.mentions + (isNews && entry.notify.includes(this.#me) ? 1 : 0);
     const unread = room.unread === null ? null : room.unread + (isNews ? 1 : 0);
     const { latest } = room;
@@ -176,17 +209,13 @@ export class Rooms {
       content.index === latest?.index &&
       entry.key === latest.key &&
       decodeContent(latest.content).kind === 'text';
-    const now = {
+    return {
       ...room,
       nextIndex: entry.index + 1,
       latest: isMessage ? entry : isChanged ? saying(latest, content.text) : latest,
       unread,
       mentions,
     };
-    this.list = latestFirst(this.list.map((other) => (other === room ? now : other)));
-    if (isTold) {
-      this.#tell(now, entry);
-    }
   }
 
   #tell(room: RoomInfo, entry: Entry): void {
@@ -209,7 +238,7 @@ export class Rooms {
   async learn(name: string): Promise<void> {
     try {
       const info = await this.#source.room(name, this.reading.next(name));
-      if (info !== null && info.name === name) {
+      if (info.name === name) {
         // Newer replicas name none where all messages were deleted.
         const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);
         this.list = latestFirst([...this.list.filter((room) => room.name !== name), { ...info, latest }]);

@@ -55,7 +55,7 @@ export class Searching {
       }
       const copy = this.#copies.get(room.name) ?? this.#rooms.copyOf(room.name);
       const from = copy.isLoaded ? copy.lines.first : room.nextIndex;
-      await copy.refresh(undefined, false);
+      await copy.refresh();
       if (copy.error === '') {
         await copy.reach(Math.max(0, from - (room.name === this.#rooms.current?.name ? STEP_HERE : STEP_ELSEWHERE)));
       }
@@ -71,7 +71,7 @@ export class Searching {
     for (const { name, nextIndex } of list) {
       const copy = this.#copies.get(name);
       if (copy?.isLoaded && nextIndex > copy.lines.newest + 1) {
-        void copy.hear();
+        void copy.refresh();
       }
     }
   }

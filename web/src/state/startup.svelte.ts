@@ -2,16 +2,51 @@
 
 import { followHandover } from '../lib/handover.ts';
 import { home } from '../lib/home.ts';
-import type { Json } from '../lib/json.ts';
+import { formatJson, type Json, parseJson } from '../lib/json.ts';
 import { checkPin, COMMITTEE, type PinCheck, trust } from '../lib/pinned-committee.ts';
-import { field, type Origin, originsIn, otherLoopback, Replicas } from '../lib/replicas.ts';
+import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
+import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
 
-/**
- * How long the page's own replica may take to show its committee: until then nobody else is known
- * who could be asked.
- */
+/** How long the page's own replica may take to show its committee, if no other one is known. */
 const START_MS = 20_000;
+/** After so long the replicas that this browser knows from its last visit are asked as well. */
+const OTHERS_MS = 500;
+const CLUSTER = '/api/v1/cluster';
+/** What the page's own replica said of the cluster at the last visit. */
+const DESCRIPTION = 'outvote.description';
+
+/** The description of the last visit, once another replica confirms that its committee holds. */
+async function describedBefore(isWanted: () => boolean): Promise<Json> {
+  await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
+  const before = parseJson(localStorage.getItem(DESCRIPTION) ?? 'null');
+  const others = new Replicas(isWanted() ? reachableFrom(home(), originsIn(before)).filter(({ url }) => url !== home()) : []);
+  return others.first(async (origin) => {
+    if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
+      throw new Error('it has another committee');
+    }
+    return before;
+  });
+}
+
+/** What the page's own replica says of the cluster, or said before if it is silent now. */
+async function describe(): Promise<Json> {
+  const own: Origin = { id: 0, url: home() };
+  let isWanted = true;
+  const asked = new Replicas([own]).getFrom(own, CLUSTER, START_MS);
+  const description = await Promise.any([asked, describedBefore(() => isWanted)]).catch(() => asked);
+  isWanted = false;
+  return description;
+}
+
+async function enter(description: Json, committee: Committee, isAnew: boolean): Promise<Phase> {
+  try {
+    localStorage.setItem(DESCRIPTION, formatJson(description));
+  } catch {
+    // The next visit waits for its own replica.
+  }
+  return { kind: 'ready', chat: await Chat.open(description, committee, isAnew) };
+}
 
 export type Phase =
   | { kind: 'starting' }
@@ -25,8 +60,7 @@ export class Startup {
   async start(): Promise<void> {
     this.phase = { kind: 'starting' };
     try {
-      const own: Origin = { id: 0, url: home() };
-      const cluster = await new Replicas([own]).getFrom(own, '/api/v1/cluster', START_MS);
+      const cluster = await describe();
       if (this.#moveToOwnAddress(cluster)) {
         return;
       }
@@ -37,7 +71,7 @@ export class Startup {
         this.phase = { kind: 'alarm', change: found, cluster };
         return;
       }
-      this.phase = { kind: 'ready', chat: await Chat.open(cluster, found.committee, isKnown && found.isNew) };
+      this.phase = await enter(cluster, found.committee, isKnown && found.isNew);
     } catch (error) {
       this.phase = { kind: 'failed', why: error instanceof Error ? error.message : String(error) };
     }
@@ -60,6 +94,6 @@ export class Startup {
 
   /** The visitor trusts the changed committee. */
   async acceptChange(cluster: Json): Promise<void> {
-    this.phase = { kind: 'ready', chat: await Chat.open(cluster, trust(cluster, localStorage), false) };
+    this.phase = await enter(cluster, trust(cluster, localStorage), false);
   }
 }

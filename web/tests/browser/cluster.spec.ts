@@ -158,7 +158,7 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await post(guest, 'thank you');
   await expect(lines(guest, 'only us')).toBeVisible();
   // A page that asks for the messages anew would find the room closed, with no field.
-  const messages = /\/messages\?|\/ask\?/;
+  const messages = /\/answers\?/;
   await guest.route(messages, (route) => route.abort());
   await title(owner).click();
   await owner.getByRole('button', { name: 'What to do with guest' }).click();

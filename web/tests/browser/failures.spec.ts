@@ -2,14 +2,13 @@
 
 import { type BrowserContext, expect, type Page, test } from '@playwright/test';
 import { makeCluster } from '../support/cluster.ts';
-import { Gateways, type Status } from '../support/gateway.ts';
+import { Gateways } from '../support/gateway.ts';
 import {
   closePages,
   expectAnswers,
   expectNoProblems,
   expectUnanswered,
   lines,
-  openMachines,
   openPage,
   openRoom,
   post,
@@ -62,7 +61,7 @@ test('when its own replica dies the page says so, goes on with another one, and 
   await write(other, 'seen elsewhere');
   await expect(lines(page, 'seen elsewhere')).toBeVisible();
   await expect(page.locator('.slot')).toContainText(
-    /does not answer\. You read through replica [123] now, and nothing is missing\./,
+    /does not answer\. You read through replica [123] now, and nothing\s+is missing\./,
   );
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
   await gateways.startOne(0);
@@ -80,28 +79,19 @@ test('a page whose replica takes its time to answer starts all the same', async 
   await register(page, 'ada');
 });
 
-test('a report that was asked for and comes late takes the place of no newer one', async ({ page }) => {
-  let letGo: () => void = () => undefined;
-  const late = new Promise<void>((resolve) => {
-    letGo = resolve;
-  });
-  let [view, reports] = [5, 0];
-  const status = (told: Status) => {
-    reports += 1;
-    return { ...told, replicas: told.replicas.map((replica) => ({ ...replica, view })) };
-  };
-  gateways.lies[0] = { late, status };
+test('a replica that answers nothing while the page opens is not waited for', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  // One came over the stream, and one was asked for.
-  await expect.poll(() => reports).toBeGreaterThan(1);
-  view = 6;
-  gateways.report();
   await register(page, 'ada');
-  const facts = (await openMachines(page)).locator('[data-facts="0"]');
-  await expect(facts).toContainText('view 6');
-  letGo();
-  await page.waitForTimeout(500);
-  await expect(facts).toContainText('view 6');
+  await post(page, 'before');
+  // Without an end to patience, whoever waits for replica 0 waits for ever.
+  await page.addInitScript(() => {
+    AbortSignal.timeout = () => new AbortController().signal;
+  });
+  await page.route(`${gateways.url(0)}/api/**`, () => undefined);
+  await page.reload();
+  await expect(texts(page)).toHaveText('before');
+  await gateways.say('lobby', 'after');
+  await expect(texts(page)).toHaveText(['before', 'after']);
 });
 
 test('a message stands at once, and at its end among the others, at the same place', async ({ page }) => {
@@ -354,7 +344,7 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
     AbortSignal.timeout = () => new AbortController().signal;
   });
   await page.route(
-    (url) => url.origin === gateways.url(3) && /identities|sessions/.test(url.pathname),
+    (url) => url.origin === gateways.url(3) && /answers|statements|sessions/.test(url.pathname),
     () => undefined,
   );
   await openPage(page, gateways.url(0));

@@ -3,25 +3,12 @@
  * is the built one.
  */
 
-import { expect, type Page, type Request, test } from '@playwright/test';
+import { expect, type Page, test } from '@playwright/test';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { makeCluster } from '../support/cluster.ts';
-import { forged, Gateways, type Shown, type Status } from '../support/gateway.ts';
-import {
-  closePages,
-  ENTRIES,
-  expectNoProblems,
-  lines,
-  openMachines,
-  openPage,
-  post,
-  register,
-  reload,
-  texts,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { forged, Gateways, type Shown } from '../support/gateway.ts';
+import { closePages, expectNoProblems, openMachines, openPage, post, register, texts, waiting, write } from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -114,10 +101,10 @@ test('a text that a replica changed gives way to the one that is proven', async 
   await sayUnheard(['pay Bob']);
   const lie = gateways.lies[0] ?? {};
   lie.messages = (messages) => messages.map((message) => saying(message, 'pay Eve'));
-  await reload(page);
+  await page.reload();
   await expect(texts(page)).toHaveText('pay Bob');
   await expect(page.locator('.log')).not.toContainText('Eve');
-  await expectCaught(page, 0, 'it showed another line 0 of lobby than the proven one');
+  await expectCaught(page, 0, 'its own signature stands under another answer');
   await expect(page.locator('[data-facts="1"]')).not.toContainText('Caught');
 });
 
@@ -131,90 +118,10 @@ test('messages that a replica swapped, or put into another’s mouth, stand as t
       const other = messages.find(({ index }) => index === [1, 0][message.index]);
       return other === undefined ? { ...message, key: 'ab'.repeat(32), author: 'eve' } : { ...other, index: message.index };
     });
-  await reload(page);
+  await page.reload();
   await expect(texts(page)).toHaveText(['one', 'two', 'three']);
   await expect(page.locator('.log')).not.toContainText('eve');
   await expectCaught(page, 0, 'Caught');
-});
-
-test('a withheld message is noticed and fetched from the other replicas', async ({ page }) => {
-  await ada(page);
-  await sayUnheard(['one', 'two', 'three']);
-  const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) => messages.filter((message) => message.text !== 'two');
-  await reload(page);
-  await expect(texts(page)).toHaveText(['one', 'two', 'three']);
-  await expect(lines(page, 'two').locator('.m')).toHaveAttribute('data-check', 'checked');
-  await expectCaught(page, 0, 'it held back 1 line of lobby');
-});
-
-/**
- * Answers of this gateway to such questions wait until what this returns is called, which ends when
- * the page has them, or has given them up.
- */
-async function hold(page: Page, replica: number, question: RegExp): Promise<() => Promise<void>> {
-  const asked: Request[] = [];
-  let letGo: () => void = () => undefined;
-  const held = new Promise<void>((resolve) => {
-    letGo = resolve;
-  });
-  await page.route(
-    (url) => url.origin === gateways.url(replica) && question.test(url.href),
-    (route) => {
-      asked.push(route.request());
-      return held.then(() => route.continue());
-    },
-  );
-  return async () => {
-    letGo();
-    await Promise.all(asked.map((request) => request.response().then((response) => response?.finished())));
-  };
-}
-
-test('a proven message stays, though the check of a lie in its place ends later', async ({ page }) => {
-  await ada(page);
-  await sayUnheard(['one', 'two', 'three']);
-  const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) =>
-    messages.map((message) => saying(message, { one: 'two', two: 'one' }[message.text] ?? message.text));
-  const letGo = await hold(page, 3, /receipts/);
-  await reload(page);
-  await expect(texts(page)).toHaveText(['two', 'one', 'three']);
-  gateways.messages.slice(0, 2).forEach((message) => gateways.tell(message));
-  await expect(texts(page)).toHaveText(['one', 'two', 'three']);
-  await letGo();
-  // The check ends now, if its patience has not ended it: before one that begins later.
-  await gateways.say('lobby', 'four');
-  await expect(checked(page)).toHaveCount(4);
-  await expect(texts(page)).toHaveText(['one', 'two', 'three', 'four']);
-  await expectCaught(page, 0, 'it showed another line 0 of lobby than the proven one');
-});
-
-test('who withholds a message is named, though it came from elsewhere meanwhile', async ({ page }) => {
-  await ada(page);
-  await sayUnheard(['one', 'two', 'three']);
-  const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) => messages.filter((message) => message.text !== 'two');
-  await reload(page);
-  const letGo = await hold(page, 0, ENTRIES);
-  gateways.messages.slice(1, 2).forEach((message) => gateways.tell(message));
-  await expect(texts(page)).toHaveText(['one', 'two', 'three']);
-  await letGo();
-  await expectCaught(page, 0, 'it held back 1 line of lobby');
-});
-
-test('newest messages that are held back come from the other replicas', async ({ page }) => {
-  await ada(page);
-  await sayUnheard(['one', 'two']);
-  const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) => messages.filter((message) => message.text !== 'two');
-  await reload(page);
-  await expect(texts(page)).toHaveText(['one', 'two']);
-  await expectCaught(page, 0, 'it does not show the newest 1 line');
-  // It may only have been far behind.
-  delete lie.messages;
-  gateways.report();
-  await expect(page.locator('.pop.machines')).not.toContainText('Caught');
 });
 
 test('a page that missed more than comes at once has all of it, and accuses nobody', async ({ page }) => {
@@ -235,7 +142,7 @@ test('a replica that does not answer a question has withheld nothing', async ({ 
   await ada(page);
   await post(page, 'first');
   await page.route(
-    (url) => url.origin === gateways.url(0) && url.pathname.endsWith('/ask'),
+    (url) => url.origin === gateways.url(0) && url.pathname.endsWith('/answers'),
     (route) => route.abort(),
   );
   await sayUnheard(['missed']);
@@ -244,87 +151,14 @@ test('a replica that does not answer a question has withheld nothing', async ({ 
   await expectNobodyCaught(page);
 });
 
-// Faults: F-R20
-test('a name that one gateway alone gives the visitor is not taken for theirs', async ({ page }) => {
-  const lie = gateways.lies[0] ?? {};
-  lie.identity = () => '{"name":"eve"}';
-  await openPage(page, gateways.url(0));
-  await expect(page.getByRole('textbox', { name: 'Your name' })).toBeFocused();
-  await register(page, 'ada');
-  await page.getByRole('button', { name: 'Your profile, ada' }).click();
-  await expect(page.getByTestId('own-name')).toHaveText('ada');
-});
-
-test('what is written while the replicas are asked is held back by nobody', async ({ page }) => {
+test('absurd numbers that a member signs of itself scare nobody', async ({ page }) => {
+  gateways.lies[0] = { says: { view: 2 ** 60, committed: 2 ** 60, executed: 2 ** 60, accuses: [1, 2, 999] } };
   await ada(page);
-  await sayUnheard(['one', 'two', 'three', 'four', 'five']);
-  // The room grows whenever replica 1 is asked, and each of the others shows what replica 1 has
-  // shown.
-  let newest = 0;
-  gateways.lies.forEach((lie, id) => {
-    lie.messages = (messages) => {
-      newest += id === 1 ? 1 : 0;
-      return messages.filter(({ index }) => index <= newest);
-    };
-  });
-  await page.reload();
-  await expect(texts(page).first()).toHaveText('one');
-  // Longer than a replica may lag.
-  await page.waitForTimeout(4_000);
-  await expectNobodyCaught(page);
-});
-
-// Faults: F-R20
-test('what one gateway makes up accuses no other one, takes no message’s place and does not stop the page', async ({ page }) => {
-  await ada(page);
-  await post(page, 'one');
-  const [one] = gateways.messages as [Shown];
-  const lie = gateways.lies[3] ?? {};
-  lie.messages = (messages) => [
-    ...messages,
-    { ...saying(one, 'never said'), index: 1 },
-    { ...saying(one, 'never said'), index: 2 ** 50 },
-  ];
-  await page.reload();
-  await expect(texts(page)).toHaveText('one');
-  // Longer than a replica may lag.
-  await page.waitForTimeout(4_000);
+  await gateways.say('lobby', 'one');
   await post(page, 'two');
   await expect(texts(page)).toHaveText(['one', 'two']);
-  await expect(checked(page)).toHaveCount(2);
-  await expectNobodyCaught(page);
-});
-
-test('an absurd number scares nobody', async ({ page }) => {
-  await ada(page);
-  await post(page, 'one');
-  const lie = gateways.lies[0] ?? {};
-  lie.messages = (messages) => messages.flatMap((message) => [message, { ...saying(message, 'never said'), index: 2 ** 50 }]);
-  lie.status = (status) => ({
-    ...status,
-    replicas: status.replicas.map((replica) => ({ ...replica, view: 2 ** 50, committed: 2 ** 50 })),
-  });
-  await reload(page);
-  await expect(texts(page)).toHaveText(['one']);
-  await post(page, 'two');
-  await expect(texts(page)).toHaveText(['one', 'two']);
-});
-
-test('a report of any shape leaves the page whole', async ({ page }) => {
-  const evidence = [
-    null,
-    { id: 'ab', accused: 1, rule: {}, view: null, sequence: [], proof: '0100' },
-    { id: 'ab', accused: 1, proof: '0200' },
-  ];
-  for (const lie of gateways.lies) {
-    lie.status = (status) =>
-      ({ ...status, replicas: [null, 7, ...status.replicas, ...status.replicas], evidence }) as unknown as Status;
-  }
-  await ada(page);
-  const machines = await openMachines(page);
-  await expect(machines.locator('[data-replica]')).toHaveCount(4);
-  await expect(machines.getByRole('button', { name: 'See the evidence' })).toHaveCount(0);
-  await post(page, 'still here');
+  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+  await expect((await openMachines(page)).locator('[data-facts="1"]')).toContainText('leads, view 5, up to date');
 });
 
 test('another committee at a known address is an alarm, and nothing is sent to it', async ({ page }) => {

@@ -250,7 +250,7 @@ test('what is built names no other site', async () => {
 });
 
 /** The question for people by their names. */
-const DIRECTORY = /\/ask\?question=09[0-9a-f]{88}0d/;
+const DIRECTORY = /\/answers\?question=09[0-9a-f]{88}0d/;
 
 // Faults: F-W11
 test('names that look alike or turn the text stand apart, each with its key', async ({ browser, demo }) => {

@@ -1,108 +1,192 @@
-/**
- * The page behind a lying proxy: the four replicas are real, and what the page's own one answers is
- * changed on its way to the browser.
- */
+/** Four real replicas, and a page whose own one lies where nothing else contradicts it. */
 
-import { expect, type Page, type Route } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
+import { Writer } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
-import { contentOfText } from '../../src/lib/chat/content.ts';
-import { createRoom, ENTRIES, lines, openMachines, post, reload, texts } from '../support/page.ts';
-import { test } from '../support/real.ts';
+import { encodeQuestion, type Question } from '../../src/lib/chat/questions.ts';
+import { Chat, type Shown } from '../support/chat.ts';
+import { expectCaught, forbid, hex, test, withField } from '../support/lies.ts';
+import { createRoom, lines, openMachines, openPage, openRoom, post, register, texts } from '../support/page.ts';
+import { Busy, type Filter, type Proxies, truthful } from '../support/proxy.ts';
+import { Questions } from '../support/questions.ts';
+import { answerBytes } from '../support/signed.ts';
 
-type ShownLine = { index: number; content: string } & Record<string, unknown>;
-type Lie = (entries: ShownLine[]) => ShownLine[];
+const FALSE = /fake|Deleted|used up|machines lie|machine lies|Waiting for a|New lines wait/;
+const UNSIGNED = 'it sent an answer that the machines have not signed';
 
-const SAID = ['one', 'two', 'three'];
-const invented = toHex(contentOfText('never said'));
-const last = (entries: ShownLine[]) => entries.at(-1) as ShownLine;
+let friend: Page;
+let room: string;
+let expectNothingFalse: () => void;
+let rooms = 0;
 
-/** What the proxy does to each page of entries, and whether that convicts the replica behind it. */
-const LIES: Record<string, { lie: Lie; isCaught: boolean }> = {
-  'swapped messages': {
-    lie: (all) => all.map((one, at) => ({ ...one, content: (all[[1, 0][at] ?? at] ?? one).content })),
-    isCaught: true,
-  },
-  'a changed message': {
-    lie: (all) => all.map((one) => (one.index === 1 ? { ...one, content: invented } : one)),
-    isCaught: true,
-  },
-  'a withheld message': { lie: (all) => all.filter(({ index }) => index !== 1), isCaught: true },
-  'renumbered messages': { lie: (all) => all.map((one) => ({ ...one, index: one.index + 7 })), isCaught: false },
-  'an invented message': {
-    lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: last(all).index + 1, content: invented }]),
-    isCaught: false,
-  },
-  'an absurd number': {
-    lie: (all) => (all.length === 0 ? all : [...all, { ...last(all), index: 2 ** 50, content: invented }]),
-    isCaught: false,
-  },
+/** The reader is in a room with a friend, who wrote its first line. */
+test.beforeEach(async ({ page, person, proxies }) => {
+  room = `truth ${(rooms += 1)}`;
+  friend = await person(1, `friend ${rooms}`);
+  await createRoom(friend, room);
+  await post(friend, 'true one');
+  expectNothingFalse = await forbid(page, FALSE);
+  await openPage(page, `${proxies.url(0)}/#${room}`);
+  await register(page, `reader ${rooms}`);
+  await expect(texts(page)).toHaveText('true one');
+  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+});
+
+test.afterEach(() => expectNothingFalse());
+
+/** From now on the page's own replica says this. The others say the truth. */
+function lie(proxies: Proxies, filter: Filter): void {
+  proxies.filter = (passing) => (passing.replica === 0 ? filter(passing) : truthful(passing));
+}
+
+/** The answer of a chat in which these entries stand, in hexadecimal. */
+function madeUp(question: Question, ...messages: Partial<Shown>[]): string {
+  const chat = new Chat();
+  chat.rooms.set(room, { access: 'public', owner: '', members: new Set(['']), direct: false });
+  const line = { index: 1, sequence: 1, room, author: `friend ${rooms}`, key: 'ab'.repeat(32), text: 'fake', receipt: '' };
+  chat.messages.push(...messages.map((message) => ({ ...line, ...message })));
+  return toHex(answerBytes(new Questions(chat, 2, '', {}).answer(encodeQuestion(question))));
+}
+
+const INVENTIONS: Record<string, Partial<Shown>> = {
+  'a line in somebody’s name at a place where nothing stands': {},
+  'a deletion': { content: toHex(new Writer().u8(128).u64(0n).bytes()) },
 };
 
-async function tamper(route: Route, lie: Lie): Promise<void> {
-  const response = await route.fetch();
-  const body = (await response.json()) as { answer?: { entries?: ShownLine[] } };
-  if (body.answer?.entries !== undefined) {
-    body.answer.entries = lie(body.answer.entries);
-  }
-  await route.fulfill({ response, json: body });
+// Faults: F-R20
+for (const [what, invention] of Object.entries(INVENTIONS)) {
+  test(`${what} is never shown`, async ({ page, demo, proxies }) => {
+    const question = { kind: 'entries', room, after: 0, limit: 100 } as const;
+    const real = await (await fetch(`${demo.url(0)}/api/v1/answers?question=${toHex(encodeQuestion(question))}`)).json();
+    const answer = madeUp(question, invention);
+    lie(proxies, ({ route, text }) => [route === 'entries' ? withField(text, 'answer', () => answer) : text]);
+    await expect.poll(() => proxies.isHeard(0)).toBe(true);
+    proxies.send(0, 'entries', [JSON.stringify({ ...real, ...question, answer })]);
+    proxies.send(0, 'room', [JSON.stringify({ room, sequence: 2 ** 50 })]);
+    await expectCaught(page, 0, UNSIGNED);
+    await post(friend, 'true two');
+    await expect(texts(page)).toHaveText(['true one', 'true two']);
+  });
 }
 
-async function expectMended(page: Page): Promise<void> {
-  await expect(texts(page)).toHaveText(SAID);
-  await expect(page.locator('.m[data-check=checked]')).toHaveCount(SAID.length);
-}
-
-test('whatever a proxy makes of the messages, the page shows what was agreed on', async ({ person, demo }) => {
-  const page = await person(0, 'reader');
-  await createRoom(page, 'truth');
-  for (const text of SAID) {
-    await post(page, text);
+// Faults: F-R20
+test('two honest machines are called neither liars nor away', async ({ page, proxies }) => {
+  const isOfTwo = ({ body }: { body: string }) => /^0[23]/.test(body);
+  const told =
+    (change: (one: { body: string }) => unknown[]): Filter =>
+    ({ route, text }) => {
+      const said = route.endsWith('statements') && (JSON.parse(text) as { statements: { body: string }[] });
+      return [said ? JSON.stringify({ statements: said.statements.flatMap((one) => (isOfTwo(one) ? change(one) : one)) }) : text];
+    };
+  lie(
+    proxies,
+    told(() => []),
+  );
+  await expect.poll(() => proxies.isHeard(0)).toBe(false);
+  lie(
+    proxies,
+    told((one) => [{ ...one, body: one.body.replace(hex('honest'), hex('forger')) }]),
+  );
+  proxies.send(0, 'evidence', ['{"accused":2,"proof":"0100"}']);
+  await expectCaught(page, 0, 'it spoke in the name of another machine');
+  const machines = await openMachines(page);
+  for (const id of [1, 2, 3]) {
+    await expect(machines.locator(`[data-replica="${id}"]`)).toHaveAttribute('data-side', 'agrees');
   }
-  const isOwn = (url: URL) => url.origin === demo.url(0) && ENTRIES.test(url.href);
-  let present: Lie = (entries) => entries;
-  await page.route(isOwn, (route) => tamper(route, present));
-  for (const [what, { lie, isCaught }] of Object.entries(LIES)) {
-    await test.step(what, async () => {
-      present = lie;
-      await reload(page);
-      await expectMended(page);
-      if (isCaught) {
-        // Once, and nobody else.
-        const facts = (await openMachines(page)).locator('dd[data-facts]', { hasText: 'Caught' });
-        await expect(facts).toHaveCount(1);
-        await expect(facts).toHaveAttribute('data-facts', '0');
-      }
-    });
-  }
-  // An answer may still be on its way.
-  await page.unrouteAll({ behavior: 'ignoreErrors' });
 });
 
-test('a stream that says nothing is left for another one', async ({ person, demo }) => {
-  const [friend, page] = [await person(1, 'friend'), await person(0, 'listener')];
-  await page.route(
-    (url) => url.origin === demo.url(0) && url.pathname.endsWith('/events'),
-    () => undefined,
-  );
+test('a picture that stands still, with signs of life, is left, also when the page opens on it', async ({ page, proxies }) => {
+  const picture = new Map<string, string>();
+  lie(proxies, ({ route, text }) => {
+    picture.set(route, picture.get(route) ?? text);
+    return route === 'live entries' ? [] : [picture.get(route) ?? text];
+  });
   await page.reload();
-  await post(friend, 'listen');
-  await expect(lines(page, 'listen').locator('[data-check=checked]')).toBeVisible();
+  await expect(texts(page)).toHaveText('true one');
+  await post(friend, 'true two');
+  await expect(texts(page)).toHaveText(['true one', 'true two']);
+  await expect(page.locator('.slot')).toContainText('You read through');
+  await expectCaught(page, 0, 'it sent what they said earlier');
+  await page.reload();
+  await expect(texts(page)).toHaveText(['true one', 'true two']);
 });
 
-test('a tampered proof is asked for elsewhere, and who sent it is named', async ({ person, demo }) => {
-  const [friend, page] = [await person(1, 'writer'), await person(0, 'checker')];
-  await page.route(
-    (url) => url.origin === demo.url(0) && url.pathname.endsWith('/receipts'),
-    async (route) => {
-      const response = await route.fetch();
-      const forged = (await response.text()).replace(
-        /("signature": ?")(..)/,
-        (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'),
-      );
-      await route.fulfill({ response, body: forged });
-    },
-  );
-  await post(friend, 'sealed');
-  await expect(lines(page, 'sealed').locator('[data-check=checked]')).toBeVisible();
-  await expect((await openMachines(page)).locator('[data-facts="0"]')).toContainText('it sent what is none');
+test('a list of rooms with a made-up latest line, and rooms left out, is not believed', async ({ page, proxies }) => {
+  const lists: Record<string, string> = {
+    'my rooms': madeUp({ kind: 'my-rooms', seen: [], limit: 500 }, {}),
+    rooms: madeUp({ kind: 'rooms', reader: null, after: null, limit: 500 }),
+  };
+  await post(page, 'true two');
+  lie(proxies, ({ route, text }) => [withField(text, 'answer', (own) => lists[route] ?? own)]);
+  await page.reload();
+  await expect(page.locator('.room-row', { hasText: room })).toContainText('true two');
+  await expect(page.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
+  await expectCaught(page, 0, UNSIGNED);
+});
+
+test('a machine that has lost its network is left, and nothing is said to wait', async ({ page, proxies }) => {
+  lie(proxies, ({ route, text }) => {
+    if (route.endsWith('statements')) {
+      const { statements } = JSON.parse(text) as { statements: { body: string }[] };
+      return [JSON.stringify({ statements: statements.filter(({ body }) => body.startsWith('00')) })];
+    }
+    if (route.startsWith('live')) {
+      return [];
+    }
+    throw new Busy();
+  });
+  await post(friend, 'true two');
+  await expect(page.locator('.slot')).toContainText('You read through');
+  await post(page, 'true three');
+  await expect(texts(page)).toHaveText(['true one', 'true two', 'true three']);
+  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
+  await expect(await openMachines(page)).not.toContainText('Caught');
+  proxies.filter = truthful;
+  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+});
+
+test('an open invitation is not called used up', async ({ page, proxies }) => {
+  await createRoom(friend, `attic ${rooms}`, 'invite-only');
+  await friend.getByRole('button', { name: 'Invite', exact: true }).click();
+  const field = friend.getByRole('textbox', { name: 'Link' });
+  await expect(field).toHaveValue(/#/);
+  // Its state stands behind the answer's number.
+  lie(proxies, ({ route, text }) => [
+    route === 'invitation' ? withField(text, 'answer', (own) => own.replace(/^(.{10}8e)00/, '$101')) : text,
+  ]);
+  await page.goto(`${proxies.url(0)}/${new URL(await field.inputValue()).hash}`);
+  await expect(page.getByRole('dialog', { name: `Join attic ${rooms}?` })).toContainText(`friend ${rooms} invites you.`);
+});
+
+test('one machine that the page reaches is enough, and cannot keep lines back unseen', async ({ page, proxies }) => {
+  proxies.withoutStream = [1, 2, 3];
+  proxies.filter = (passing) => (passing.replica === 0 ? truthful(passing) : Promise.reject(new Busy()));
+  await page.reload();
+  await post(friend, 'true two');
+  await expect(texts(page)).toHaveText(['true one', 'true two']);
+  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+  const alone = proxies.filter;
+  proxies.filter = (passing) =>
+    passing.route === 'live entries' ? [] : passing.route === 'entries' ? Promise.reject(new Busy()) : alone(passing);
+  await post(friend, 'true three');
+  await expect(page.locator('.slot')).toContainText('Lines may be missing.');
+  proxies.filter = alone;
+  await expect(texts(page).last()).toHaveText('true three');
+  await expect(page.locator('.slot')).not.toContainText('missing');
+});
+
+// Faults: F-R20
+test('a real replica that signs false answers is convicted by its own signature', async ({ person, demo }) => {
+  const page = await person(0, 'judge');
+  await openRoom(page, room);
+  await expect(lines(page, 'true one')).toBeVisible();
+  const wish = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  const told = await fetch(`${demo.url(1)}/api/v1/traitor`, { ...wish, body: '{"replica":0,"behaviour":"corrupt-answers"}' });
+  expect(told.ok).toBe(true);
+  await expect.poll(async () => (await demo.replicas())[0]?.behaviour).toBe('corrupt-answers');
+  // Now one does lie, and pages say so.
+  expectNothingFalse = () => undefined;
+  await page.reload();
+  await expect(texts(page)).toHaveText('true one');
+  await expectCaught(page, 0, 'its own signature stands under another answer');
 });

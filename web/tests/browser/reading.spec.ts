@@ -120,8 +120,8 @@ test('a hundred thousand messages are read without a click, and only what is in 
   let top = count;
   const seen = async () => Number((await texts(page).first().textContent())?.slice('line '.length));
   for (let round = 0; round < 60 && top > count - 2_000; round += 1) {
-    await scrollTo(page, 0);
-    await expect.poll(seen).toBeLessThan(top);
+    // A page that comes in the same frame puts the list back where it was.
+    await expect.poll(() => scrollTo(page, 0).then(seen)).toBeLessThan(top);
     top = await seen();
     expect(await page.locator('.log li').count()).toBeLessThan(250);
   }
@@ -136,6 +136,9 @@ test('a hundred thousand messages are read without a click, and only what is in 
 test('a room that is followed for weeks keeps the newest messages, and older ones are there for who asks', async ({ page }) => {
   await fill('lobby', 150);
   await expect(lines(page, 'line 149')).toBeVisible();
+  // What was not read yet would be where the room begins.
+  await expect(row(page, 'Lobby')).toContainText('line 149');
+  await expect(page).toHaveTitle('Outvote');
   await page.reload();
   await expect(lines(page, 'line 149')).toBeVisible();
   await expect(composer(page)).toBeFocused();
@@ -180,7 +183,7 @@ test('messages are read however much is done to them, before and while a page is
   await expect(latest).toBeInViewport();
 });
 
-test('a room whose name is a step between folders is reached like any other', async ({ page }) => {
+test('under the first rules, too, a room whose name is a step between folders is reached', async ({ page }) => {
   gateways.version = 1;
   await page.reload();
   for (const name of ['.', '..']) {

@@ -65,7 +65,7 @@ function found(page: Page) {
 
 const NOTHING = { hits: [], breaches: [], made: [], attributes: [] };
 
-/** Messages whose author, key and text are payloads; every replica shows the same. */
+/** Messages whose author and text are payloads; every replica shows the same. */
 function messagesOf(batch: string[], room: string): Shown[] {
   const at = (index: number) => batch[index % batch.length] ?? '';
   return batch.map((text, index) => ({
@@ -73,7 +73,7 @@ function messagesOf(batch: string[], room: string): Shown[] {
     sequence: index + 1,
     room,
     author: at(index + 1),
-    key: at(index + 2),
+    key: index.toString(16).padStart(64, '0'),
     text,
     receipt: '',
   }));
@@ -86,7 +86,7 @@ const seen = (text: string) =>
   );
 
 /**
- * Shows a batch of payloads as messages, authors, keys and rooms, and answers with the texts that
+ * Shows a batch of payloads as messages, authors and rooms, and answers with the texts that
  * the page then shows, all the way up.
  */
 async function show(page: Page, batch: string[]): Promise<string[]> {
@@ -94,7 +94,7 @@ async function show(page: Page, batch: string[]): Promise<string[]> {
     lie.messages = () => messagesOf(batch, 'lobby');
     lie.rooms = (rooms) => [
       ...rooms,
-      ...batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: room })),
+      ...batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: '' })),
     ];
   }
   await page.goto('about:blank');
@@ -151,13 +151,6 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
     await watch(page);
     await openPage(page, gateways.url(0));
     await register(page, 'ada');
-    // Nobody signed these, and nobody has their names: to ask for each would take much longer than
-    // to show them.
-    await page.addInitScript(() => {
-      const ask = window.fetch.bind(window);
-      window.fetch = (url, init) =>
-        /receipts|identities/.test(String(url)) ? Promise.reject(new TypeError('not asked')) : ask(url, init);
-    });
     for (let start = part * BATCH; start < all.length; start += PARTS * BATCH) {
       // The policy is the second line of defence: without it the first one stands alone.
       gateways.hasPolicy = (start / BATCH / PARTS) % 2 < 1;
@@ -200,9 +193,9 @@ test('payloads in what is typed run nothing', async ({ page }) => {
 test('payloads in what a replica says of itself run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
-  const [behaviour] = plainPayloads();
+  const [behaviour = ''] = plainPayloads();
   for (const lie of gateways.lies) {
-    lie.status = (status) => ({ ...status, replicas: status.replicas.map((replica) => ({ ...replica, behaviour })) });
+    lie.says = { behaviour };
     lie.messages = () => {
       throw new Error('<svg onload=hit(1)>');
     };

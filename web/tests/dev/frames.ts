@@ -112,8 +112,6 @@ gateways.chat.names.set(key, 'grace');
 gateways.chat.messages.push(
   ...texts.map((text, index): Shown => ({ index, sequence: index + 1, room: 'lobby', author: 'grace', key, text, receipt: '' })),
 );
-// Nobody signed these.
-await page.route(/receipts/, (route) => route.abort());
 await page.reload();
 await page.locator(`li[data-index="${MESSAGES - 1}"]`).waitFor();
 await measure(browser, page, 'Scrolling up while earlier messages come', () => scroll(page, WAY_UP));

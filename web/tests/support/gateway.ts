@@ -9,42 +9,43 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import * as ed25519 from '@noble/ed25519';
 import { Reader } from '../../src/lib/borsh.ts';
-import { fromHex, toHex } from '../../src/lib/bytes.ts';
+import { areEqual, fromHex, toHex } from '../../src/lib/bytes.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
+import { encodeQuestion } from '../../src/lib/chat/questions.ts';
 import { signRequest } from '../../src/lib/request.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
-import type { OperationPart } from '../../src/lib/verify/format.ts';
+import type { Answer, OperationPart } from '../../src/lib/verify/format.ts';
 import { Kind, signingBytes } from '../../src/lib/verify/signing.ts';
-import { asJson, Chat, POSITION, type Shown, timeOf } from './chat.ts';
+import type { Statement } from '../../src/lib/verify/statement.ts';
+import { Chat, POSITION, type Shown, timeOf } from './chat.ts';
 import { makeReceipt, type TestCluster, write } from './cluster.ts';
 import { signNatively, verifyNatively } from './native.ts';
 import { freePorts } from './ports.ts';
+import { type Changes, Questions } from './questions.ts';
+import { answerBytes, signAnswer, signStatement, statementOf } from './signed.ts';
 
 const DIST = '../apps/chat/dist';
-/** The kind of signed body that a question is. */
-const QUESTION = 0x10 as Kind;
+const ALL = [0, 1, 2, 3];
+const STATEMENTS_MS = 500;
 /** The secret key of somebody who writes without a page. */
 const STRANGER = new Uint8Array(32).fill(5);
 const TYPES: Record<string, string> = { js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml', html: 'text/html' };
 
 export type { Shown };
-export type Lie = {
+/**
+ * A gateway signs the answers that it would give itself. So `messages` and `rooms` deceive the page
+ * if two gateways tell the same lie, and do not if one does.
+ */
+export type Lie = Changes & {
   /** What is answered to a submission, once it says so. */
   submit?: (answer: string) => string | Promise<string>;
-  messages?: (messages: Shown[]) => Shown[];
   /** Its stream tells of no message. */
   isSilent?: boolean;
   receipt?: (receipt: string) => string;
-  identity?: (identity: string) => string;
   cluster?: (json: Record<string, unknown>) => Record<string, unknown>;
-  rooms?: (rooms: RoomShown[]) => RoomShown[];
-  status?: (status: Status) => Status;
-  /** What it answers to `/status` leaves after this. */
-  late?: Promise<void>;
+  /** What it signs of itself. */
+  says?: Partial<Statement>;
 };
-
-export type RoomShown = { room: string; access: string; owner: string; next_index?: number };
-export type Status = { replicas: Record<string, unknown>[] } & Record<string, unknown>;
 
 type Entry = { payload: Uint8Array; session: Uint8Array; nonce: bigint; request: Uint8Array };
 
@@ -88,7 +89,8 @@ export class Gateways {
   readonly #streams = new Map<ServerResponse, number>();
   readonly #servers = new Map<number, Server>();
   readonly #hanging = new Set<number>();
-  #sequence = 0;
+  #ordered = 0;
+  #reports: ReturnType<typeof setInterval> | undefined;
 
   /** Without a port, free ones are looked for at the start. */
   constructor(cluster: TestCluster, port = 0) {
@@ -98,6 +100,7 @@ export class Gateways {
 
   async start(): Promise<void> {
     this.#port ||= await freePorts();
+    this.#reports ??= setInterval(() => this.report(), STATEMENTS_MS).unref();
     for (let id = 0; id < 4; id += 1) {
       await this.startOne(id);
     }
@@ -128,6 +131,8 @@ export class Gateways {
   }
 
   async stop(): Promise<void> {
+    clearInterval(this.#reports);
+    this.#reports = undefined;
     for (const id of [...this.#servers.keys()]) {
       await this.stopOne(id);
     }
@@ -135,6 +140,16 @@ export class Gateways {
 
   get messages(): Shown[] {
     return this.chat.messages;
+  }
+
+  /** The latest block. Tests also put messages into the chat without a request. */
+  get #sequence(): number {
+    return Math.max(this.#ordered, this.messages.at(-1)?.sequence ?? 0);
+  }
+
+  /** Those that take part. */
+  get #present(): number[] {
+    return ALL.filter((id) => this.#servers.has(id) && !this.#hanging.has(id));
   }
 
   get port(): number {
@@ -152,21 +167,34 @@ export class Gateways {
 
   /** Each stream tells how things stand now. */
   report(): void {
-    for (const [stream, id] of this.#streams) {
-      stream.write(`event: status\ndata: ${write(this.#status(id))}\n\n`);
-    }
+    this.#send(this.#present, () => `event: statements\ndata: ${write(this.#statements())}`);
   }
 
   /** The streams tell of this message. */
-  tell(message: Shown): void {
-    const told = [...this.#streams].filter(([, id]) => this.lies[id]?.isSilent !== true && !this.#hanging.has(id));
+  tell({ room, index }: Shown): void {
     // What stands in a closed room is told to nobody: its members ask for it.
-    const isClosed = this.version > 1 && this.chat.rooms.get(message.room)?.access === 'invite-only';
-    const event = isClosed
-      ? `event: room\ndata: ${write({ room: message.room })}`
-      : `event: message\ndata: ${write(asJson(message))}`;
-    for (const [stream] of told) {
-      stream.write(`${event}\n\n`);
+    const isHinted = this.version === 1 || this.chat.rooms.get(room)?.access === 'invite-only';
+    const range = index === 0 ? { limit: 100 } : { after: index - 1, limit: 100 };
+    const entries = (id: number) => ({
+      room,
+      after: null,
+      ...range,
+      ...this.#answer(id, encodeQuestion({ kind: 'entries', room, ...range })),
+    });
+    this.#send(
+      this.#present.filter((id) => this.lies[id]?.isSilent !== true),
+      (id) =>
+        isHinted
+          ? `event: room\ndata: ${write({ room, sequence: this.#sequence })}`
+          : `event: entries\ndata: ${write(entries(id))}`,
+    );
+  }
+
+  #send(from: readonly number[], event: (id: number) => string): void {
+    for (const [stream, id] of this.#streams) {
+      if (from.includes(id)) {
+        stream.write(`${event(id)}\n\n`);
+      }
     }
   }
 
@@ -201,9 +229,9 @@ export class Gateways {
     }
     if (request.method === 'OPTIONS') {
       response.writeHead(204).end();
-    } else if (url.pathname === '/api/v1/events') {
+    } else if (url.pathname === '/api/v1/live') {
       response.writeHead(200, { 'content-type': 'text/event-stream' });
-      response.write(`event: status\ndata: ${write(this.#status(id))}\n\n`);
+      response.write(`event: statements\ndata: ${write(this.#statements())}\n\n`);
       this.#streams.set(response, id);
       response.on('close', () => this.#streams.delete(response));
     } else if (url.pathname === '/api/v1/submit') {
@@ -214,12 +242,8 @@ export class Gateways {
       const body = JSON.parse(Buffer.concat(chunks).toString()) as { request: string };
       const answer = this.#submit(fromHex(body.request) ?? new Uint8Array());
       this.#json(response, await (this.lies[id]?.submit ?? String)(answer));
-    } else if (url.pathname.startsWith('/api/') || url.pathname === '/status' || url.pathname === '/readyz') {
-      const answer = this.#get(id, url);
-      if (url.pathname === '/status') {
-        await this.lies[id]?.late;
-      }
-      this.#json(response, answer);
+    } else if (url.pathname.startsWith('/api/')) {
+      this.#json(response, this.#get(id, url));
     } else {
       const path = url.pathname === '/' ? '/index.html' : url.pathname;
       response.setHeader('content-type', TYPES[path.split('.').at(-1) ?? ''] ?? 'text/plain');
@@ -233,26 +257,15 @@ export class Gateways {
     response.end(text);
   }
 
-  #status(id: number): Status {
-    const replicas = [0, 1, 2, 3].map((other) => ({
-      id: other,
-      reachable: true,
-      leader: other === 1,
-      view: 5,
-      committed: this.#sequence,
-      executed: this.#sequence,
-      sitting_out: false,
-      observer: false,
-      repairing: false,
-      behaviour: 'honest',
-    }));
-    return (this.lies[id]?.status ?? ((same) => same))({ me: id, n: 4, f: 1, quorum: 3, replicas, evidence: [] });
+  #statements(challenge = '00'.repeat(16)) {
+    const now = { challenge, executed: this.#sequence, committed: this.#sequence, hears: this.#present };
+    return {
+      statements: this.#present.map((id) => signStatement(this.#cluster, statementOf(id, { ...now, ...this.lies[id]?.says }))),
+    };
   }
 
   #get(id: number, url: URL): string {
-    const [, , , what = '', name = '', part = ''] = url.pathname
-      .split('/')
-      .map((part) => decodeURIComponent(part).replace(/^\u0001/, ''));
+    const [, , , what = ''] = url.pathname.split('/');
     const missing = '{"error":{"code":"not-found","message":"there is no such thing","hint":""}}';
     const { committee, bytes } = this.#cluster;
     switch (what) {
@@ -261,40 +274,10 @@ export class Gateways {
         const json = { cluster: toHex(committee.cluster), me: id, demo: committee.demo, members, committee: toHex(bytes) };
         return write((this.lies[id]?.cluster ?? ((same) => same))(json));
       }
-      case 'rules':
-        return write(this.version > 1 ? { version: this.version } : JSON.parse(missing));
-      case 'ask':
-        return this.#ask(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array());
-      case 'rooms': {
-        const listed = [...this.chat.rooms].filter(([, { access }]) => access === 'public' || this.version === 1);
-        const own = listed.map(([room, { access, owner, members }]) => ({
-          room,
-          access,
-          owner,
-          members: members.size,
-          next_index: this.chat.next(room),
-        }));
-        const rooms = (this.lies[id]?.rooms ?? ((same) => same))(own);
-        if (name === '') {
-          return write({ rooms });
-        }
-        if (part === '') {
-          return write(rooms.find((room) => room.room === name) ?? JSON.parse(missing));
-        }
-        if (part === 'members') {
-          const members = [...(this.chat.rooms.get(name)?.members ?? [])];
-          return write({ members: members.map((key) => ({ key, name: this.chat.names.get(key) ?? '' })) });
-        }
-        return this.#history(id, name, url.searchParams);
-      }
-      case 'names': {
-        const key = [...this.chat.names].find(([, other]) => other === name)?.[0];
-        return key === undefined ? missing : write({ name, key });
-      }
-      case 'identities':
-        return (this.lies[id]?.identity ?? String)(
-          this.chat.names.has(name) ? write({ name: this.chat.names.get(name), key: name }) : missing,
-        );
+      case 'answers':
+        return write(this.#answer(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array()));
+      case 'statements':
+        return write(this.#statements(url.searchParams.get('challenge') ?? undefined));
       case 'sessions':
         return write({ next_nonce: 1 });
       case 'receipts': {
@@ -302,37 +285,35 @@ export class Gateways {
         return found === undefined ? missing : (this.lies[id]?.receipt ?? String)(found.receipt);
       }
       default:
-        return write(this.#status(id));
+        return missing;
     }
   }
 
-  #history(id: number, room: string, query: URLSearchParams): string {
-    const [after, before] = [Number(query.get('after') ?? -1), Number(query.get('before') ?? Infinity)];
-    const limit = Number(query.get('limit'));
-    const inRange = this.messages.filter((m) => m.room === room && m.index > after && m.index < before);
-    const page = query.has('after') ? inRange.slice(0, limit) : inRange.slice(-limit);
-    return write({ next: this.chat.next(room), messages: this.#shown(id)(page).map(asJson) });
-  }
-
-  /** What this gateway shows of these messages. */
-  #shown(id: number): (messages: Shown[]) => Shown[] {
-    return this.lies[id]?.messages ?? ((same) => same);
+  /** This gateway's answer, with its own signature and that of another one that says the same. */
+  #answer(id: number, question: Uint8Array) {
+    const answer = this.#reply(id, question);
+    const isTruthful = (one: number) => (this.lies[one]?.messages ?? this.lies[one]?.rooms) === undefined;
+    const isSame = (one: number) =>
+      (isTruthful(id) && isTruthful(one)) || areEqual(answerBytes(this.#reply(one, question)), answerBytes(answer));
+    const other = ALL.find((one) => one !== id && isSame(one));
+    return signAnswer(this.#cluster, question, answer, this.#sequence, other === undefined ? [id] : [id, other]);
   }
 
   /** The answer to a question, which its asker may have signed. */
-  #ask(id: number, question: Uint8Array): string {
+  #reply(id: number, question: Uint8Array): Answer {
     const reader = new Reader(question);
-    if (reader.u8() !== 9) {
-      return write({ sequence: this.#sequence, answer: this.chat.ask(question, '', this.#shown(id)) });
+    const asked = (asker: string) => new Questions(this.chat, this.version, asker, this.lies[id] ?? {});
+    if (reader.u8() !== 9 || this.version === 1) {
+      return asked('').answer(question);
     }
     const asker = reader.fixed(32);
     reader.u64();
-    const asked = reader.blob(1 << 20);
-    const signed = signingBytes(this.#cluster.committee.clientDomain, QUESTION, digest(question.slice(1, -64)));
+    const inner = reader.blob(1 << 20);
+    const signed = signingBytes(this.#cluster.committee.clientDomain, Kind.Question, digest(question.slice(1, -64)));
     if (!verifyNatively(asker, signed, reader.fixed(64))) {
       throw new Error('the question is not signed by who asks it');
     }
-    return write({ sequence: this.#sequence, answer: this.chat.ask(asked, toHex(asker), this.#shown(id)) });
+    return asked(toHex(asker)).answer(inner);
   }
 
   #submit(bytes: Uint8Array): string {
@@ -341,7 +322,7 @@ export class Gateways {
     if (known !== undefined) {
       return known;
     }
-    this.#sequence += 1;
+    this.#ordered = this.#sequence + 1;
     const sequence = BigInt(this.#sequence);
     const timeUs = this.clockUs ?? timeOf(this.#sequence);
     const { answer, message } = this.chat.apply(entry.payload, toHex(entry.session), this.#sequence, timeUs);

@@ -38,23 +38,6 @@ export async function openPage(page: Page, url: string): Promise<void> {
   await expect(page.locator('.hello, .app')).toBeVisible();
 }
 
-/** A question for a room's entries: signed, by whom, when, how long it is, and its number. */
-export const ENTRIES = /\/messages\?|\/ask\?question=09[0-9a-f]{88}0b/;
-
-/**
- * Loads the page anew, so that its own replica is the first to show the room. Once more where that
- * one took so long to answer that the page went on to another one.
- */
-export async function reload(page: Page): Promise<void> {
-  const url = page.url();
-  await expect(async () => {
-    // Answers to the page as it was would be taken for the first one.
-    await page.goto('about:blank');
-    const [first] = await Promise.all([page.waitForResponse(ENTRIES), page.goto(url)]);
-    expect(new URL(first.url()).origin).toBe(new URL(url).origin);
-  }).toPass();
-}
-
 export function expectNoProblems(): void {
   const found = problems;
   problems = [];

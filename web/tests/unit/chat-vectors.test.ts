@@ -8,19 +8,24 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
-import { type Entry, readEntry } from '../../src/lib/chat/entries.ts';
+import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { encodeQuestion, type Question, signedBody, signedQuestion } from '../../src/lib/chat/questions.ts';
 import { type Item, Timeline } from '../../src/lib/chat/timeline.ts';
 import { type Json, parseJson } from '../../src/lib/json.ts';
-import { QUESTION } from '../../src/lib/chat/source.ts';
 import { field } from '../../src/lib/replicas.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
-import { signingBytes } from '../../src/lib/verify/signing.ts';
+import { Kind, signingBytes } from '../../src/lib/verify/signing.ts';
 
 const key = (byte: number) => new Uint8Array(32).fill(byte);
 const read = (name: string) => parseJson(readFileSync(`../apps/chat/vectors/${name}.json`, 'utf8'));
 const list = (json: Json | undefined) => (Array.isArray(json) ? json : []);
+
+function entryOf(json: Json): Entry {
+  const { time_us: timeUs, hidden: isHidden, ...rest } = numbers(json) as Entry & { time_us: number; hidden: boolean };
+  return { ...rest, room: 'lobby', timeUs, isHidden };
+}
+
 const numbers = (json: Json) =>
   JSON.parse(JSON.stringify(json, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value))) as unknown;
 
@@ -59,12 +64,15 @@ test('a room looks the same in the page and in the terminal', () => {
   const rooms = [...list(read('timeline')), ...list(read('reports'))];
   assert.ok(rooms.length > 0);
   for (const room of rooms) {
-    const entries = list(field(room, 'entries')).map((entry) => readEntry(entry, 'lobby'));
+    const entries = list(field(room, 'entries')).map(entryOf);
     const timeline = new Timeline();
-    entries.forEach((entry) => entry !== null && timeline.take(entry));
-    const items = timeline
-      .items()
-      .map((item) => written(item, entries.find((entry) => entry?.index === item.index) ?? undefined));
+    entries.forEach((entry) => timeline.take(entry));
+    const items = timeline.items().map((item) =>
+      written(
+        item,
+        entries.find((entry) => entry.index === item.index),
+      ),
+    );
     assert.deepEqual(items, numbers(field(room, 'items') ?? null), String(field(room, 'name') ?? ''));
   }
 });
@@ -111,6 +119,6 @@ test('a question is signed as the replicas check it', () => {
   const vector = field(read('encoding'), 'signed_question');
   const bytes = (name: string) => fromHex(String(field(vector, name))) ?? new Uint8Array();
   const body = signedBody(bytes('reader'), BigInt(String(field(vector, 'asked'))), bytes('question'));
-  assert.equal(toHex(signingBytes(bytes('client_domain'), QUESTION, digest(body))), field(vector, 'signing_bytes'));
+  assert.equal(toHex(signingBytes(bytes('client_domain'), Kind.Question, digest(body))), field(vector, 'signing_bytes'));
   assert.equal(toHex(signedQuestion(body, bytes('signature'))), field(vector, 'bytes'));
 });

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { type Asker, Refused } from '../../src/lib/asker.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { notShownYet } from '../../src/lib/chat/echoes.ts';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
-import { contradiction, gaps, isSamePlace, provenEntry, readEntries, readEntry, readPosted } from '../../src/lib/chat/entries.ts';
+import { type Entry, isReceiptOf, provenEntry, readPosted } from '../../src/lib/chat/entries.ts';
 import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts';
-import { latestFirst, readPeople, readRooms } from '../../src/lib/chat/rooms.ts';
+import { latestFirst, type RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { Source } from '../../src/lib/chat/source.ts';
-import { type Json, parseJson } from '../../src/lib/json.ts';
-import { Replicas } from '../../src/lib/replicas.ts';
 import type { VerifiedReceipt } from '../../src/lib/verify/receipt.ts';
 
 const key = new Uint8Array(32).fill(0xab);
@@ -67,99 +66,67 @@ test('the answer to a post says where it landed', () => {
   assert.equal(readPosted(Uint8Array.from([...posted(7n), 0])), null);
 });
 
-const json = `{"index":7,"sequence":12,"position":2,"room":"lobby","author":"ada","key":"${'ab'.repeat(32)}","time_us":1790000000000000,"text":"hello","edited":false,"deleted":false}`;
+const message: Entry = {
+  room: 'lobby',
+  index: 7,
+  sequence: 12,
+  position: 2,
+  author: 'ada',
+  key: 'ab'.repeat(32),
+  timeUs: 1_790_000_000_000_000,
+  notify: [],
+  content: toHex(contentOfText('hello')),
+  isHidden: false,
+};
 
-test('a message is read from what a replica shows, and what lacks a field is none', () => {
-  assert.equal(readEntry(parseJson(json))?.content, toHex(contentOfText('hello')));
-  for (const name of ['index', 'sequence', 'position', 'room', 'author', 'key', 'time_us', 'text']) {
-    const part = Object.entries(JSON.parse(json) as Record<string, unknown>).filter(([other]) => other !== name);
-    assert.equal(readEntry(parseJson(JSON.stringify(Object.fromEntries(part)))), null, name);
-  }
-  assert.equal(readEntry(parseJson(json.replace('"index":7', '"index":-1'))), null);
-  assert.equal(readEntry(parseJson(json.replace('"index":7', '"index":7.5'))), null);
-});
+const signer = { publicKey: key, sign: () => Promise.resolve(new Uint8Array(64)) };
 
-test('rooms that stand behind a thousand of others’ own are listed, each once, and a list without end has one', async () => {
-  const asked: string[] = [];
-  const answering = (answer: (after: string | null) => string) => {
-    const fetching = (url: string) => {
-      const after = new URL(url).searchParams.get('after');
-      asked.push(String(after));
-      return Promise.resolve(new Response(answer(after)));
-    };
-    const signer = { publicKey: key, sign: () => Promise.resolve(new Uint8Array(64)) };
-    return new Source(new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], fetching), signer, key);
+/** A chat under the first rules that lists such pages of rooms. */
+function listing(page: (asked: number) => { rooms: string[]; next: string | null }) {
+  const asked = { count: 0 };
+  const ask = (question: Uint8Array) => {
+    if (question[0] === 8) {
+      return Promise.reject(new Refused({ code: 'bad-operation', message: '' }));
+    }
+    const { rooms, next } = page((asked.count += 1));
+    const room = (writer: Writer, name: string) => writer.string(name).u8(0).fixed(key, 32).string('ada').u64(1n).u64(0n).u64(1n);
+    return Promise.resolve(
+      new Writer()
+        .u8(128)
+        .list(rooms, room)
+        .option(next, (writer, name) => writer.string(name))
+        .bytes(),
+    );
   };
-  const lobby = '{"room":"lobby","access":"public"}';
-  const pages = answering((after) => (after === null ? '{"rooms":[],"next":"a & b"}' : `{"rooms":[${lobby}],"next":null}`));
+  return { source: new Source({ ask } as unknown as Asker, signer, key), asked };
+}
+
+test('rooms that stand behind a thousand of others’ own are listed, and a list without end has one', async () => {
+  const pages = listing((asked) => (asked === 1 ? { rooms: [], next: 'a & b' } : { rooms: ['lobby'], next: null }));
   assert.deepEqual(
-    (await pages.rooms([])).map(({ name }) => name),
+    (await pages.source.rooms([])).map(({ name }) => name),
     ['lobby'],
   );
-  assert.deepEqual(asked.splice(0), ['null', 'a & b']);
-  const endless = answering(() => `{"rooms":[${lobby}],"next":"a"}`);
-  assert.equal((await endless.rooms([])).length, 1);
-  assert.equal(asked.length, 20);
+  const endless = listing(() => ({ rooms: [], next: 'a' }));
+  await endless.source.rooms([]);
+  assert.equal(endless.asked.count, 20);
 });
 
-test('a page of messages is sorted by index and drops what is no message', () => {
-  const page = parseJson(`{"messages":[${json.replace('"index":7', '"index":9')},null,${json}],"next":10}`);
-  assert.deepEqual(
-    readEntries(page, 'lobby').map((message) => message.index),
-    [7, 9],
-  );
-  assert.deepEqual(readEntries(parseJson('{"messages":7}'), 'lobby'), []);
-  assert.deepEqual(readEntries(parseJson('null'), 'lobby'), []);
-});
-
-test('a gap in the dense index is found, and its size', () => {
-  assert.deepEqual(gaps([3, 4, 7, 8, 10]), [
-    { after: 4, before: 7, count: 2 },
-    { after: 8, before: 10, count: 1 },
-  ]);
-  assert.deepEqual(gaps([5, 6]), []);
-  assert.deepEqual(gaps([]), []);
-});
-
-test('rooms are read in either form', () => {
-  const room = '{"room":"lobby","access":"invite-only","owner":"ab","next_index":3,"members":2}';
-  const rest = { direct: null, role: null, latest: null, unread: null, mentions: 0 };
-  const read = {
-    name: 'lobby',
-    access: 'invite-only',
-    owner: 'ab',
-    moderators: ['ab'],
-    nextIndex: 3,
-    members: 2,
-    createdUs: 0,
-    ...rest,
-  };
-  assert.deepEqual(readRooms(parseJson(`{"rooms":[${room},7,{}]}`)), [read]);
-  assert.deepEqual(readRooms(parseJson(`{"rooms":[{"room":${room}}]}`)), [read]);
-  assert.deepEqual(readRooms(parseJson(`{"rooms":[${room},${room}]}`)), [read], 'each once');
+test('a replica that keeps back which rules hold gets no question by the first ones', async () => {
+  const asked: number[] = [];
+  const ask = (question: Uint8Array) => Promise.reject(new Error(`no answer ${asked.push(question[0] ?? -1)}`));
+  await assert.rejects(new Source({ ask } as unknown as Asker, signer, key).entries('lobby', { limit: 1 }));
+  assert.deepEqual(asked, [8]);
 });
 
 test('rooms stand by their latest message, or else by their beginning', () => {
-  const room = (name: string, created: number, time: number | null) =>
-    `{"room":"${name}","created_us":${created},"latest":${time === null ? 'null' : json.replace(/"time_us":\d+/, `"time_us":${time}`)}}`;
-  const rooms = readRooms(
-    parseJson(
-      `{"rooms":[${[room('b', 1, null), room('old', 0, 2), room('a', 1, null), room('new', 0, 4), room('just made', 5, null)].join()}]}`,
-    ),
-  );
+  const room = (name: string, createdUs: number, timeUs: number | null) =>
+    ({ name, createdUs, latest: timeUs === null ? null : { ...message, timeUs } }) as RoomInfo;
+  const rooms = [room('b', 1, null), room('old', 0, 2), room('a', 1, null), room('new', 0, 4), room('just made', 5, null)];
   assert.deepEqual(
     latestFirst(rooms).map(({ name }) => name),
     ['just made', 'new', 'old', 'a', 'b'],
   );
-});
-
-test('members are read, and what lacks a field is none', () => {
-  const rest = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 };
-  const members = parseJson('{"members":[{"key":"ab","name":"ada","since_us":1},7,{"key":"cd"}],"next":null}');
-  assert.deepEqual(readPeople(members), [{ key: 'ab', name: 'ada', ...rest }]);
-  const twice = '{"key":"ab","name":"ada"}';
-  assert.deepEqual(readPeople(parseJson(`{"members":[${twice},${twice}]}`)), [{ key: 'ab', name: 'ada', ...rest }], 'each once');
-  assert.deepEqual(readPeople(parseJson('{}')), []);
 });
 
 function verdict(change: Partial<VerifiedReceipt> = {}): VerifiedReceipt {
@@ -186,33 +153,20 @@ function verdict(change: Partial<VerifiedReceipt> = {}): VerifiedReceipt {
 }
 
 // Faults: F-R20
-test('a proof proves the very message that is shown, and no other', () => {
-  const message = readEntry(parseJson(json) as Json);
-  assert.ok(message !== null);
-  assert.equal(contradiction(message, verdict()), null);
-  assert.match(contradiction({ ...message, content: toHex(contentOfText('hello!')) }, verdict()) ?? '', /another text/);
-  assert.match(contradiction({ ...message, room: 'attic' }, verdict()) ?? '', /another room/);
-  assert.match(contradiction({ ...message, key: 'cd'.repeat(32) }, verdict()) ?? '', /another author/);
-  assert.match(contradiction({ ...message, sequence: 13 }, verdict()) ?? '', /place in the order/);
-  assert.match(contradiction({ ...message, position: 3 }, verdict()) ?? '', /place in the order/);
-  assert.match(contradiction({ ...message, timeUs: 1 }, verdict()) ?? '', /another time/);
-  assert.match(contradiction({ ...message, index: 8 }, verdict()) ?? '', /another index/);
-  assert.match(contradiction(message, verdict({ kind: 'duplicate' })) ?? '', /not about a message/);
-  assert.match(contradiction(message, verdict({ payload: utf8('x') })) ?? '', /not about a message/);
-  assert.match(contradiction(message, verdict({ answer: { refused: { code: 'a', message: 'b' } } })) ?? '', /not about/);
-});
-
-test('a proof convicts whoever shows something else in its place, and nobody who shows another place', () => {
-  const message = readEntry(parseJson(json) as Json);
-  assert.ok(message !== null);
-  assert.ok(isSamePlace(message, verdict()));
-  assert.ok(!isSamePlace({ ...message, index: 8 }, verdict()));
-  assert.ok(!isSamePlace({ ...message, room: 'attic' }, verdict()));
-  assert.ok(!isSamePlace(message, verdict({ answer: { done: Uint8Array.of(5) } })));
+test('a receipt is the one of the entry at its place, and of no other', () => {
+  assert.ok(isReceiptOf(message, verdict()));
+  assert.ok(!isReceiptOf({ ...message, index: 8 }, verdict()));
+  assert.ok(!isReceiptOf({ ...message, room: 'attic' }, verdict()));
+  for (const other of [
+    { kind: 'duplicate' as const },
+    { payload: utf8('x') },
+    { answer: { refused: { code: 'a', message: 'b' } } },
+  ]) {
+    assert.ok(!isReceiptOf(message, verdict(other)));
+  }
 });
 
 test('what is proven to stand in a place can be shown, whatever a replica shows there', () => {
-  const message = readEntry(parseJson(json) as Json);
   assert.deepEqual(provenEntry(verdict(), 'ada'), message);
   assert.equal(provenEntry(verdict({ payload: utf8('x') })), null);
 });

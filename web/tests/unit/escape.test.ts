@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { lookOf, meant } from '../../src/lib/alike.ts';
 import { escapeName } from '../../src/lib/escape.ts';
-import type { Names } from '../../src/lib/names.ts';
 import { People } from '../../src/state/people.svelte.ts';
 
 // Outside of a page nothing follows these values.
@@ -64,7 +63,7 @@ test('the page and the terminal take the same names for alike', () => {
     assert.equal(lookOf(name), look, name);
   }
   const people = JSON.parse(readFileSync('../apps/chat/tests/tagged-names.json', 'utf8')) as [string, string, string][];
-  const known = new People({ nameOf: () => Promise.resolve(null) } as unknown as Names);
+  const known = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
   people.forEach(([name, key]) => known.hear(key, name));
   for (const [name, key, shown] of people) {
     assert.equal(known.shown(key), shown);

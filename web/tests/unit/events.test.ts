@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Events } from '../../src/lib/events.ts';
+import { Events, MOST_EVENTS } from '../../src/lib/events.ts';
+import { MOST_ANSWER_BYTES, Replicas } from '../../src/lib/replicas.ts';
 
 /** A connection of which the test says what becomes of it. */
 class Source {
@@ -22,8 +23,8 @@ class Source {
   }
 
   /** The replica sends this. */
-  heard(name: string): void {
-    this.#listeners.get(name)?.({ data: '' });
+  heard(name: string, data = ''): void {
+    this.#listeners.get(name)?.({ data });
   }
 
   close(): void {
@@ -32,14 +33,14 @@ class Source {
 }
 
 /** A page's connections to so many replicas. Those of an earlier test are forgotten. */
-function listen(replicas: number): Events {
+function listen(replicas: number, told: string[] = []): Events {
   Object.assign(globalThis, { EventSource: Source });
   Source.all.length = 0;
   const origins = Array.from({ length: replicas }, (_, id) => ({ id, url: `http://0.0.0.${id}` }));
   return new Events(
-    origins,
+    new Replicas(origins),
     () => Promise.resolve('/events'),
-    () => undefined,
+    ({ kind }) => void told.push(kind),
   );
 }
 
@@ -49,81 +50,53 @@ const open = () => Source.all.filter(({ isClosed }) => !isClosed).map(({ url }) 
 /** What was answered has been heard. */
 const heard = () => new Promise((resolve) => setImmediate(resolve));
 
-test('one connection stands, also when it was lost while the own replica was asked whether it is back', async (context) => {
+test('a replica that does not connect is left after a second, and a silent one after three', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
-  let answer: (response: { ok: boolean }) => void = () => undefined;
-  const asked = new Promise<{ ok: boolean }>((resolve) => {
-    answer = resolve;
-  });
-  Object.assign(globalThis, { fetch: () => asked });
-  listen(3).start();
-  await heard();
-  Source.all[0]?.onerror();
-  context.mock.timers.tick(0);
-  await heard();
+  const wait = (ms: number) => (context.mock.timers.tick(ms), context.mock.timers.tick(0), heard());
+  await listen(3).listen();
+  await wait(1_000);
+  assert.deepEqual(open(), ['http://0.0.0.1/events']);
   Source.all[1]?.onopen();
-  context.mock.timers.tick(5_000);
-  Source.all[1]?.onerror();
-  answer({ ok: true });
-  await heard();
+  for (let second = 0; second < 5; second += 1) {
+    await wait(1_000);
+    Source.all[1]?.heard('statements');
+  }
+  assert.deepEqual(open(), ['http://0.0.0.1/events']);
+  await wait(3_000);
+  assert.deepEqual(open(), ['http://0.0.0.2/events']);
+});
+
+test('one connection stands, also when the page moves while the next replica is looked for', async (context) => {
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  const events = listen(3);
+  await events.listen();
+  Source.all[0]?.onerror();
+  await events.listen({ id: 2, url: 'http://0.0.0.2' });
   context.mock.timers.tick(0);
   await heard();
   assert.deepEqual(open(), ['http://0.0.0.2/events']);
 });
 
-/** What `/readyz` of each replica says; `null` if it hangs. */
-function answering(ready: Record<number, boolean | null>): void {
-  const say = (url: string) => {
-    const ok = ready[Number(new URL(url).host.split('.').at(-1))];
-    return ok === null ? Promise.reject(new Error('late')) : Promise.resolve({ ok });
-  };
-  Object.assign(globalThis, { fetch: say });
-}
-
-test('a replica that hangs and keeps its connection is left within two seconds', async (context) => {
+test('of a flood little is passed on, statements get through, and who goes on is left', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
-  const patience = context.mock.method(AbortSignal, 'timeout');
-  answering({ 0: null, 1: true });
-  listen(2).start();
-  await heard();
-  Source.all[0]?.onopen();
-  context.mock.timers.tick(1_200);
-  await heard();
-  context.mock.timers.tick(0);
-  await heard();
-  assert.deepEqual(open(), ['http://0.0.0.1/events']);
-  assert.ok(patience.mock.calls.every(({ arguments: [ms] }) => 1_200 + ms < 2_000));
-});
-
-test('a replica that cannot serve is left if another one can, and one that gives signs of life is not asked', async (context) => {
-  context.mock.timers.enable({ apis: ['setTimeout'] });
-  answering({ 0: false, 1: false });
-  listen(2).start();
-  await heard();
-  Source.all[0]?.onopen();
-  const wait = async () => {
-    context.mock.timers.tick(1_200);
-    await heard();
-    context.mock.timers.tick(0);
-    await heard();
-  };
-  await wait();
-  assert.deepEqual(open(), ['http://0.0.0.0/events'], 'nobody can serve');
-  answering({ 0: false, 1: true });
-  for (let second = 0; second < 5; second += 1) {
-    context.mock.timers.tick(1_000);
-    Source.all[0]?.heard('alive');
-  }
-  assert.deepEqual(open(), ['http://0.0.0.0/events'], 'it lives');
-  await wait();
-  assert.deepEqual(open(), ['http://0.0.0.1/events']);
+  context.mock.method(performance, 'now', () => 5_000);
+  const told: string[] = [];
+  await listen(2, told).listen();
+  const flood = (count: number) => Array.from({ length: count }, () => open().length > 0 && Source.all[0]?.heard('entries'));
+  flood(1_000);
+  Source.all[0]?.heard('statements');
+  assert.deepEqual([told.length, told.at(-1)], [MOST_EVENTS + 1, 'statements']);
+  flood(20_000);
+  assert.deepEqual([told.slice(MOST_EVENTS + 1), open()], [['lost'], []]);
+  await listen(2, told).listen();
+  Source.all[0]?.heard('entries', 'x'.repeat(MOST_ANSWER_BYTES + 1));
+  assert.deepEqual([told.at(-1), open()], ['lost', []]);
 });
 
 test('who stops listening has no connection, also while another one was looked for', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const events = listen(2);
-  events.start();
-  await heard();
+  await events.listen();
   assert.deepEqual(open(), ['http://0.0.0.0/events']);
   Source.all.at(-1)?.onerror();
   events.stop();
@@ -132,7 +105,7 @@ test('who stops listening has no connection, also while another one was looked f
   assert.deepEqual(open(), []);
   // The same while its path is made.
   const late = listen(2);
-  late.start();
+  void late.listen();
   late.stop();
   await heard();
   assert.deepEqual(open(), []);

@@ -3,13 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
+import type { Asker } from '../../src/lib/asker.ts';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { isInvitation, isPart, placeIn, readInvitation, ticketOf, writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuestion } from '../../src/lib/chat/questions.ts';
 import { Source } from '../../src/lib/chat/source.ts';
-import { Names } from '../../src/lib/names.ts';
-import { Replicas } from '../../src/lib/replicas.ts';
 import { signRequest } from '../../src/lib/request.ts';
 
 type Vectors = {
@@ -64,20 +63,20 @@ test('an invitation works as mail programs and messengers pass it on', () => {
 
 test('who looks for people tells nobody a link that was pasted', async () => {
   const asked: string[] = [];
-  const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (url) => {
-    asked.push(url);
-    return Promise.resolve(new Response('{}'));
-  });
-  const source = new Source(replicas, ticket, cluster);
-  source.version = 2;
-  const names = new Names(replicas, 1);
+  const ask = (question: Uint8Array) => {
+    asked.push(Buffer.from(question).toString('latin1'));
+    // Under the third rules nobody is found.
+    return Promise.resolve(bytes(question[0] === 8 ? `860300${'00'.repeat(8)}` : '8a0000000000'));
+  };
+  const source = new Source({ ask } as unknown as Asker, ticket, cluster);
+  await source.learnVersion();
   for (const wanted of [`http://localhost/#${vectors.link.text}`, 'ola']) {
     await source.directory(wanted, 10);
-    await names.keyOf(wanted);
+    await source.keyOf(wanted);
   }
   assert.deepEqual(
-    asked.map((url) => new URL(url).pathname),
-    ['/api/v1/ask', '/api/v1/names/ola'],
+    asked.map((question) => question.includes('ola')),
+    [false, true, true],
   );
 });
 

@@ -35,3 +35,8 @@ test('what is no JSON is refused', () => {
 test('a deeply nested text does not exhaust the stack', () => {
   assert.throws(() => parseJson('['.repeat(100_000)), /nested too deeply/);
 });
+
+test('a text with very many values, or a very long number, is refused before it is read', () => {
+  assert.throws(() => parseJson(JSON.stringify(Array(40_000).fill(0))), /too many values/);
+  assert.throws(() => parseJson('9'.repeat(1_000_000)), /too long/);
+});

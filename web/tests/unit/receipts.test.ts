@@ -1,49 +1,39 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { utf8 } from '../../src/lib/bytes.ts';
-import { ReceiptChecker } from '../../src/lib/receipts.ts';
+import { Writer } from '../../src/lib/borsh.ts';
+import type { Entry } from '../../src/lib/chat/entries.ts';
+import { encodeOperation } from '../../src/lib/chat/operations.ts';
+import { Receipts } from '../../src/lib/receipts.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
 import { makeCluster, makeReceipt } from '../support/cluster.ts';
 
 const cluster = makeCluster('receipts');
 const bytes = new Uint8Array(32).fill(7);
-const operation = { session: bytes, nonce: 1n, index: 0, request: bytes, author: bytes, query: false, payload: utf8('x') };
-const sound = makeReceipt(cluster, { operation, answer: { done: utf8('done') } });
-const forged = makeReceipt(makeCluster('forger'), { operation, answer: { done: utf8('done') } });
+const payload = encodeOperation({ kind: 'post', room: 'lobby', text: 'hello' });
+const operation = { session: bytes, nonce: 1n, index: 0, request: bytes, author: bytes, query: false, payload };
+const receiptOf = (index: bigint, by = cluster) =>
+  makeReceipt(by, { operation, answer: { done: new Writer().u8(6).string('lobby').u64(index).u64(12n).u32(2).u64(1n).bytes() } });
+const EARLIER = '{"error":{"code":"earlier-committee"}}';
 
-/** A checker whose replicas answer like this, in their order. */
-function checker(answers: string[]): ReceiptChecker {
+/** The receipt of line 7 from replicas that answer like this, and who was named for its answer. */
+async function ask(...answers: string[]) {
   const origins = answers.map((_, id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
-  const answer = (url: string) => Promise.resolve(new Response(answers[Number(new URL(url).port) - 4000]));
-  return new ReceiptChecker(new Replicas(origins, answer), cluster.committee);
+  const replicas = new Replicas(origins, (url) => {
+    const answer = answers[Number(new URL(url).port) - 4000];
+    return Promise.resolve(new Response(answer, { status: answer === EARLIER ? 404 : 200 }));
+  });
+  const liars: number[] = [];
+  const receipts = new Receipts(replicas, cluster.committee, (id) => void liars.push(id));
+  return { check: await receipts.of({ room: 'lobby', index: 7, sequence: 12, position: 2 } as Entry, ''), liars };
 }
 
 // Faults: F-R20
-test('who proves what stands in a place is no liar if somebody else showed another thing there', async () => {
-  const check = await checker([sound, forged, sound]).check(
-    { sequence: 12, position: 2 },
-    () => Promise.resolve(''),
-    () => 'the proof shows another text',
-  );
-  assert.equal(check.kind === 'failed' && check.why, 'the proof shows another text');
-  assert.deepEqual(check.kind === 'failed' && check.liars.map((liar) => liar.replica), [1]);
+test('a forged receipt and that of another line are passed over, and who sent them is named', async () => {
+  const { check, liars } = await ask(receiptOf(7n, makeCluster('forger')), receiptOf(8n), receiptOf(7n));
+  assert.deepEqual([check.kind, liars], ['checked', [0, 1]]);
 });
 
-test('the first sound proof ends the search', async () => {
-  assert.equal(
-    (
-      await checker([forged, sound]).check(
-        { sequence: 12, position: 2 },
-        () => Promise.resolve(''),
-        () => null,
-      )
-    ).kind,
-    'checked',
-  );
-  const failed = await checker([forged]).check(
-    { sequence: 12, position: 2 },
-    () => Promise.resolve(''),
-    () => null,
-  );
-  assert.ok(failed.kind === 'failed' && /another cluster/.test(failed.why));
+test('one replica alone cannot say that an earlier committee agreed on a line', async () => {
+  assert.deepEqual((await ask(EARLIER, 'no JSON')).check, { kind: 'absent', isEarlier: false });
+  assert.deepEqual((await ask(EARLIER, EARLIER)).check, { kind: 'absent', isEarlier: true });
 });

@@ -4,12 +4,10 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { toHex } from '../../src/lib/bytes.ts';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
-import { type Entry, readEntries } from '../../src/lib/chat/entries.ts';
-import { Source } from '../../src/lib/chat/source.ts';
-import { parseJson } from '../../src/lib/json.ts';
-import { Replicas } from '../../src/lib/replicas.ts';
+import type { Entry } from '../../src/lib/chat/entries.ts';
+import type { Range } from '../../src/lib/chat/questions.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
-import { Room } from '../../src/state/room.svelte.ts';
+import { MOST_KEPT, Room } from '../../src/state/room.svelte.ts';
 import type { Rooms } from '../../src/state/rooms.svelte.ts';
 import { Searching } from '../../src/state/searching.svelte.ts';
 
@@ -23,46 +21,36 @@ const store = {
 };
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), sessionStorage: store });
 
-const origin = { id: 0, url: 'http://127.0.0.1:4000' };
 const reaction = toHex(encodeContent({ kind: 'reaction', index: 0, symbol: 'x', isOn: true }));
 
 /** Entries that say something, or react to the first one. */
 function entries(from: number, end: number, content = (index: number) => toHex(contentOfText(`line ${index}`))): Entry[] {
-  const shown = Array.from({ length: end - from }, (_, at) => {
-    return {
-      index: from + at,
-      sequence: from + at + 1,
-      position: 0,
-      author: 'ada',
-      key: `${from + at}`,
-      time_us: 1,
-      content: content(from + at),
-    };
+  return Array.from({ length: end - from }, (_, at) => {
+    const index = from + at;
+    const place = { room: 'lobby', index, sequence: index + 1, position: 0 };
+    return { ...place, author: 'ada', key: `${index}`, timeUs: 1, notify: [], content: content(index), isHidden: false };
   });
-  return readEntries(parseJson(JSON.stringify({ messages: shown })), 'lobby');
 }
 
-/** A room of which the only replica shows these entries, and how often that was asked. */
-function opened(stored: readonly Entry[]) {
-  const asked = { count: 0 };
-  const replicas = new Replicas([origin], (url) => {
-    asked.count += 1;
-    const query = new URL(url).searchParams;
-    const before = Number(query.get('before') ?? stored.length);
-    const page = stored.slice(Math.max(0, before - Number(query.get('limit'))), before);
-    return Promise.resolve(
-      new Response(JSON.stringify({ messages: page.map(({ timeUs, ...entry }) => ({ ...entry, time_us: timeUs })) })),
-    );
-  });
-  const signer = { publicKey: new Uint8Array(32), sign: () => Promise.resolve(new Uint8Array(64)) };
-  const source = new Source(replicas, signer, new Uint8Array(32));
-  const make = () => new Room('lobby', { replicas, source } as RoomServices);
-  return { room: make(), copy: () => Object.assign(make(), { isFollowed: false }), asked };
+/** A room in which these entries stand, how often it asked, and how many it was given. */
+function opened(stored: Entry[]) {
+  const asked = { count: 0, entries: 0 };
+  const page = (_: string, { before, after, limit }: Range) => {
+    const found = stored.slice((after ?? -1) + 1, before);
+    const given = after === undefined ? found.slice(-limit) : found.slice(0, limit);
+    [asked.count, asked.entries] = [asked.count + 1, asked.entries + given.length];
+    return Promise.resolve({ entries: given, nextIndex: stored.length });
+  };
+  const make = () => new Room('lobby', { source: { entries: page, mark: 1 } } as unknown as RoomServices);
+  const room = make();
+  /** These are written, and the stream tells of them. */
+  const write = (news: Entry[]) => room.hear({ entries: news, nextIndex: stored.push(...news) }, 2);
+  return { room, copy: () => Object.assign(make(), { isFollowed: false }), asked, write };
 }
 
 test('who is led far back gets there, whoever is led elsewhere meanwhile', async () => {
   const { room, asked } = opened(entries(0, 6_000));
-  await room.refresh(undefined, false);
+  await room.refresh();
   const isThere = room.reach(3);
   assert.equal(await room.reach(5_950), true);
   assert.equal(await isThere, true);
@@ -71,22 +59,61 @@ test('who is led far back gets there, whoever is led elsewhere meanwhile', async
 });
 
 test('messages stay, however much is done to them, until there are too many', async () => {
-  const { room } = opened(entries(0, 100));
-  await room.refresh(undefined, false);
-  entries(100, 3_100, () => reaction).forEach((entry) => room.add([entry], origin));
-  room.lines.show(true);
+  const { room, write } = opened(entries(0, 100));
+  await room.refresh();
+  entries(100, 3_100, () => reaction).forEach((entry) => write([entry]));
   assert.equal(room.items.length, 100);
   assert.equal(room.items[0]?.kind === 'message' && room.items[0].reactions[0]?.keys.length, 3_000);
-  room.add(entries(3_100, 5_100), origin);
-  room.lines.show(true);
-  room.add(entries(5_100, 5_101), origin);
-  room.lines.show(true);
+  write(entries(3_100, 5_100));
+  write(entries(5_100, 5_101));
   assert.deepEqual([room.items.length, room.items[0]?.index, room.hasEarlier], [1_001, 4_100, true]);
+});
+
+test('of 20,000 lines that come at once, a page that follows them fetches the last few', async () => {
+  const stored = entries(0, 100);
+  const { room, asked, write } = opened(stored);
+  await room.refresh();
+  stored.push(...entries(100, 20_000));
+  write(entries(20_000, 20_100));
+  await room.refresh();
+  assert.deepEqual([room.items.at(-1)?.index, room.items.length, room.hasEarlier, room.isLoaded], [20_099, 100, true, true]);
+  assert.ok(asked.entries < 1_000, `${asked.entries} entries`);
+});
+
+test('while 20,000 lines come, the rows stay few, and a reader further up keeps theirs', async () => {
+  for (const isFollowed of [true, false]) {
+    const { room, write } = opened(entries(0, 100));
+    await room.refresh();
+    room.isFollowed = isFollowed;
+    for (let from = 100; from < 20_100; from += 100) {
+      write(entries(from, from + 100));
+      await new Promise(setImmediate);
+      assert.ok(room.items.length <= MOST_KEPT + 100, `${room.items.length} rows`);
+    }
+    assert.equal(room.lines.first === 0, !isFollowed);
+    room.isFollowed = true;
+    await new Promise(setImmediate);
+    assert.equal(room.items.at(-1)?.index, 20_099);
+  }
+});
+
+test('entries that the stream tells of behind a gap are not shown before it is filled', async () => {
+  const stored = entries(0, 3);
+  const { room, write } = opened(stored);
+  await room.refresh();
+  stored.push(...entries(3, 5));
+  write(entries(5, 6));
+  assert.equal(room.items.length, 3);
+  await room.refresh();
+  assert.deepEqual(
+    room.items.map(({ index }) => index),
+    [0, 1, 2, 3, 4, 5],
+  );
 });
 
 test('a room of which the newest entries are no messages is read back to the latest one, by large pages', async () => {
   const { room, asked } = opened([...entries(0, 300), ...entries(300, 1_300, () => reaction)]);
-  await room.refresh(undefined, false);
+  await room.refresh();
   assert.deepEqual([room.isLoaded, room.items.at(-1)?.index, asked.count], [true, 299, 1 + 2]);
 });
 

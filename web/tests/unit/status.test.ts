@@ -1,42 +1,143 @@
+/** Who is here, and how far the cluster is, by what members signed and how old that is. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toHex } from '../../src/lib/bytes.ts';
 import { parseJson } from '../../src/lib/json.ts';
-import { readEvidence, readStatus } from '../../src/lib/status.ts';
-import { digest } from '../../src/lib/verify/digest.ts';
+import { Replicas } from '../../src/lib/replicas.ts';
+import { Statements } from '../../src/lib/statements.ts';
+import { statusOf } from '../../src/lib/status.ts';
+import { sideOf } from '../../src/lib/trust.ts';
+import type { Statement } from '../../src/lib/verify/statement.ts';
+import { makeCluster, write } from '../support/cluster.ts';
+import { signStatement, statementOf } from '../support/signed.ts';
 
-const replica = '{"id":1,"reachable":true,"leader":true,"view":5,"committed":9,"executed":8,"behaviour":"honest"}';
+const cluster = makeCluster('status');
+const ALL = [0, 1, 2, 3];
+const origins = [0, 1].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
 
-test('a report is read, each replica once, and what has another type than it ought to have is not taken', () => {
-  const odd = '{"id":2,"reachable":1,"view":null,"committed":{},"executed":-1,"behaviour":["<b>"]}';
-  const status = readStatus(
-    parseJson(`{"n":4,"f":1,"quorum":"3","replicas":[null,7,{},${replica},${replica},${odd}],"evidence":{}}`),
+/** A page that reaches two replicas. No two clocks show the same time. */
+function page() {
+  const world = { nowMs: 0, knows: [ALL, ALL], says: {} as Record<number, Partial<Statement>>, clockUs: 1e15 };
+  const caught: number[] = [];
+  const said = (id: number, more: Partial<Statement> = {}) =>
+    statementOf(id, { timeUs: world.clockUs + id * 3_600e6 + world.nowMs * 1_000, ...world.says[id], ...more });
+  const replicas = new Replicas(origins, (address) => {
+    const { port, searchParams } = new URL(address);
+    const challenge = searchParams.get('challenge') ?? '';
+    const statements = world.knows[Number(port) - 4000]?.map((id) => signStatement(cluster, said(id, { challenge })));
+    return Promise.resolve(new Response(write({ statements })));
+  });
+  const statements = new Statements(
+    replicas,
+    cluster.committee,
+    (id) => void caught.push(id),
+    () => world.nowMs,
   );
-  assert.deepEqual([status?.n, status?.f, status?.quorum, status?.evidence], [4, 1, 0, []]);
-  const rest = { sitting_out: false, observer: false, repairing: false, clock_wrong: false, clock_ahead_us: null };
-  assert.deepEqual(status?.replicas, [
-    { id: 1, reachable: true, leader: true, view: 5, committed: 9, executed: 8, behaviour: 'honest', ...rest },
-    { id: 2, reachable: false, leader: false, view: 0, committed: 0, executed: 0, behaviour: '', ...rest },
-  ]);
-  for (const text of ['null', '7', '[]', '{}', '{"replicas":{}}']) {
-    assert.equal(readStatus(parseJson(text)), null, text);
+  const stream = (signed: unknown[]) => statements.take(parseJson(write({ statements: signed })), origins[0] ?? assert.fail());
+  const now = () => ALL.map((id) => signStatement(cluster, said(id)));
+  const sides = () =>
+    statusOf(statements.all ?? [], [], cluster.committee)
+      .replicas.map(sideOf)
+      .join(' ');
+  return { world, statements, caught, said, stream, now, sides };
+}
+
+test('statements keep members fresh for two seconds, however often the same ones come', async () => {
+  const { world, statements, stream, now } = page();
+  await stream(now());
+  assert.ok(statements.isDoubtful, 'nothing says how old they are');
+  await statements.survey();
+  world.nowMs = 5_000;
+  const frozen = now();
+  for (const [nowMs, isDoubtful] of [
+    [5_000, false],
+    [7_000, false],
+    [7_001, true],
+  ] as const) {
+    world.nowMs = nowMs;
+    await stream(frozen);
+    assert.equal(statements.isDoubtful, isDoubtful, `at ${nowMs}`);
   }
 });
 
-test('evidence is named by its bytes, whatever name it is shown under', () => {
-  const id = toHex(digest(Uint8Array.of(1, 2)));
-  assert.deepEqual(readEvidence(parseJson('{"id":"ab","accused":2,"view":null,"proof":"0102"}')), {
-    id,
-    accused: 2,
-    proof: '0102',
-  });
-  for (const text of [
-    'null',
-    '{"accused":2}',
-    '{"accused":2,"proof":7}',
-    '{"accused":2,"proof":"xy"}',
-    '{"accused":"2","proof":"01"}',
-  ]) {
-    assert.equal(readEvidence(parseJson(text)), null, text);
+test('a member is away only if no replica has a fresh statement of it', async () => {
+  const { world, statements, stream, now, sides } = page();
+  world.knows = [[0, 1], ALL];
+  await statements.survey();
+  assert.equal(sides(), 'agrees agrees agrees agrees');
+  const old = now();
+  [world.nowMs, world.knows] = [
+    3_000,
+    [
+      [0, 1],
+      [0, 1, 2],
+    ],
+  ];
+  await statements.survey();
+  await stream(old);
+  assert.equal(sides(), 'agrees agrees agrees away');
+  await stream(now());
+  assert.equal(sides(), 'agrees agrees agrees agrees');
+});
+
+// Faults: F-R20
+test('no member speaks for another one, and who tries is named', async () => {
+  const { world, statements, stream, said, sides, caught } = page();
+  await statements.survey();
+  world.nowMs = 100;
+  await stream([signStatement(cluster, said(2, { behaviour: 'equivocate' }), 0)]);
+  await stream([signStatement(cluster, said(0, { hears: [0, 1], accuses: [2, 3] }))]);
+  assert.deepEqual([sides(), caught], ['agrees agrees agrees agrees', [0]]);
+});
+
+test('the mark is a block that an honest member has, and never goes back', async () => {
+  const { world, statements, stream, now } = page();
+  world.says = { 0: { executed: 2 ** 60 }, 1: { executed: 9 }, 2: { executed: 8 } };
+  await statements.survey();
+  assert.equal(statements.mark, 9);
+  [world.nowMs, world.says] = [100, {}];
+  await stream(now());
+  assert.equal(statements.mark, 9);
+});
+
+test('clocks that are set, forward or back, cost one challenge', async () => {
+  const { world, statements, stream, now } = page();
+  await statements.survey();
+  for (const stepUs of [1e9, -5e9]) {
+    [world.nowMs, world.clockUs] = [world.nowMs + 3_000, world.clockUs + stepUs];
+    await stream(now());
+    assert.ok(statements.isDoubtful);
+    await statements.survey();
+    world.nowMs += 3_000;
+    await stream(now());
+    assert.deepEqual([statements.isDoubtful, statements.present], [false, 4]);
   }
+});
+
+const status = (says: Record<number, Partial<Statement>>, convicts: number[] = []) =>
+  statusOf(
+    ALL.map((id) => ({ statement: statementOf(id, says[id]), isAway: false })),
+    convicts,
+    cluster.committee,
+  );
+
+test('one member alone names no leader, no date and no trouble with the clocks', () => {
+  const odd = { view: 2 ** 50, datedUs: 7, doClocksAgree: false };
+  const shown = ({ view, replicas, dated_us, clocks_agree }: ReturnType<typeof status>) => [
+    view,
+    replicas.findIndex(({ leader }) => leader),
+    dated_us,
+    clocks_agree,
+  ];
+  assert.deepEqual(shown(status({ 0: odd })), [5, 1, null, true]);
+  assert.deepEqual(shown(status({ 0: odd, 3: { ...odd, view: 6 } })), [6, 2, 7, false]);
+});
+
+test('a member that hears no other is away, and one that is convicted has no vote, whatever it says', () => {
+  assert.deepEqual(status({ 0: { hears: [0] }, 1: { mayVote: false } }, [2]).replicas.map(sideOf), [
+    'away',
+    'voteless',
+    'voteless',
+    'agrees',
+  ]);
 });

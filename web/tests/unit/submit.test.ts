@@ -4,9 +4,8 @@ import * as ed25519 from '@noble/ed25519';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { checkPin, committeeIn, trust } from '../../src/lib/pinned-committee.ts';
 import { parseJson } from '../../src/lib/json.ts';
-import { backed, Names } from '../../src/lib/names.ts';
 import { backedNonce, freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
-import { different, originsIn, otherLoopback, Refusal, Replicas, Unreachable } from '../../src/lib/replicas.ts';
+import { different, originsIn, otherLoopback, reachableFrom, type Refusal, Replicas } from '../../src/lib/replicas.ts';
 import { requestBody, signRequest } from '../../src/lib/request.ts';
 import { submit } from '../../src/lib/submit.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
@@ -177,13 +176,18 @@ test('when a gateway hangs the next one is asked after 300 ms, and then everybod
 test('what is read comes from the next replica when one hangs for 300 ms', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { replicas: all, asked } = replicas([silent, () => '1', () => '2']);
-  const answer = all.get('/x');
+  const answer = all.first((origin) => all.getFrom(origin, '/x'));
   context.mock.timers.tick(299);
   await heard();
   assert.equal(asked.length, 1);
   context.mock.timers.tick(1);
-  assert.equal((await answer).origin.id, 1);
+  assert.equal(await answer, 1n);
   assert.equal(asked.length, 2);
+  assert.deepEqual(
+    all.order().map(({ id }) => id),
+    [1, 2, 0],
+    'it is asked last from now on',
+  );
 });
 
 test('requests that wait for an agreement leave the browser connections for everything else', async () => {
@@ -210,38 +214,13 @@ test('when nobody answers, the outcome is pending and never a guess', async () =
   }
 });
 
-test('a replica found silent is asked last, a refusal counts only if nobody has an answer, and a 503 is none', async () => {
-  const origins = [0, 1, 2].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
-  const all = new Replicas(origins, (url) => {
-    const id = Number(new URL(url).port) - 4000;
-    const status = [503, 200, 404][id] ?? 500;
-    return Promise.resolve(new Response('{"error":{"code":"c","message":"m","hint":"h"}}', { status }));
-  });
-  assert.equal((await all.get('/x')).origin.id, 1);
-  all.mark({ id: 1, url: '' }, false);
-  assert.deepEqual(
-    all.order().map((origin) => origin.id),
-    [0, 2, 1],
-  );
-  assert.equal((await all.get('/x')).origin.id, 1);
-  const others = all.order().filter((origin) => origin.id !== 1);
+test('when all replicas fail, each one’s reason is there', async () => {
+  const origins = [503, 404].map((status, id) => ({ id, url: `http://127.0.0.1:${4000 + status}` }));
+  const all = new Replicas(origins, (url) => Promise.resolve(new Response('{}', { status: Number(new URL(url).port) - 4000 })));
   await assert.rejects(
-    all.get('/x', others),
-    (error: unknown) => error instanceof Refusal && error.status === 404 && error.message === 'm',
+    all.first((origin) => all.getFrom(origin, '/x')),
+    (error) => error instanceof AggregateError && error.errors.map((one: Refusal) => one.status).join() === '503,404',
   );
-  await assert.rejects(all.getFrom({ id: 0, url: 'http://127.0.0.1:4000' }, '/x'), Refusal);
-  const none = new Replicas(origins, () => Promise.reject(new Error('refused')));
-  await assert.rejects(none.get('/x'), Unreachable);
-});
-
-test('who keeps a thing back says more than who has not heard of it yet', async () => {
-  const origins = [404, 403, 404].map((status, id) => ({ id, url: `http://127.0.0.1:${4000 + status}` }));
-  const refusing = (url: string) => {
-    const status = Number(new URL(url).port) - 4000;
-    return Promise.resolve(new Response(`{"error":{"code":"${status}","message":"m","hint":"h"}}`, { status }));
-  };
-  const all = new Replicas(origins, refusing);
-  await assert.rejects(all.get('/x'), (error: unknown) => error instanceof Refusal && error.code === '403');
 });
 
 const entry = (nonce: number, isSigned: boolean, reservedAtMs = 0): OutboxEntry => {
@@ -258,11 +237,9 @@ test('nonces leave no gap: what a closed tab only reserved is used again', () =>
   assert.equal(freeNonce(1, full, 0), null);
 });
 
-test('a nonce or a name is believed when more replicas state it than can lie', () => {
+test('a nonce is believed when more replicas state it than can lie', () => {
   assert.equal(backedNonce([900, 7, 7, 6], 1), 7);
   assert.equal(backedNonce([7], 1), null);
-  assert.equal(backed(['ada', 'eve', 'ada'], 2), 'ada');
-  assert.equal(backed(['ada', 'eve'], 2), null);
 });
 
 function store() {
@@ -325,14 +302,16 @@ test('a visitor is sent to the replica’s own address only if it is another nam
   }
 });
 
-test('a page that several members name is asked once, and alone it is no agreement', async () => {
+test('a page that several members name is asked once', () => {
   const named = (...pages: string[]) =>
     originsIn(parseJson(`{"members":[${pages.map((http, id) => `{"id":${id},"http":${http}}`).join()}]}`));
   const one = different(named('"http://127.0.0.1:4000"', '"http://127.0.0.1:4000/"', 'null'));
   assert.deepEqual(one, [{ id: 0, url: 'http://127.0.0.1:4000' }]);
-  const says = (url: string) => Promise.resolve(new Response(url.includes(':4000') ? '{"name":"ada"}' : '{"name":"eve"}'));
-  const own = new Names(new Replicas(one, says), 2);
-  assert.deepEqual([own.isOwnWord, await own.nameOf('aa')], [true, 'ada']);
-  const two = new Names(new Replicas(different(named('"http://127.0.0.1:4000"', '"http://127.0.0.1:4001"')), says), 2);
-  assert.deepEqual([two.isOwnWord, await two.nameOf('aa')], [false, null]);
+});
+
+test('a page that came from elsewhere asks nothing of the visitor’s own computer', () => {
+  const urls = ['http://127.0.0.1:4001', 'http://localhost:4002', 'http://[::1]:4003', 'http://127.0.0.1.example.org'];
+  const origins = urls.map((url, id) => ({ id, url }));
+  assert.deepEqual(reachableFrom('https://chat.example.org', origins), origins.slice(3));
+  assert.deepEqual(reachableFrom('http://127.0.0.1:4000', origins), origins);
 });

@@ -2,9 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../../src/lib/behaviours.ts';
 import { happenings } from '../../src/lib/happenings.ts';
-import { parseJson } from '../../src/lib/json.ts';
-import { segment } from '../../src/lib/replicas.ts';
-import { readStatus, type ReplicaStatus, type Status } from '../../src/lib/status.ts';
+import type { ReplicaStatus, Status } from '../../src/lib/status.ts';
 import { bears, sideOf, trust, worthOf } from '../../src/lib/trust.ts';
 
 const four = { mode: 'byzantine', n: 4, f: 1, quorum: 3 } as const;
@@ -75,15 +73,11 @@ test('whoever lost its vote, or has a wrong clock, is not counted on', () => {
   assert.deepEqual(told({ 2: { observer: true } }), ['3 of 4 vote', '3 of 4', true]);
   assert.deepEqual(told({ 2: { clock_wrong: true } }), ['3 of 4 vote', '3 of 4', true]);
   assert.deepEqual(told({ 1: { clock_wrong: true }, 2: { observer: true } }), ['Waiting for a third', 'Waits', false]);
-  const report = readStatus(
-    parseJson('{"replicas":[{"id":1,"reachable":true,"may_vote":false},{"id":2,"reachable":true,"may_vote":null}]}'),
-  );
-  assert.deepEqual(report?.replicas.map(sideOf), ['voteless', 'agrees']);
 });
 
 const status = (view: number, changes: Record<number, Partial<ReplicaStatus>> = {}): Status => {
   const replicas = all(changes).map((one) => ({ ...one, leader: one.id === view % 4 }));
-  return { n: 4, f: 1, quorum: 3, view, replicas, evidence: [], clocks_agree: true, dated_us: null };
+  return { view, replicas, clocks_agree: true, dated_us: null };
 };
 
 test('what happened between two reports is told once, in words', () => {
@@ -98,25 +92,6 @@ test('what happened between two reports is told once, in words', () => {
     'Replica 2 keeps to the rules again.',
     'Replica 2 has lost its vote for good.',
   ]);
-});
-
-test('who leads follows from the reporter’s own view, whatever it heard of the others', () => {
-  const one = (id: number, view: number, leader: boolean) => `{"id":${id},"reachable":true,"view":${view},"leader":${leader}}`;
-  const report = (me: string) => `{${me}"n":4,"replicas":[${one(0, 0, true)},${one(1, 5, false)},${one(2, 9, false)}]}`;
-  const leaders = (text: string) =>
-    readStatus(parseJson(text))
-      ?.replicas.filter(({ leader }) => leader)
-      .map(({ id }) => id);
-  assert.deepEqual(leaders(report('"me":1,')), [1]);
-  assert.deepEqual(leaders(report('')), [0]);
-});
-
-test('names that a browser would take for steps between folders stay names', () => {
-  for (const name of ['.', '..', '...', 'a/b', '%2e', 'é']) {
-    const { pathname } = new URL(`/rooms/${segment(name)}/messages`, 'http://127.0.0.1');
-    const [, , part = '', last] = pathname.split('/');
-    assert.deepEqual([decodeURIComponent(part).replace(/^\u0001/, ''), last], [name, 'messages']);
-  }
 });
 
 test('each behaviour is told in short words, once', () => {

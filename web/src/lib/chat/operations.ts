@@ -46,7 +46,7 @@ const NUMBERS: Record<Operation['kind'], number> = {
   restrict: 25,
   'claim-room': 26,
 };
-const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
+export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MOST_BYTES = 64 * 1024;
 const MOST_MENTIONS = 16;
 /** Stands for what only encrypted rooms have. */
@@ -130,28 +130,6 @@ export function decodeWritten(bytes: Uint8Array): Written | null {
       return { room, notify: [], content: contentOfText(reader.string(MOST_BYTES)) };
     }
     return { room, notify: reader.list(MOST_MENTIONS, (list) => toHex(list.fixed(32))), content: reader.blob(MOST_BYTES) };
-  });
-}
-
-/**
- * The room whose note these bytes caused, and the index that they hid or the person that they
- * changed.
- */
-export function decodeCause(bytes: Uint8Array): { room: string; index: number | null; person: string | null } | null {
-  const { invite, remove, restrict, join, leave } = NUMBERS;
-  return decoded(bytes, (number, reader) => {
-    const room = reader.string(MOST_BYTES);
-    if (number === NUMBERS['hide-message']) {
-      return { room, index: Number(reader.u64()), person: null };
-    }
-    const isAboutOther = [invite, remove, restrict, NUMBERS['set-role']].includes(number);
-    const person = isAboutOther ? toHex(reader.fixed(32)) : null;
-    if (number === restrict) {
-      reader.fixed(9);
-    } else if (number === NUMBERS['set-role']) {
-      reader.u8();
-    }
-    return isAboutOther || [join, leave, NUMBERS['claim-room']].includes(number) ? { room, index: null, person } : null;
   });
 }
 

@@ -1,10 +1,17 @@
-/** What the chat is asked, by number; the mirror of `ChatQuestion` from version 2 on. */
+/** What the chat is asked, by number; the mirror of `ChatQuestion`. */
 
 import { Writer } from '../borsh.ts';
 import { fromHex } from '../bytes.ts';
 
 export type Range = { before?: number; after?: number; limit: number };
 export type Question =
+  | { kind: 'rooms'; reader: Uint8Array | null; after: string | null; limit: number }
+  | { kind: 'room'; room: string }
+  | { kind: 'members'; room: string; reader: Uint8Array; limit: number }
+  | ({ kind: 'history'; room: string; reader: Uint8Array } & Range)
+  | { kind: 'identity'; key: string }
+  | { kind: 'identity-by-name'; name: string }
+  | { kind: 'rules' }
   | { kind: 'my-rooms'; seen: readonly (readonly [string, number])[]; limit: number }
   | ({ kind: 'entries'; room: string } & Range)
   | { kind: 'people'; room: string; after: string | null; limit: number }
@@ -19,25 +26,44 @@ const BEFORE_ALL = 2n ** 64n - 1n;
 
 const key = (hex: string) => fromHex(hex) ?? new Uint8Array();
 const place = (writer: Writer, at: number) => writer.u64(at < 0 ? BEFORE_ALL : BigInt(at));
+const person = (writer: Writer, bytes: Uint8Array) => writer.fixed(bytes, 32);
+
+function range(writer: Writer, { before, after, limit }: Range): Writer {
+  return writer
+    .option(before ?? null, place)
+    .option(after ?? null, place)
+    .u32(limit);
+}
 
 export function encodeQuestion(question: Question): Uint8Array {
   switch (question.kind) {
+    case 'rooms': {
+      const writer = new Writer().u8(0).option(question.reader, person);
+      return writer
+        .option(question.after, (to, after) => to.string(after))
+        .u32(question.limit)
+        .bytes();
+    }
+    case 'room':
+      return new Writer().u8(1).string(question.room).bytes();
+    case 'members':
+      return new Writer().u8(2).string(question.room).option(question.reader, person).u8(0).u32(question.limit).bytes();
+    case 'history':
+      return range(new Writer().u8(3).string(question.room), question).option(question.reader, person).bytes();
+    case 'identity':
+      return person(new Writer().u8(5), key(question.key)).bytes();
+    case 'identity-by-name':
+      return new Writer().u8(6).string(question.name).bytes();
+    case 'rules':
+      return Uint8Array.of(8);
     case 'my-rooms':
       return new Writer()
         .u8(10)
         .list(question.seen, (list, [room, next]) => list.string(room).u64(BigInt(next)))
         .u32(question.limit)
         .bytes();
-    case 'entries': {
-      const writer = new Writer()
-        .u8(11)
-        .string(question.room)
-        .option(question.before ?? null, place);
-      return writer
-        .option(question.after ?? null, place)
-        .u32(question.limit)
-        .bytes();
-    }
+    case 'entries':
+      return range(new Writer().u8(11).string(question.room), question).bytes();
     case 'people':
       return new Writer()
         .u8(12)
@@ -46,12 +72,7 @@ export function encodeQuestion(question: Question): Uint8Array {
         .u32(question.limit)
         .bytes();
     case 'directory':
-      return new Writer()
-        .u8(13)
-        .string(question.startsWith)
-        .option(null, () => undefined)
-        .u32(question.limit)
-        .bytes();
+      return new Writer().u8(13).string(question.startsWith).u8(0).u32(question.limit).bytes();
     case 'file':
       return new Writer()
         .u8(14)

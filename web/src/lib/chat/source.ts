@@ -1,226 +1,247 @@
 /**
- * How the chat is read. Replicas of before answer by route, and believe who the reader is; from
- * version 2 on one question reads, signed by the reader. A cluster that is upgraded changes from
- * the one to the other while pages are open.
+ * What the page asks the chat. The first rules believe who the reader is; from the second on the
+ * reader signs what is for members. A cluster that is upgraded changes while pages are open.
  */
 
-import { toHex } from '../bytes.ts';
-import { count, type Json } from '../json.ts';
-import { field, type Origin, Refusal, type Replicas, segment } from '../replicas.ts';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { type Asker, Refused } from '../asker.ts';
+import { concat, toHex } from '../bytes.ts';
+import { count, field, type Json } from '../json.ts';
+import type { Origin } from '../replicas.ts';
 import type { Signer } from '../request.ts';
 import { digest } from '../verify/digest.ts';
-import { type Kind, signingBytes } from '../verify/signing.ts';
+import { Kind, signingBytes } from '../verify/signing.ts';
+import * as answers from './answers.ts';
 import { isPart } from './invitation.ts';
 import { encodeQuestion, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
-import { LOBBY, type Person, readPeople, readRooms, readSummaries, type RoomInfo } from './rooms.ts';
-import { readTickets, type Ticket } from './tickets.ts';
+import { LOBBY, type Named, type Person, type RoomInfo } from './rooms.ts';
+import type { Ticket } from './tickets.ts';
 
-/** The kind of signed body that a question is. */
-export const QUESTION = 0x10 as Kind;
 /** The newest rules that this page knows. */
-export const NEWEST_RULES = 3;
-/** The question for the rules, which nobody signs. */
-const RULES = '08';
-/**
- * A signature serves for so long, so that a room that is read often is not signed for each time.
- */
+export const NEWEST_RULES = 4;
+/** A signature serves for so long: a room that is read often is not signed for each time. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /** Rooms whose read place is told: the question stands in an address, which has an end. */
 const MOST_SEEN = 40;
+/** Items in one answer at most. */
 export const MOST_ROOMS = 500;
 /**
  * Pages of public rooms that are asked for at most: one is short, or empty, where many rooms are
  * for others alone.
  */
 const MOST_PAGES = 20;
+const MOST_NAME_CHARACTERS = 1_024;
 
 export class Source {
   /** Which rules hold: with 1 there are plain texts alone. */
   version = 1;
-  readonly #replicas: Replicas;
+  readonly #asker: Asker;
   readonly #signer: Signer;
   readonly #domain: Uint8Array;
-  readonly #reader: string;
-  readonly #signed = new Map<string, { askedUs: number; hex: string }>();
+  readonly #signed = new Map<string, { askedUs: number; bytes: Uint8Array }>();
+  #isVersionKnown = false;
+  /** Public rooms that the reader is in. Nobody signs for them, so one answer serves all pages. */
+  #shared: ReadonlySet<string> = new Set();
   /** The chat's own time, where it is ahead of this machine's clock. */
   #newestUs = 0;
 
-  constructor(replicas: Replicas, signer: Signer, clientDomain: Uint8Array) {
-    this.#replicas = replicas;
+  constructor(asker: Asker, signer: Signer, clientDomain: Uint8Array) {
+    this.#asker = asker;
     this.#signer = signer;
     this.#domain = clientDomain;
-    this.#reader = toHex(signer.publicKey);
   }
 
-  /**
-   * Asks which rules hold, and how late it is there. Replicas of before do not know the question.
-   */
+  /** Every answer that is asked for from now on is of this block or a later one. */
+  get mark(): number {
+    return this.#asker.mark;
+  }
+
+  /** Asks which rules hold, and how late it is there. The first rules do not know the question. */
   async learnVersion(): Promise<void> {
     try {
-      const { json } = await this.#replicas.get('/api/v1/rules');
-      this.version = Math.max(this.version, count(field(json, 'version')) ?? 1);
-      if (this.version > 1) {
-        const rules = await this.#replicas.get(`/api/v1/ask?question=${RULES}`);
-        this.saw(count(field(field(rules.json, 'answer'), 'time_us')) ?? 0);
+      const { version, timeUs } = answers.readRules(await this.#askBare({ kind: 'rules' }));
+      this.version = Math.max(this.version, version);
+      this.#newestUs = Math.max(this.#newestUs, timeUs);
+    } catch (error) {
+      if (!(error instanceof Refused)) {
+        throw error;
       }
-    } catch {
-      // As before.
     }
+    this.#isVersionKnown = true;
   }
 
-  /** An entry of this time was seen: replicas judge by the chat's time how old a signature is. */
-  saw(timeUs: number): void {
-    this.#newestUs = Math.max(this.#newestUs, timeUs);
+  /** Never guessed: by the wrong rules a room would look like another one. */
+  async #hasFirstRules(): Promise<boolean> {
+    if (!this.#isVersionKnown) {
+      await this.learnVersion();
+    }
+    return this.version === 1;
   }
 
-  async #question(question: Question, signer = this.#signer): Promise<string> {
-    const bytes = encodeQuestion(question);
-    const name = toHex(bytes);
+  async #sign(question: Question, signer = this.#signer): Promise<Uint8Array> {
+    const asked = encodeQuestion(question);
+    const name = toHex(asked);
     const nowUs = Math.max(Date.now() * 1_000, this.#newestUs);
     const known = this.#signed.get(name);
     if (known !== undefined && nowUs - known.askedUs < FRESH_US) {
-      return known.hex;
+      return known.bytes;
     }
-    const body = signedBody(signer.publicKey, BigInt(nowUs), bytes);
-    const signature = await signer.sign(signingBytes(this.#domain, QUESTION, digest(body)));
-    const hex = toHex(signedQuestion(body, signature));
+    const body = signedBody(signer.publicKey, BigInt(nowUs), asked);
+    const bytes = signedQuestion(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body))));
     if (this.#signed.size > 200) {
       this.#signed.clear();
     }
-    this.#signed.set(name, { askedUs: nowUs, hex });
-    return hex;
+    this.#signed.set(name, { askedUs: nowUs, bytes });
+    return bytes;
   }
 
-  async #path(question: Question, signer?: Signer): Promise<string> {
-    return `/api/v1/ask?question=${await this.#question(question, signer)}`;
+  #askBare(question: Question): Promise<Uint8Array> {
+    return this.#asker.ask(encodeQuestion(question));
   }
 
-  /** Where a page of entries is to be had, at any replica. */
-  async entriesPath(room: string, { before, after, limit }: Range): Promise<string> {
-    if (this.version > 1) {
-      return this.#path({
-        kind: 'entries',
-        room,
-        limit,
-        ...(before === undefined ? {} : { before }),
-        ...(after === undefined ? {} : { after }),
-      });
+  /** The proven answer to a question in the reader's name. */
+  async ask(question: Question, signer?: Signer): Promise<Uint8Array> {
+    return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#asker.ask(await this.#sign(question, signer));
+  }
+
+  async entries(room: string, range: Range): Promise<answers.EntryPage> {
+    const question: Question = (await this.#hasFirstRules())
+      ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
+      : { kind: 'entries', room, ...range };
+    return this.#page(await (this.#shared.has(room) ? this.#askBare(question) : this.ask(question)), room);
+  }
+
+  /** New entries that a stream told of, with their block; `null` unless they are proven. */
+  async told(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
+    const [room, after, limit] = [field(json, 'room'), count(field(json, 'after')), count(field(json, 'limit'))];
+    if (typeof room !== 'string' || room.length > MOST_NAME_CHARACTERS || limit === null || limit > MOST_ROOMS) {
+      return null;
     }
-    const range = `${before === undefined ? '' : `&before=${before}`}${after === undefined ? '' : `&after=${after}`}`;
-    return `/api/v1/rooms/${segment(room)}/messages?reader=${this.#reader}&limit=${limit}${range}`;
+    const question = encodeQuestion({ kind: 'entries', room, limit, ...(after === null ? {} : { after }) });
+    const proven = await this.#asker.take(json, question, from).catch(() => null);
+    return proven && { ...this.#page(proven.answer, room), room, block: proven.block };
+  }
+
+  #page(answer: Uint8Array, room: string): answers.EntryPage {
+    const page = answers.readEntries(answer, room);
+    // Replicas judge by the chat's time how old a signature is.
+    this.#newestUs = Math.max(this.#newestUs, page.entries.at(-1)?.timeUs ?? 0);
+    return page;
   }
 
   /** What a receipt's address ends with, to show that the reader may see this entry. */
   async receiptAccess(room: string, index: number): Promise<string> {
     return this.version > 1
-      ? `&question=${await this.#question({ kind: 'entries', room, after: index - 1, before: index + 1, limit: 1 })}`
-      : `&reader=${this.#reader}`;
+      ? `&question=${toHex(await this.#sign({ kind: 'entries', room, after: index - 1, before: index + 1, limit: 1 }))}`
+      : `&reader=${toHex(this.#signer.publicKey)}`;
   }
 
   /** What a replica wants to see of who deletes a demonstration's chat. */
   async wishToStartOver(): Promise<{ question?: string }> {
     return this.version > 1
-      ? { question: await this.#question({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER }) }
+      ? { question: toHex(await this.#sign({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER })) }
       : {};
   }
 
-  async eventsPath(): Promise<string> {
-    const about =
-      this.version > 1 ? `question=${await this.#question({ kind: 'my-rooms', seen: [], limit: 1 })}` : `reader=${this.#reader}`;
-    return `/api/v1/events?${about}`;
+  async livePath(): Promise<string> {
+    return `/api/v1/live${this.version > 1 ? `?question=${toHex(await this.#sign({ kind: 'my-rooms', seen: [], limit: 1 }))}` : ''}`;
   }
 
-  /**
-   * The rooms that the reader is in, with their newest entry, and those that everybody may enter.
-   */
+  /** The reader's rooms, with their newest entry, and those that everybody may enter. */
   async rooms(seen: readonly (readonly [string, number])[]): Promise<RoomInfo[]> {
-    if (this.version === 1) {
-      return this.#listed();
+    if (await this.#hasFirstRules()) {
+      return this.#listed(this.#signer.publicKey);
     }
-    const listed = this.#listed().catch(() => []);
-    const { json } = await this.#replicas.get(
-      await this.#path({ kind: 'my-rooms', seen: seen.slice(0, MOST_SEEN), limit: MOST_ROOMS }),
-    );
-    const own = readSummaries(json);
+    const mine = this.ask({ kind: 'my-rooms', seen: seen.slice(0, MOST_SEEN), limit: MOST_ROOMS });
+    const [{ rooms: own }, listed] = await Promise.all([mine.then(answers.readRooms), this.#listed(null)]);
+    this.#shared = new Set(own.filter(({ access }) => access === 'public').map(({ name }) => name));
     const isOwn = new Set(own.map(({ name }) => name));
-    return [...own, ...(await listed).filter(({ name }) => !isOwn.has(name))];
+    return [...own, ...listed.filter(({ name }) => !isOwn.has(name))];
   }
 
-  async #listed(): Promise<RoomInfo[]> {
-    const found = new Map<string, RoomInfo>();
-    let after = '';
-    for (let page = 0; page < MOST_PAGES && found.size < MOST_ROOMS; page += 1) {
-      const { json } = await this.#replicas.get(`/api/v1/rooms?as_key=${this.#reader}&limit=${MOST_ROOMS}${after}`);
-      readRooms(json).forEach((room) => found.set(room.name, room));
-      const next = field(json, 'next');
-      if (typeof next !== 'string') {
-        break;
-      }
-      after = `&after=${encodeURIComponent(next)}`;
+  async #listed(reader: Uint8Array | null): Promise<RoomInfo[]> {
+    const found: RoomInfo[] = [];
+    let after: string | null = null;
+    for (let page = 0; page < MOST_PAGES && found.length < MOST_ROOMS && (page === 0 || after !== null); page += 1) {
+      const { rooms, next } = answers.readRooms(await this.#askBare({ kind: 'rooms', reader, after, limit: MOST_ROOMS }));
+      found.push(...rooms);
+      after = next;
     }
-    return [...found.values()];
+    return found;
   }
 
-  async room(name: string, next: number): Promise<RoomInfo | null> {
-    if (this.version > 1) {
-      const { json } = await this.#replicas.get(await this.#path({ kind: 'summary', room: name, next }));
-      return readSummaries(json)[0] ?? null;
-    }
-    const { json } = await this.#replicas.get(`/api/v1/rooms/${segment(name)}?reader=${this.#reader}`);
-    return readRooms({ rooms: [json] })[0] ?? null;
+  async room(room: string, next: number): Promise<RoomInfo> {
+    return answers.readRoom(
+      await this.ask((await this.#hasFirstRules()) ? { kind: 'room', room } : { kind: 'summary', room, next }),
+    );
   }
 
   async people(room: string): Promise<Person[]> {
-    const path =
-      this.version > 1
-        ? await this.#path({ kind: 'people', room, after: null, limit: MOST_ROOMS })
-        : `/api/v1/rooms/${segment(room)}/members?reader=${this.#reader}`;
-    return readPeople((await this.#replicas.get(path)).json);
+    const question: Question = (await this.#hasFirstRules())
+      ? { kind: 'members', room, reader: this.#signer.publicKey, limit: MOST_ROOMS }
+      : { kind: 'people', room, after: null, limit: MOST_ROOMS };
+    return answers.readPeople(await this.ask(question));
+  }
+
+  /** `null` if the key has no name, or none can be proven now. */
+  nameOf(key: string): Promise<string | null> {
+    return this.#identity({ kind: 'identity', key }).then((who) => who?.name ?? null);
+  }
+
+  /** A pasted invitation link is a secret, and is told to no replica. */
+  async keyOf(name: string): Promise<string | null> {
+    return isPart(name) ? null : ((await this.#identity({ kind: 'identity-by-name', name }))?.key ?? null);
+  }
+
+  async #identity(question: Question): Promise<Named | null> {
+    try {
+      return answers.readIdentity(await this.#askBare(question));
+    } catch {
+      return null;
+    }
   }
 
   /** People whose names begin so. */
-  async directory(startsWith: string, limit: number): Promise<Person[]> {
+  async directory(startsWith: string, limit: number): Promise<Named[]> {
     const isAsked = this.version > 1 && !isPart(startsWith);
-    return isAsked ? readPeople((await this.#replicas.get(await this.#path({ kind: 'directory', startsWith, limit }))).json) : [];
+    return isAsked ? answers.readDirectory(await this.ask({ kind: 'directory', startsWith, limit })) : [];
   }
 
   /** Invitation links to a room, as far as they are the reader's business. */
   async tickets(room: string): Promise<Ticket[]> {
-    return readTickets((await this.#replicas.get(await this.#path({ kind: 'tickets', room }))).json);
+    return answers.readTickets(await this.ask({ kind: 'tickets', room }));
   }
 
-  /**
-   * How an invitation stands, in a replica's word. What it opens, and the key of who made it, is
-   * told to its own key alone.
-   */
-  async invitation(ticket: Signer): Promise<{ state: string; room: string; by: string }> {
-    const { json } = await this.#replicas.get(await this.#path({ kind: 'ticket', key: ticket.publicKey }, ticket));
-    const answer = field(field(json, 'answer'), 'ticket');
-    const text = (value: Json | undefined) => (typeof value === 'string' ? value : '');
-    return {
-      state: text(field(answer, 'state')),
-      room: text(field(answer, 'room')),
-      by: text(field(field(answer, 'by'), 'key')),
-    };
+  /** How an invitation stands. What it opens, and who made it, is told to its own key alone. */
+  async invitation(ticket: Signer): Promise<answers.Invitation> {
+    return answers.readInvitation(await this.ask({ kind: 'ticket', key: ticket.publicKey }, ticket));
   }
 
-  /** A part of a file's bytes, from this piece on. */
-  async file(room: string, author: string, file: string, from: number, at: readonly Origin[]): Promise<Json> {
-    return (
-      field((await this.#replicas.get(await this.#path({ kind: 'file', room, author, file, from }), at)).json, 'answer') ?? null
-    );
+  /** The bytes of a file. Its author may have stored others than its name, a digest, stands for. */
+  async file(room: string, author: string, file: string): Promise<Uint8Array> {
+    const [parts, hasher] = [[] as Uint8Array[], sha256.create()];
+    for (let from: number | null = 0; from !== null;) {
+      const { data, next } = answers.readFile(await this.ask({ kind: 'file', room, author, file, from }));
+      parts.push(data);
+      hasher.update(data);
+      from = next;
+    }
+    if (toHex(hasher.digest()) !== file) {
+      throw new Error('its author stored another file than the one that the message names');
+    }
+    return concat(...parts);
   }
 }
 
-/** What replicas say of a room that is not there, or not for this visitor. */
+/** What the chat says of a room that is not there, or not for this visitor. */
 const CLOSED = ['no-such-room', 'not-a-member', 'signature-missing', 'banned'];
 
 /** Whether a room that was open to the visitor is so no more. */
 export function isLostFor(error: unknown): boolean {
   // One who asks by older rules may be in it all the same.
-  return isClosedFor(error) && (error as Refusal).code !== 'signature-missing';
+  return isClosedFor(error) && (error as Refused).code !== 'signature-missing';
 }
 
 export function isClosedFor(error: unknown): boolean {
-  return error instanceof Refusal && CLOSED.includes(error.code);
+  return error instanceof Refused && CLOSED.includes(error.code);
 }

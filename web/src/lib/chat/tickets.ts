@@ -1,8 +1,6 @@
 /** Invitation links as replicas list them. */
 
 import { Reader } from '../borsh.ts';
-import { count, type Json } from '../json.ts';
-import { field } from '../replicas.ts';
 
 export type Ticket = {
   key: string;
@@ -16,26 +14,6 @@ export type Ticket = {
   untilUs: number;
   came: readonly { name: string; timeUs: number }[];
 };
-
-const text = (json: Json | undefined) => (typeof json === 'string' ? json : '');
-const list = (json: Json | undefined) => (Array.isArray(json) ? json : []);
-
-/** The latest first. */
-export function readTickets(json: Json): Ticket[] {
-  return list(field(field(json, 'answer'), 'tickets')).map((ticket) => ({
-    key: text(field(ticket, 'key')),
-    label: text(field(ticket, 'label')),
-    by: text(field(field(ticket, 'by'), 'key')),
-    isOpen: field(ticket, 'state') === 'open',
-    isUsedUp: field(ticket, 'state') === 'used-up',
-    uses: count(field(ticket, 'uses')) ?? 0,
-    untilUs: count(field(ticket, 'until_us')) ?? 0,
-    came: list(field(ticket, 'came')).map((guest) => ({
-      name: text(field(guest, 'name')),
-      timeUs: count(field(guest, 'since_us')) ?? 0,
-    })),
-  }));
-}
 
 const OVER = new Map([
   ['used-up', 'is used up'],

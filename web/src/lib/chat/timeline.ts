@@ -92,17 +92,12 @@ export class Timeline {
     return this.#view.get(index);
   }
 
-  /** The entries of which a row is made: its own, and what changed it. */
-  sources(index: number): number[] {
-    return [index, ...(this.#effects.get(index)?.keys() ?? [])];
-  }
-
   /** What people did to a message, but for what was taken back. */
   #effectsOn(index: number): Known[] {
     const effects = [...(this.#effects.get(index)?.values() ?? [])].sort((a, b) => a.entry.index - b.entry.index);
-    return effects.filter(
-      ({ entry }) => ![...(this.#effects.get(entry.index)?.values() ?? [])].some(({ content }) => content.kind === 'hidden'),
-    );
+    const isTakenBack = (done?: Map<number, Known>) =>
+      done !== undefined && [...done.values()].some(({ content }) => content.kind === 'hidden');
+    return effects.filter(({ entry }) => !isTakenBack(this.#effects.get(entry.index)));
   }
 
   /** What stands here changed, or what was done to it; and so did what this was done to. */
@@ -196,7 +191,8 @@ function reactions(effects: readonly Known[]): Reaction[] {
     if (
       content.kind === 'reaction' &&
       content.symbol !== '' &&
-      new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES
+      // A unit of a string takes three bytes at most.
+      (3 * content.symbol.length <= MOST_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES)
     ) {
       const name = `${entry.key} ${content.symbol}`;
       last.delete(name);

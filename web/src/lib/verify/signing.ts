@@ -8,7 +8,18 @@ import { concat, utf8 } from '../bytes.ts';
 import { digest } from './digest.ts';
 
 /** The kinds of signed bodies that the page signs or checks. */
-export const Kind = { Request: 1, Operation: 2, Header: 3, Prepare: 4, Commit: 5, Reply: 12, Approval: 15 } as const;
+export const Kind = {
+  Request: 1,
+  Operation: 2,
+  Header: 3,
+  Prepare: 4,
+  Commit: 5,
+  Reply: 12,
+  Answer: 14,
+  Approval: 15,
+  Question: 16,
+  Statement: 21,
+} as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
 const TAG = utf8('outvote/v1');

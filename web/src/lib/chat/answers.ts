@@ -1,0 +1,182 @@
+/**
+ * The chat's answers to questions, read from the bytes that the replicas signed; the mirror of
+ * `ChatAnswer`. Each function takes the form of the first rules, too, where they have one.
+ */
+
+import { BorshError, Reader } from '../borsh.ts';
+import { toHex } from '../bytes.ts';
+import { contentOfText } from './content.ts';
+import type { Entry } from './entries.ts';
+import { type Access, type Role, ROLES } from './operations.ts';
+import type { Named, Person, RoomInfo } from './rooms.ts';
+import type { Ticket } from './tickets.ts';
+
+/** Items of a list and bytes of a text at most: no answer is longer. */
+const MOST = 1 << 20;
+const ACCESS: readonly Access[] = ['public', 'invite-only'];
+const STATES = ['open', 'used-up', 'expired', 'withdrawn', 'unknown'] as const;
+
+/** Entries without a gap, the oldest first, and the index that the room's next entry gets. */
+export type EntryPage = { entries: Entry[]; nextIndex: number };
+export type Invitation = { state: string; room: string; by: string };
+
+const text = (reader: Reader) => reader.string(MOST);
+const number = (reader: Reader) => Number(reader.u64());
+const key = (reader: Reader) => toHex(reader.fixed(32));
+const named = (reader: Reader): Named => ({ key: key(reader), name: text(reader) });
+const role = (reader: Reader): Role => oneOf(ROLES, reader);
+
+function oneOf<T>(values: readonly T[], reader: Reader): T {
+  const value = values[reader.u8()];
+  if (value === undefined) {
+    throw new BorshError('this answer needs a newer version of the page');
+  }
+  return value;
+}
+
+/** Reads an answer by its number. What follows the fields that the page uses is left unread. */
+function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reader) => T>): T {
+  const reader = new Reader(answer);
+  const form = forms[reader.u8()];
+  if (form === undefined) {
+    throw new BorshError('this answer needs a newer version of the page');
+  }
+  return form(reader);
+}
+
+const place = (reader: Reader) => ({ index: number(reader), sequence: number(reader), position: reader.u32() });
+const writer = (reader: Reader) => ({ author: text(reader), key: key(reader), timeUs: number(reader) });
+
+function entry(reader: Reader, room: string): Entry {
+  const head = { room, ...place(reader), ...writer(reader) };
+  return { ...head, notify: reader.list(MOST, key), content: toHex(reader.blob(MOST)), isHidden: reader.bool() };
+}
+
+function message(reader: Reader, room: string): Entry {
+  const at = place(reader);
+  text(reader); // The room.
+  const head = { room, ...at, ...writer(reader) };
+  const [said, , isHidden] = [text(reader), reader.bool(), reader.bool()];
+  return { ...head, notify: [], content: isHidden ? '00' : toHex(contentOfText(said)), isHidden };
+}
+
+export function readEntries(answer: Uint8Array, room: string): EntryPage {
+  const page = (one: typeof entry) => (reader: Reader) => ({
+    entries: reader.list(MOST, () => one(reader, room)),
+    nextIndex: number(reader),
+  });
+  return read(answer, { 131: page(message), 136: page(entry) });
+}
+
+/** A room as everybody is told of it. */
+function view(reader: Reader): RoomInfo {
+  const [name, access, { key: owner }] = [text(reader), oneOf(ACCESS, reader), named(reader)];
+  const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader) };
+  return {
+    name,
+    access,
+    owner,
+    moderators: [owner],
+    ...sizes,
+    direct: null,
+    role: null,
+    latest: null,
+    unread: null,
+    mentions: 0,
+  };
+}
+
+/** A room as its reader finds it. */
+function summary(reader: Reader): RoomInfo {
+  const head = { name: text(reader), access: oneOf(ACCESS, reader), direct: reader.option(named) };
+  const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader), role: reader.option(role) };
+  reader.fixed(16); // Until when the reader is muted, and banned.
+  const [owners, moderators] = [reader.list(MOST, named), reader.list(MOST, named)];
+  return {
+    ...head,
+    ...sizes,
+    owner: owners[0]?.key ?? null,
+    moderators: [...owners, ...moderators].map((one) => one.key),
+    latest: reader.option(() => entry(reader, head.name)),
+    unread: reader.u32(),
+    mentions: reader.u32(),
+  };
+}
+
+/** `next` says where the next page of rooms begins. */
+export function readRooms(answer: Uint8Array): { rooms: RoomInfo[]; next: string | null } {
+  return read(answer, {
+    128: (reader) => ({ rooms: reader.list(MOST, view), next: reader.option(text) }),
+    135: (reader) => ({ rooms: reader.list(MOST, summary), next: null }),
+  });
+}
+
+export function readRoom(answer: Uint8Array): RoomInfo {
+  return read(answer, { 129: view, 140: summary });
+}
+
+const PLAIN = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
+const member = (reader: Reader) => ({ ...named(reader), sinceUs: number(reader) });
+
+function personInRoom(reader: Reader): Person {
+  const [who, may] = [named(reader), role(reader)];
+  reader.u64(); // Since when.
+  return { ...PLAIN, ...who, role: may, mutedUntilUs: number(reader) };
+}
+
+/** Those who are banned come last. */
+export function readPeople(answer: Uint8Array): Person[] {
+  const banned = (reader: Reader): Person => ({ ...PLAIN, ...named(reader), bannedUntilUs: number(reader) });
+  return read(answer, {
+    130: (reader) => reader.list(MOST, member).map(({ key, name }): Person => ({ ...PLAIN, key, name })),
+    137: (reader) => [...reader.list(MOST, personInRoom), ...reader.list(MOST, banned)],
+  });
+}
+
+function identity(reader: Reader): Named {
+  const who = { name: text(reader), key: key(reader) };
+  reader.u64(); // Since when.
+  return who;
+}
+
+export function readIdentity(answer: Uint8Array): Named {
+  return read(answer, { 133: identity });
+}
+
+export function readDirectory(answer: Uint8Array): Named[] {
+  return read(answer, { 138: (reader) => reader.list(MOST, identity) });
+}
+
+export function readRules(answer: Uint8Array): { version: number; timeUs: number } {
+  return read(answer, { 134: (reader) => ({ version: reader.u16(), timeUs: number(reader) }) });
+}
+
+/** Pieces of a file, and the piece that comes next. */
+export function readFile(answer: Uint8Array): { size: number; data: Uint8Array; next: number | null } {
+  return read(answer, {
+    139: (reader) => ({ size: reader.u32(), data: reader.blob(MOST), next: reader.option(() => reader.u16()) }),
+  });
+}
+
+function ticket(reader: Reader): Ticket {
+  const head = { key: key(reader), label: text(reader), by: named(reader).key };
+  reader.u64(); // When it was made.
+  const state = oneOf(STATES, reader);
+  const terms = { isOpen: state === 'open', isUsedUp: state === 'used-up', uses: reader.u16(), untilUs: number(reader) };
+  return { ...head, ...terms, came: reader.list(MOST, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
+}
+
+/** The latest first. */
+export function readTickets(answer: Uint8Array): Ticket[] {
+  return read(answer, { 141: (reader) => reader.list(MOST, ticket) });
+}
+
+export function readInvitation(answer: Uint8Array): Invitation {
+  return read(answer, {
+    142: (reader) => {
+      const state = oneOf(STATES, reader);
+      reader.fixed(12); // For how many it is, how many came, and until when it works.
+      return { state, room: reader.option(text) ?? '', by: reader.option(named)?.key ?? '' };
+    },
+  });
+}

@@ -1,0 +1,71 @@
+/** What a signed answer proves, from its bytes, the question and the committee alone. */
+
+import { BorshError, Reader, Writer } from '../borsh.ts';
+import { areEqual, fromHex } from '../bytes.ts';
+import { count, field, type Json } from '../json.ts';
+import type { Committee } from './committee.ts';
+import { digest } from './digest.ts';
+import { isValid } from './ed25519.ts';
+import type { Answer } from './format.ts';
+import { Kind, signingBytes } from './signing.ts';
+
+const MOST_ANSWER_BYTES = 1 << 20;
+
+/** A member's word that the answer is so after this block. */
+export type Signer = { replica: number; sequence: number };
+
+/** An answer's bytes and digest, and the members whose signatures over them hold. */
+export type SignedAnswer = { bytes: Uint8Array; id: Uint8Array; signers: Signer[] };
+
+/** The digest that a member signs for an answer. */
+export function signedDigest(question: Uint8Array, answer: Uint8Array, { replica, sequence }: Signer): Uint8Array {
+  return digest(new Writer().fixed(question, 32).u64(BigInt(sequence)).fixed(answer, 32).u16(replica).bytes());
+}
+
+/** Checks the signatures under an answer to this very question. Any JSON may come. */
+export async function checkAnswer(json: Json, question: Uint8Array, committee: Committee): Promise<SignedAnswer> {
+  const [text, signatures] = [field(json, 'answer'), field(json, 'signatures')];
+  const bytes = typeof text === 'string' ? fromHex(text) : null;
+  if (bytes === null || !Array.isArray(signatures)) {
+    return { bytes: new Uint8Array(), id: new Uint8Array(), signers: [] };
+  }
+  const [asked, id, signers] = [digest(question), digest(bytes), [] as Signer[]];
+  for (const one of signatures.slice(0, committee.n)) {
+    const [replica, sequence, hex] = [count(field(one, 'replica')), count(field(one, 'sequence')), field(one, 'signature')];
+    const [member, signature] = [committee.members[replica ?? -1], typeof hex === 'string' ? fromHex(hex) : null];
+    const isNew = signers.every((other) => other.replica !== replica);
+    if (replica !== null && sequence !== null && member !== undefined && signature !== null && isNew) {
+      const signed = signingBytes(committee.replicaDomain, Kind.Answer, signedDigest(asked, id, { replica, sequence }));
+      if (await isValid(member.consensusKey, signed, signature)) {
+        signers.push({ replica, sequence });
+      }
+    }
+  }
+  return { bytes, id, signers };
+}
+
+/**
+ * The block that the answer is at least as new as; `null` unless more members signed it than can
+ * lie.
+ */
+export function provenBlock({ signers }: SignedAnswer, { weak }: Committee): number | null {
+  return signers.map(({ sequence }) => sequence).sort((a, b) => b - a)[weak - 1] ?? null;
+}
+
+/** Who signed `other` for a block for which more members than can lie signed `proven`. */
+export function convicted(other: SignedAnswer, proven: SignedAnswer, { weak }: Committee): Signer[] {
+  const isOutvoted = ({ sequence }: Signer) => proven.signers.filter((one) => one.sequence === sequence).length >= weak;
+  return areEqual(other.id, proven.id) ? [] : other.signers.filter(isOutvoted);
+}
+
+/** What the application said, from the bytes that were signed. */
+export function readAnswer(bytes: Uint8Array): Answer {
+  const reader = new Reader(bytes);
+  const number = reader.u8();
+  if (number > 1) {
+    throw new BorshError('there is no such answer');
+  }
+  return number === 0
+    ? { done: reader.blob(MOST_ANSWER_BYTES) }
+    : { refused: { code: reader.string(MOST_ANSWER_BYTES), message: reader.string(MOST_ANSWER_BYTES) } };
+}

@@ -1,0 +1,167 @@
+/**
+ * A proxy before each real replica. A page that is opened through the first one reaches the others
+ * through theirs, and a test changes what passes.
+ */
+
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Demo } from './demo.ts';
+import { policy } from './gateway.ts';
+import { freePorts } from './ports.ts';
+
+const ALL = [0, 1, 2, 3];
+/** The chat's questions by their numbers. */
+const QUESTIONS: Record<number, string> = {
+  0: 'rooms',
+  5: 'name',
+  6: 'key',
+  8: 'rules',
+  10: 'my rooms',
+  11: 'entries',
+  12: 'people',
+  13: 'directory',
+  14: 'file',
+  15: 'summary',
+  16: 'invitations',
+  17: 'invitation',
+};
+/** Digits of a signed question before the question in it: its number, who, when, and a length. */
+const SIGNED_HEAD = 2 * (1 + 32 + 8 + 4);
+
+/** `route` is a question's name, `live` and an event's name, or the last part of the path. */
+export type Passing = { replica: number; route: string; url: URL; text: string };
+/** What the page gets: a text, or several in a row on a stream. With none it waits in vain. */
+export type Filter = (passing: Passing) => string[] | Promise<string[]>;
+
+/** A request that a filter refuses, as a replica that is busy would. */
+export class Busy extends Error {}
+
+export const truthful: Filter = ({ text }) => [text];
+
+function routeOf({ pathname, searchParams }: URL): string {
+  const question = searchParams.get('question') ?? '';
+  const number = Number.parseInt(question.slice(question.startsWith('09') ? SIGNED_HEAD : 0).slice(0, 2), 16);
+  const last = pathname.replace(/^\/(api\/v1\/)?/, '').split('/')[0] ?? '';
+  return last === 'answers' ? (QUESTIONS[number] ?? `question ${number}`) : last;
+}
+
+export class Proxies {
+  filter: Filter = truthful;
+  /** Replicas whose streams are refused. */
+  withoutStream: readonly number[] = [];
+  /** Hears that a page begins to listen to this replica. */
+  onListen: (replica: number) => void = () => undefined;
+  /** Every route that a page asked for, but for its own files. */
+  readonly routes = new Set<string>();
+  readonly #demo: Demo;
+  readonly #port: number;
+  readonly #servers: Server[];
+  readonly #streams = new Map<ServerResponse, number>();
+
+  private constructor(demo: Demo, port: number) {
+    [this.#demo, this.#port] = [demo, port];
+    this.#servers = ALL.map((id) =>
+      createServer((request, response) => {
+        this.#serve(id, request, response).catch((error: unknown) =>
+          error instanceof Busy && !response.headersSent ? response.writeHead(503).end('{}') : response.destroy(),
+        );
+      }),
+    );
+  }
+
+  static async start(demo: Demo): Promise<Proxies> {
+    const proxies = new Proxies(demo, await freePorts());
+    const listen = (server: Server, id: number) =>
+      new Promise<void>((resolve) => server.listen(proxies.#port + id, '127.0.0.1', resolve));
+    await Promise.all(proxies.#servers.map(listen));
+    return proxies;
+  }
+
+  stop(): void {
+    for (const server of this.#servers) {
+      server.close();
+      server.closeAllConnections();
+    }
+  }
+
+  url(id: number): string {
+    return `http://127.0.0.1:${this.#port + id}`;
+  }
+
+  /** Whether a page listens to this replica. */
+  isHeard(replica: number): boolean {
+    return [...this.#streams.values()].includes(replica);
+  }
+
+  /** Sends events that the replica never sent. */
+  send(replica: number, event: string, texts: readonly string[]): void {
+    for (const [stream, id] of this.#streams) {
+      if (id === replica) {
+        stream.write(texts.map((text) => `event: ${event}\ndata: ${text}\n\n`).join(''));
+      }
+    }
+  }
+
+  async #serve(replica: number, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const url = new URL(request.url ?? '/', this.#demo.url(replica));
+    const route = routeOf(url);
+    if (url.pathname !== '/' && !url.pathname.includes('.')) {
+      this.routes.add(route);
+    }
+    response.setHeader('access-control-allow-origin', this.url(0));
+    response.setHeader('access-control-allow-headers', 'content-type');
+    response.setHeader('content-security-policy', policy(ALL.map((id) => this.url(id)).join(' ')));
+    if (request.method === 'OPTIONS') {
+      response.writeHead(204).end();
+      return;
+    }
+    if (route === 'live' && this.withoutStream.includes(replica)) {
+      throw new Busy();
+    }
+    const gone = new AbortController();
+    response.on('close', () => gone.abort());
+    const posted = request.method === 'POST' && {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: await textOf(request),
+    };
+    const answer = await fetch(url, { ...posted, signal: gone.signal });
+    response.setHeader('content-type', answer.headers.get('content-type') ?? 'text/plain');
+    if (route === 'live' && answer.ok) {
+      await this.#stream(replica, url, answer, response);
+      return;
+    }
+    let text = await answer.text();
+    if (route === 'cluster') {
+      text = text.replace(/http:\/\/127\.0\.0\.1:\d+/g, (own) => this.url(ALL.findIndex((id) => this.#demo.url(id) === own)));
+    }
+    const [changed] = answer.ok ? await this.filter({ replica, route, url, text }) : [text];
+    if (changed !== undefined) {
+      response.writeHead(answer.status).end(changed);
+    }
+  }
+
+  async #stream(replica: number, url: URL, answer: Response, response: ServerResponse): Promise<void> {
+    response.flushHeaders();
+    this.#streams.set(response, replica);
+    response.on('close', () => this.#streams.delete(response));
+    this.onListen(replica);
+    let rest = '';
+    for await (const part of answer.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+      const events = (rest + part).split('\n\n');
+      rest = events.pop() ?? '';
+      for (const [, event = '', text = ''] of events.map((one) => /^event: (.*)\ndata: (.*)$/s.exec(one) ?? [])) {
+        const texts = await this.filter({ replica, route: `live ${event}`, url, text });
+        response.write(texts.map((one) => `event: ${event}\ndata: ${one}\n\n`).join(''));
+      }
+    }
+    response.end();
+  }
+}
+
+async function textOf(request: IncomingMessage): Promise<string> {
+  const parts: Buffer[] = [];
+  for await (const part of request) {
+    parts.push(part as Buffer);
+  }
+  return Buffer.concat(parts).toString();
+}

@@ -1,0 +1,63 @@
+/** Answers and statements as replicas sign them, with the keys of a made-up committee. */
+
+import { Writer } from '../../src/lib/borsh.ts';
+import { fromHex, toHex } from '../../src/lib/bytes.ts';
+import { signedDigest } from '../../src/lib/verify/answer.ts';
+import { digest } from '../../src/lib/verify/digest.ts';
+import type { Answer } from '../../src/lib/verify/format.ts';
+import { Kind } from '../../src/lib/verify/signing.ts';
+import type { Statement } from '../../src/lib/verify/statement.ts';
+import { sign, type TestCluster } from './cluster.ts';
+
+export function answerBytes(answer: Answer): Uint8Array {
+  const writer = new Writer();
+  return (
+    'done' in answer ? writer.u8(0).blob(answer.done) : writer.u8(1).string(answer.refused.code).string(answer.refused.message)
+  ).bytes();
+}
+
+export function signAnswer(cluster: TestCluster, question: Uint8Array, answer: Answer, sequence: number, signers = [0, 1]) {
+  const bytes = answerBytes(answer);
+  const [asked, id] = [digest(question), digest(bytes)];
+  const signatures = signers.map((replica) => ({
+    ...sign(cluster, Kind.Answer, replica, signedDigest(asked, id, { replica, sequence })),
+    sequence,
+  }));
+  return { answer: toHex(bytes), signatures };
+}
+
+/** What a member says whom nothing troubles. */
+export function statementOf(replica: number, change: Partial<Statement> = {}): Statement {
+  return {
+    replica,
+    challenge: '00'.repeat(16),
+    timeUs: Date.now() * 1_000,
+    executed: 0,
+    committed: 0,
+    view: 5,
+    mayVote: true,
+    isSittingOut: false,
+    isRepairing: false,
+    isClockWrong: false,
+    doClocksAgree: true,
+    clockAheadUs: null,
+    datedUs: null,
+    hears: [0, 1, 2, 3],
+    accuses: [],
+    behaviour: 'honest',
+    ...change,
+  };
+}
+
+export function signStatement(cluster: TestCluster, said: Statement, signer = said.replica) {
+  const writer = new Writer().u16(said.replica).fixed(fromHex(said.challenge) ?? new Uint8Array(), 16);
+  const number = (to: Writer, value: number) => to.u64(BigInt.asUintN(64, BigInt(value)));
+  [said.timeUs, said.executed, said.committed, said.committed, said.view].forEach((value) => number(writer, value));
+  [said.mayVote, said.isSittingOut, said.isRepairing, false, said.isClockWrong, said.doClocksAgree].forEach((flag) =>
+    writer.bool(flag),
+  );
+  writer.option(said.clockAheadUs, number).option(said.datedUs, number);
+  [said.hears, said.accuses].forEach((members) => writer.list(members, (to, id) => to.u16(id)));
+  const body = writer.string(said.behaviour).bytes();
+  return { body: toHex(body), signature: sign(cluster, Kind.Statement, signer, digest(body)).signature };
+}
