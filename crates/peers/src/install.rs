@@ -5,8 +5,9 @@ use crate::processes::last_words;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Debian's package.
-const ETCD_PACKAGE: &str = "etcd-server";
+/// etcd's server, of a line that its makers support. Distributions ship older ones.
+const ETCD_MODULE: &str = "go.etcd.io/etcd/server/v3";
+const ETCD_VERSION: &str = "v3.7.5";
 /// CometBFT's command, of the line that its users run.
 const COMETBFT: &str = "github.com/cometbft/cometbft/cmd/cometbft@v0.38.26";
 
@@ -35,9 +36,13 @@ fn first_line(program: &Path, argument: &str) -> String {
     words.lines().next().unwrap_or_default().trim().to_owned()
 }
 
-fn on_path(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path).map(|folder| folder.join(name)).find(|program| program.is_file())
+/// `go install` refuses a module that replaces others, so an empty module requires it.
+fn build_etcd(folder: &Path) -> Result<(), String> {
+    let module =
+        std::fs::create_dir_all(folder).and_then(|()| std::fs::write(folder.join("go.mod"), "module peer\n"));
+    module.map_err(|error| format!("{}: {error}", folder.display()))?;
+    done(Command::new("go").args(["get", &format!("{ETCD_MODULE}@{ETCD_VERSION}")]).current_dir(folder))?;
+    done(Command::new("go").args(["build", "-o", "etcd", ETCD_MODULE]).current_dir(folder))
 }
 
 /// A program and what it calls its version.
@@ -50,41 +55,21 @@ pub struct Program {
 }
 
 impl Tools {
-    /// etcd: the host's own, or else Debian's package, unpacked and not installed, so that no
-    /// service starts.
+    /// etcd, through the Go module proxy.
     ///
     /// # Errors
-    /// When the host has no such packages.
+    /// When there is no Go, or it cannot build it.
     pub fn etcd(&self) -> Result<Program, PeerError> {
-        let path = match on_path("etcd") {
-            Some(path) => path,
-            None => self.unpacked_etcd().map_err(|why| PeerError::Missing { program: "etcd", why })?,
-        };
+        let folder = self.folder.join(format!("etcd-{ETCD_VERSION}"));
+        let path = folder.join("etcd");
+        if !path.is_file() {
+            build_etcd(&folder).map_err(|why| PeerError::Missing {
+                program: "etcd",
+                why: format!("{why}; it takes Go, which builds {ETCD_MODULE}"),
+            })?;
+        }
         let version = first_line(&path, "--version").replace("etcd Version: ", "");
         Ok(Program { path, version })
-    }
-
-    fn unpacked_etcd(&self) -> Result<PathBuf, String> {
-        let folder = self.folder.join("etcd");
-        let path = folder.join("usr/bin/etcd");
-        if path.is_file() {
-            return Ok(path);
-        }
-        std::fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
-        let download = || done(Command::new("apt-get").args(["download", ETCD_PACKAGE]).current_dir(&folder));
-        if download().is_err() {
-            // A host that never asked has no lists of packages; only root may get them.
-            let _ = done(Command::new("apt-get").arg("update"));
-            download()?;
-        }
-        let entries = std::fs::read_dir(&folder).map_err(|error| error.to_string())?;
-        let package = entries
-            .flatten()
-            .map(|entry| entry.path())
-            .find(|path| path.extension().is_some_and(|extension| extension == "deb"));
-        let package = package.ok_or("apt-get downloaded nothing")?;
-        done(Command::new("dpkg").arg("--extract").arg(package).arg(&folder))?;
-        if path.is_file() { Ok(path) } else { Err("the package has no usr/bin/etcd".to_owned()) }
     }
 
     /// CometBFT, through the Go module proxy.
