@@ -210,3 +210,20 @@ fn who_measures_in_memory_is_told_that_it_is_no_disk() {
         assert!(said.contains("/dev/shm lies in memory (tmpfs)") && said.contains("TMPDIR="), "{said}");
     }
 }
+
+#[test]
+fn git_neither_adds_nor_cleans_a_folder_with_keys() {
+    let stage = Stage::new();
+    let git = |words: &[&str]| {
+        let done =
+            std::process::Command::new("git").args(words).current_dir(stage.path("")).output().unwrap();
+        assert!(done.status.success(), "{done:?}");
+        String::from_utf8(done.stdout).unwrap()
+    };
+    git(&["init", "--quiet"]);
+    stage.json(&["init", "--home", "ada", "--address", "ada.example.org:4100"]);
+    stage.testnet("net");
+    assert_eq!(git(&["add", "--all", "--dry-run"]), "");
+    git(&["clean", "-fd"]);
+    assert!(stage.path("ada/keys/consensus.key").exists() && stage.path("net/committee.toml").exists());
+}

@@ -4,11 +4,16 @@
 
 use crate::process::NodeError;
 use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 /// Stands in a folder while it is being filled: what lies beside it is half of something.
 const MARK: &str = ".outvote-unfinished";
+/// What the names of all our marks begin with.
+const MARK_PREFIX: &str = ".outvote-";
+/// Tells git to leave a folder alone.
+const IGNORE_FILE: &str = ".gitignore";
+const IGNORE_ALL: &[u8] = b"# Secret keys and a replica's data: not for git.\n*\n";
 /// What systems put into folders by themselves, besides hidden files: a disk that holds nothing
 /// else is empty.
 const OF_SYSTEMS: [&str; 4] = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "@eaDir"];
@@ -109,6 +114,9 @@ impl NewFolder {
     /// It stays, whatever fails from now on. Others are kept out until the lock is dropped.
     pub fn keep(mut self) -> Option<File> {
         self.is_kept = true;
+        // In a git checkout `git add -A` would publish the keys, and `git clean -fd` delete them. A
+        // file that is there is its owner's, and the folder works without one.
+        let _ = File::create_new(self.root.join(IGNORE_FILE)).and_then(|mut file| file.write_all(IGNORE_ALL));
         self.lock.take()
     }
 
@@ -157,7 +165,11 @@ fn remove(part: &Path, follows_links: bool) -> io::Result<()> {
     if !found.is_ok_and(|found| found.is_dir()) {
         return fs::remove_file(part);
     }
-    for name in names_in(part)?.iter().filter(|name| *name == MARK || !is_nobodys(name)) {
+    let is_ours = |name: &str| match name {
+        IGNORE_FILE => fs::read(part.join(name)).is_ok_and(|content| content == IGNORE_ALL),
+        _ => name.starts_with(MARK_PREFIX) || !is_nobodys(name),
+    };
+    for name in names_in(part)?.iter().filter(|name| is_ours(name)) {
         let path = part.join(name);
         let is_folder = fs::symlink_metadata(&path)?.is_dir();
         if is_folder { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
