@@ -2,6 +2,7 @@
 
 use std::env;
 use std::io::{IsTerminal as _, stdout};
+use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
 /// Opens an address in the person's browser. Without a desktop, or a person, nothing happens: the
@@ -15,6 +16,12 @@ pub(crate) fn open(address: &str) {
     }
     let program = if is_mac { "open" } else { "xdg-open" };
     let quiet = || Stdio::null();
-    // A desktop without it is as good as none.
-    let _ = Command::new(program).arg(address).stdin(quiet()).stdout(quiet()).stderr(quiet()).spawn();
+    // In a group of its own: Ctrl-C here would otherwise close the browser, with all its tabs.
+    let _ = Command::new(program)
+        .arg(address)
+        .process_group(0)
+        .stdin(quiet())
+        .stdout(quiet())
+        .stderr(quiet())
+        .spawn();
 }
