@@ -4,7 +4,7 @@ use crate::failure::Failure;
 use clap::ValueEnum;
 use outvote_chat::terminal::escape_lines;
 use serde::Serialize;
-use std::io::{self, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::mpsc::sync_channel;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -97,4 +97,17 @@ pub fn note(text: &str) {
         let _ = printed.recv();
         let _ = printed.recv_timeout(NOTE_PATIENCE);
     }
+}
+
+/// Asks the person at the terminal for a yes; `None` where there is no terminal.
+#[must_use]
+pub fn confirm(question: &str) -> Option<bool> {
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return None;
+    }
+    note(&format!("{question} [y/N]"));
+    let mut answer = String::new();
+    // What cannot be read is no yes.
+    let _ = io::stdin().read_line(&mut answer);
+    Some(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }

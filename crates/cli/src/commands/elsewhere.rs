@@ -3,8 +3,8 @@
 
 use crate::commands::advise::Figures;
 use crate::failure::Failure;
-use crate::output::{Output, note};
-use clap::Args;
+use crate::output::{Output, confirm, line, note};
+use clap::{Args, CommandFactory as _};
 use outvote_types::Quorum;
 use serde_json::Value;
 use std::ffi::OsString;
@@ -18,12 +18,15 @@ const PROGRAM: &str = "outvote-laboratory";
 const INSTALL: &str =
     "run `cargo install --locked --path crates/cli --features laboratory` in a checkout of Outvote";
 
+/// What the first use costs.
+const BUILD_TIME: &str = "Building it takes 3 to 7 minutes on two cores, once";
+
 /// Whatever such a command is told.
 #[derive(Debug, Args)]
 #[command(disable_help_flag = true)]
 pub(crate) struct Elsewhere {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-    _words: Vec<OsString>,
+    words: Vec<OsString>,
 }
 
 #[cfg(feature = "demo")]
@@ -38,7 +41,14 @@ impl Elsewhere {
     /// Becomes the program that has the laboratory, with the same words. Comes back only where that
     /// fails.
     pub(crate) fn run(self, _: Output) -> Result<(), Failure> {
-        let error = program()?.args(std::env::args_os().skip(1)).exec();
+        let is_help = self.words.iter().any(|word| word == "--help" || word == "-h");
+        let beside = beside()?;
+        let mut program = match (is_help, beside.is_file()) {
+            (true, true) => Command::new(beside),
+            (true, false) => return line(&short_help()),
+            (false, _) => program(beside)?,
+        };
+        let error = program.args(std::env::args_os().skip(1)).exec();
         Err(Failure::failed(format!(
             "cannot start {PROGRAM}: {error}. To have it in this program, {INSTALL}"
         )))
@@ -68,13 +78,25 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
     }
 }
 
+/// What can be said of the command without the laboratory: help never builds.
+fn short_help() -> String {
+    let grammar = crate::Arguments::command();
+    let asked = std::env::args_os().find_map(|word| grammar.find_subcommand(word));
+    let name = asked.map_or("sim", clap::Command::get_name);
+    let about = asked.and_then(clap::Command::get_about).map(ToString::to_string).unwrap_or_default();
+    format!(
+        "{about}\n\nThis command is in the laboratory, which is not built yet. {BUILD_TIME}.\n\
+         In a checkout, `outvote {name}` offers to build it; then this help lists all options.\n\
+         To install it, {INSTALL}.\n\nExample: outvote {name}"
+    )
+}
+
 fn beside() -> Result<PathBuf, Failure> {
     Ok(std::env::current_exe().map_err(Failure::failed)?.with_file_name(PROGRAM))
 }
 
 /// The program beside this one. `cargo run` builds it before, so that it is as new as its sources.
-fn program() -> Result<Command, Failure> {
-    let beside = beside()?;
+fn program(beside: PathBuf) -> Result<Command, Failure> {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("laboratory");
     let cargo = std::env::var_os("CARGO");
     if beside.is_file() && (cargo.is_none() || !sources.is_dir()) {
@@ -93,7 +115,10 @@ fn program() -> Result<Command, Failure> {
     if beside.is_file() {
         command.arg("--quiet");
     } else {
-        note(&format!("building {}, which takes a minute or two the first time", sources.display()));
+        note(&format!("this command is in the laboratory, which is not built yet. {BUILD_TIME}"));
+        if confirm("Build it now?") == Some(false) {
+            return Err(Failure::failed("nothing was built"));
+        }
     }
     command.arg("--");
     Ok(command)

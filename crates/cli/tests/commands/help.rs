@@ -1,6 +1,6 @@
 //! The help of every command, found by walking from command to command as a reader would.
 
-use crate::common::Stage;
+use crate::common::{Stage, ended};
 use std::collections::BTreeSet;
 
 /// What `--help` says of a command.
@@ -69,4 +69,20 @@ fn every_command_shows_an_example_of_itself() {
         "{all}"
     );
     assert!(all.contains("(the default)") && all.starts_with("Honest machines outvote the liars"), "{all}");
+}
+
+#[test]
+fn help_builds_nothing_where_the_laboratory_is_missing() {
+    // A link has no file open for writing that another test's child could inherit.
+    let program = env!("CARGO_BIN_EXE_outvote");
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    std::fs::hard_link(program, folder.path().join("outvote")).unwrap();
+    for words in [["sim", "--help"], ["help", "bench"], ["twins", "-h"]] {
+        let mut command = std::process::Command::new(folder.path().join("outvote"));
+        let done = ended(command.args(words).env("CARGO", "false").output().unwrap());
+        assert!(
+            done.code == 0 && done.out.contains("not built yet") && done.out.contains("minutes"),
+            "{done:?}"
+        );
+    }
 }

@@ -26,7 +26,7 @@ use outvote_chat::{composed, is_name};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::identities::Identities;
-use outvote_command::output::{Output, note};
+use outvote_command::output::{Output, confirm, note};
 use outvote_command::seen;
 use outvote_types::Domain;
 use report::{Run, Summary};
@@ -34,7 +34,6 @@ use room::Found;
 use run::{Import as Running, ROOM_EXISTS};
 use session::Unfinished;
 use std::fs::File;
-use std::io::{IsTerminal as _, stderr, stdin};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -222,17 +221,10 @@ impl Import {
 
     /// A person is asked; a script said what it wants.
     fn ask_whether_to_post(&self) -> Result<(), Failure> {
-        if self.yes || !stdin().is_terminal() || !stderr().is_terminal() {
-            return Ok(());
+        if !self.yes && confirm("Post this? It cannot be taken back.") == Some(false) {
+            return Err(Failure::failed("nothing was sent"));
         }
-        note("Post this? It cannot be taken back. [y/N]");
-        let mut answer = String::new();
-        stdin().read_line(&mut answer).map_err(Failure::failed)?;
-        if matches!(answer.trim(), "y" | "Y" | "yes") {
-            Ok(())
-        } else {
-            Err(Failure::failed("nothing was sent"))
-        }
+        Ok(())
     }
 }
 
