@@ -140,7 +140,7 @@ impl ClusterFolder {
             pages.push(http.to_string());
         }
         let (file, handovers) = match from {
-            Some(from) => from.successor(founding, members)?,
+            Some(from) => from.successor(mode, members, demo, parameters)?,
             None => {
                 let file = CommitteeFile::create_in(mode, members, salt(NEWEST_RULES)?, demo, parameters);
                 (file.map_err(Failure::usage)?, Handovers::default())

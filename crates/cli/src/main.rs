@@ -11,6 +11,7 @@ mod desktop;
 mod log_lines;
 mod medium;
 mod memory;
+mod moved;
 mod page;
 mod parameters;
 mod proof_file;

@@ -1,11 +1,10 @@
 //! What `--from` names: a snapshot whose signatures hold, and the clusters that go on from it.
 
 use crate::application::App;
-use crate::cluster_folder::Founding;
 use crate::failure::Failure;
 use crate::output::note;
 use indicatif::ProgressBar;
-use outvote::{Committee, CommitteeFile, Home, MemberEntry, Snapshot};
+use outvote::{Committee, CommitteeFile, Home, MemberEntry, Mode, Parameters, Snapshot};
 use outvote_session::handovers_in;
 use outvote_types::{Handover, Handovers};
 use std::path::{Path, PathBuf};
@@ -47,10 +46,12 @@ impl Source {
     /// The committee of these members that goes on from here, and all handovers up to it.
     pub(crate) fn successor(
         &self,
-        founding: Founding,
+        mode: Mode,
         members: Vec<MemberEntry>,
+        demo: bool,
+        parameters: Parameters,
     ) -> Result<(CommitteeFile, Handovers), Failure> {
-        let (key, Founding { mode, demo, parameters, .. }) = (self.snapshot.key_file(), founding);
+        let key = self.snapshot.key_file();
         if !key.exists() {
             let key = key.display();
             note(&format!("{key} is not there: browsers that know the old cluster will warn of the new one"));

@@ -147,4 +147,4 @@ pub use outvote_types::{
     Sequence, Signature, StatusStatement, View, WallTime, client::StreamedOperation, decode, encode,
     marked_salt,
 };
-pub use snapshot::{Saving, Snapshot, SnapshotError};
+pub use snapshot::{Consent, Saving, Snapshot, SnapshotError};

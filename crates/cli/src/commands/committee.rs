@@ -7,12 +7,15 @@ use crate::failure::Failure;
 use crate::files;
 use crate::output::{Output, note};
 use crate::parameters::Agreed;
+use crate::snapshot_source::Source;
 use crate::trust::Trust;
 use clap::{Args, Subcommand};
 use outvote::{CommitteeFile, Member, PublicKey};
 use outvote_chat::NEWEST_RULES;
 use outvote_client::MemberEntry;
 use outvote_session::committee_file::is_machine_name;
+use outvote_session::handovers::with_handovers;
+use outvote_types::Handovers;
 use serde_json::json;
 use std::io::{IsTerminal as _, stderr, stdin};
 use std::num::NonZeroU16;
@@ -45,6 +48,9 @@ pub(crate) struct Create {
     /// older programs can read the file.
     #[arg(long, value_name = "N")]
     rules: Option<NonZeroU16>,
+    /// Goes on from this snapshot, with its names, rooms and rules.
+    #[arg(long, value_name = "FILE", conflicts_with = "rules")]
+    from: Option<PathBuf>,
     #[command(flatten)]
     agreed: Agreed,
 }
@@ -63,19 +69,28 @@ impl Committee {
         let names: Vec<String> =
             create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
         let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
-        let rules = initial_rules(create.rules, &parts)?;
-        let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed)
-            .map_err(Failure::usage)?
-            .with_http(pages.map(String::from));
+        let (rules, (file, handovers)) = match &create.from {
+            // The state says which rules hold.
+            Some(from) => (None, Source::open(from)?.successor(mode, members, false, agreed)?),
+            None => {
+                let rules = initial_rules(create.rules, &parts)?;
+                let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed);
+                (Some(rules), (file.map_err(Failure::usage)?, Handovers::default()))
+            }
+        };
+        let file = file.with_http(pages.map(String::from));
         if create.file.exists() {
             let path = create.file.display();
             return Err(Failure::usage(format!(
                 "{path} exists, and a committee file is never overwritten: name another one with -o, or remove it if no member has it"
             )));
         }
-        files::replace_public(&create.file, file.to_toml_with_names(&names).as_bytes())?;
+        files::replace_public(
+            &create.file,
+            with_handovers(&file.to_toml_with_names(&names), &handovers).as_bytes(),
+        )?;
         warn_of_own_addresses(&file.addresses);
-        if create.rules.is_none() {
+        if create.rules.is_none() && create.from.is_none() {
             warn_of_older_programs(&parts);
         }
         let cluster = file.committee.cluster_id().to_hex();
@@ -84,9 +99,11 @@ impl Committee {
             let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
             let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
             let names = if named.is_empty() { String::new() } else { format!("machines: {}\n", named.join(", ")) };
+            let restore = create.from.as_ref().map(|from| format!("`outvote snapshot restore {}`, then ", from.display()));
             format!(
-                "cluster {cluster}\n{names}wrote {}: each member compares the cluster's name, installs the file as config/committee.toml, and runs `outvote start`",
-                create.file.display()
+                "cluster {cluster}\n{names}wrote {}: each member compares the cluster's name, installs the file as config/committee.toml, and runs {}`outvote start`",
+                create.file.display(),
+                restore.unwrap_or_default()
             )
         })
     }

@@ -1,8 +1,10 @@
 //! `outvote snapshot`: the state of a stopped cluster in a file, for another committee to go on
 //! from.
 
+mod request;
 mod restore;
 mod save;
+mod sign;
 mod verify;
 
 use crate::failure::Failure;
@@ -12,17 +14,21 @@ use clap::Subcommand;
 /// A cluster's state in a file.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Snapshot {
+    Request(request::Request),
+    Sign(sign::Sign),
     /// Saves the state of a stopped cluster, signed by its replicas.
     Save(save::Save),
     /// Checks a snapshot with no network. Exit code 0 if all of it holds, 1 if not.
     Verify(verify::Verify),
-    /// Gives a replica back the state with which its cluster began.
+    /// Gives a replica the state with which its cluster begins.
     Restore(restore::Restore),
 }
 
 impl Snapshot {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
+            Self::Request(request) => request.run(output),
+            Self::Sign(sign) => sign.run(output),
             Self::Save(save) => save.run(output),
             Self::Verify(verify) => verify.run(output),
             Self::Restore(restore) => restore.run(output),

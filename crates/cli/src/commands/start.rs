@@ -7,6 +7,7 @@ use crate::first_process::leave_to_command;
 use crate::home_folder::{HomeFolder, is_set};
 use crate::log_lines::{Flushed, LogLines};
 use crate::medium::{data_of, unfit};
+use crate::moved::Moved;
 use crate::output::{Output, line, note};
 use clap::Args;
 use outvote::{Home, Node};
@@ -33,6 +34,9 @@ pub(crate) struct Start {
     /// The application; what ran here before unless told otherwise, and the chat in a new home.
     #[arg(long, value_enum)]
     app: Option<App>,
+    /// Starts although this replica's state went into a snapshot.
+    #[arg(long)]
+    anyway: bool,
     /// Stops when standard input ends, so that a supervisor's death is noticed.
     #[arg(long, hide = true)]
     with_parent: bool,
@@ -40,6 +44,7 @@ pub(crate) struct Start {
 
 impl Start {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        Moved::check(self.folder.path(), self.anyway)?;
         let home = Home::new(self.folder.path());
         let node = match App::of_home(self.folder.path(), self.app)? {
             App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),

@@ -24,6 +24,7 @@ mod help;
 mod homes;
 mod kv;
 mod liars;
+mod moving;
 mod operators;
 mod own_machines;
 mod receipt_places;

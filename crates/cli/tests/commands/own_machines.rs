@@ -7,10 +7,10 @@ use outvote_chat::NEWEST_RULES;
 use serde_json::Value;
 use std::fs;
 
-const PEOPLE: [&str; 4] = ["ada", "ben", "cy", "dee"];
+pub(crate) const PEOPLE: [&str; 4] = ["ada", "ben", "cy", "dee"];
 
 /// What each of them does alone, and sends to the others. Half of them send a line, half a file.
-fn public_parts(stage: &Stage, port: u16) -> Vec<String> {
+pub(crate) fn public_parts(stage: &Stage, port: u16) -> Vec<String> {
     let part = |(name, id): (&str, u16)| {
         let (address, http) = (format!("127.0.0.1:{}", port + 100 + id), format!("127.0.0.1:{}", port + id));
         let arguments = ["init", "--home", name, "--address", &address, "--http", &http];
@@ -27,7 +27,7 @@ fn public_parts(stage: &Stage, port: u16) -> Vec<String> {
 }
 
 /// One of them makes the file, and everybody checks and installs it.
-fn agree_on_a_committee(stage: &Stage, parts: &[String]) {
+pub(crate) fn agree_on_a_committee(stage: &Stage, parts: &[String]) {
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let made = stage.json(&[&["committee", "create", "-o", "committee.toml"], parts.as_slice()].concat());
     assert_eq!(made["members"], 4);
@@ -41,14 +41,14 @@ fn agree_on_a_committee(stage: &Stage, parts: &[String]) {
     }
 }
 
-fn done(stage: &Stage, arguments: &[&str]) -> String {
+pub(crate) fn done(stage: &Stage, arguments: &[&str]) -> String {
     let done = stage.run(arguments);
     assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
     done.out
 }
 
-fn texts(stage: &Stage, home: &str) -> Vec<String> {
-    let found = stage.json(&["chat", "history", "lobby", "--home", home]);
+pub(crate) fn texts(stage: &Stage, room: &str, home: &str) -> Vec<String> {
+    let found = stage.json(&["chat", "history", room, "--home", home]);
     let messages = found["messages"].as_array().unwrap();
     messages.iter().map(|message| message["text"].as_str().unwrap().to_string()).collect()
 }
@@ -126,7 +126,7 @@ fn four_homes_of_four_people_make_a_cluster_that_chats_and_proves_what_was_said(
     done(&stage, &["chat", "register", "ben", "--home", "ben"]);
     done(&stage, &["chat", "send", "lobby", "hello ada", "--home", "ben"]);
     for name in PEOPLE {
-        until_is(&["hello", "hello ada"], || texts(&stage, name));
+        until_is(&["hello", "hello ada"], || texts(&stage, "lobby", name));
     }
 
     let verify = |file| stage.json(&["receipt", "verify", file, "--committee", "cy/config/committee.toml"]);

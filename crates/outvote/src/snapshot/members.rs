@@ -1,13 +1,13 @@
 //! The stopped members of a committee: who came how far, and what they sign together.
 
 use super::SnapshotError;
-use outvote_crypto::KeyPair;
+use super::consent::vote_of;
 use outvote_ledger::CheckpointState;
 use outvote_node::StoppedReplica;
 use outvote_types::handover::origin_of;
 use outvote_types::{
-    Blob, BoundedVec, CheckpointCertificate, CheckpointVote, Digest, HandoverRecord, Quorum, ReplicaId,
-    Sequence, Signature, SnapshotHead,
+    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, PublicKey, Quorum, ReplicaId, Sequence,
+    Signature, SnapshotHead,
 };
 use std::sync::Arc;
 
@@ -74,26 +74,14 @@ impl Members {
     /// is as this one has it.
     pub(super) fn sign(
         &self,
-        (teller, state): &Signer,
-        successor_key: &KeyPair,
+        teller: &Signer,
+        successor_key: PublicKey,
     ) -> Result<SnapshotHead, SnapshotError> {
-        let (header, earlier) = (state.header().clone(), teller.handovers().clone());
-        let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
-        let vote = |replica| CheckpointVote { sequence, id, state_root, replica };
-        let votes = self.votes(|member| member.sign(vote(member.id())))?;
-        let mut record = HandoverRecord {
-            committee: teller.committee().clone(),
-            checkpoint: CheckpointCertificate { sequence, id, state_root, votes },
-            origin: origin_of(&earlier).after(&header.body),
-            successor_key: successor_key.public_key(),
-            approvals: BoundedVec::default(),
-            salt: [0; 32],
-        };
+        let mut head = unsigned_head(teller, successor_key)?;
+        let record = &mut head.record;
+        record.checkpoint.votes = self.votes(|member| member.sign(vote_of(record, member.id())))?;
         record.approvals = self.votes(|member| member.sign(record.approval_of(member.id())))?;
-        let buckets = BoundedVec::truncated(state.buckets().to_vec());
-        let name = teller.application()?.unwrap_or_default();
-        let application = Blob::new(name.into_bytes()).unwrap_or_default();
-        Ok(SnapshotHead { application, record, header, buckets, earlier })
+        Ok(head)
     }
 
     /// A quorum's signatures. A key whose promises are lost signs nothing any more.
@@ -120,6 +108,27 @@ impl Members {
     }
 }
 
+/// What a snapshot of this replica's state begins with, before any member has signed.
+pub(super) fn unsigned_head(
+    (teller, state): &Signer,
+    successor_key: PublicKey,
+) -> Result<SnapshotHead, SnapshotError> {
+    let (header, earlier) = (state.header().clone(), teller.handovers().clone());
+    let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
+    let record = HandoverRecord {
+        committee: teller.committee().clone(),
+        checkpoint: CheckpointCertificate { sequence, id, state_root, votes: BoundedVec::default() },
+        origin: origin_of(&earlier).after(&header.body),
+        successor_key,
+        approvals: BoundedVec::default(),
+        salt: [0; 32],
+    };
+    let buckets = BoundedVec::truncated(state.buckets().to_vec());
+    let name = teller.application()?.unwrap_or_default();
+    let application = Blob::new(name.into_bytes()).unwrap_or_default();
+    Ok(SnapshotHead { application, record, header, buckets, earlier })
+}
+
 /// They must be different members of one committee, and enough to decide.
 fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
     let Some(first) = all.first() else { return Err(refused("no replica's home is named")) };
@@ -138,7 +147,7 @@ fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
         return Ok(quorum);
     }
     Err(refused(format!(
-        "{} of the {} replicas' homes are here, and {needed} must sign: name those of the others as well",
+        "{} of the {} replicas' homes are here, and {needed} must sign: name those of the others as well. Where they are on other machines, begin with `outvote snapshot request`",
         all.len(),
         quorum.n()
     )))
@@ -181,7 +190,7 @@ fn not_level(how: &str) -> SnapshotError {
 }
 
 /// A cluster that has ordered nothing.
-fn nothing_new(all: &[StoppedReplica]) -> SnapshotError {
+pub(super) fn nothing_new(all: &[StoppedReplica]) -> SnapshotError {
     refused(if all.iter().all(|one| one.handovers().is_empty()) {
         "this cluster has agreed on nothing yet: there is no state to save"
     } else {

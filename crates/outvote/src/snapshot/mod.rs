@@ -1,10 +1,12 @@
 //! The state of a stopped cluster in a file, for another cluster to go on from. `docs/snapshot.md`
 //! has the format.
 
+mod consent;
 mod error;
 mod members;
 mod saving;
 
+pub use consent::Consent;
 pub use error::SnapshotError;
 pub use saving::Saving;
 

@@ -1,5 +1,6 @@
 //! Writes a snapshot, whole or not at all.
 
+use super::consent::{Consent, at_rest, signed_head};
 use super::members::{Members, Signer};
 use super::{Snapshot, SnapshotError, key_of, read_all};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
@@ -25,14 +26,28 @@ impl Saving {
     /// # Errors
     /// When it is there, or nothing can be written beside it.
     pub fn begin(path: &Path) -> Result<Self, SnapshotError> {
-        for path in [path.to_path_buf(), key_of(path)] {
-            if path.exists() {
-                let path = path.display();
-                return Err(SnapshotError::Refused(format!(
-                    "{path} is there already: choose another name, or remove it"
-                )));
-            }
+        check_absent(path)?;
+        check_absent(&key_of(path))?;
+        Self::draft(path)
+    }
+
+    /// The same for a snapshot whose key was [requested](Consent::request).
+    ///
+    /// # Errors
+    /// When it is there, its key is not, or nothing can be written beside it.
+    pub fn begin_requested(path: &Path) -> Result<Self, SnapshotError> {
+        check_absent(path)?;
+        let key = key_of(path);
+        if !key.exists() {
+            return Err(SnapshotError::Refused(format!(
+                "{} is not there: save under the name that `outvote snapshot request` was given",
+                key.display()
+            )));
         }
+        Self::draft(path)
+    }
+
+    fn draft(path: &Path) -> Result<Self, SnapshotError> {
         let draft =
             Draft::begin(path, 0o600).map_err(|source| SnapshotError::Write { path: path.into(), source })?;
         Ok(Self { path: path.into(), draft })
@@ -52,7 +67,7 @@ impl Saving {
         let key = KeyPair::generate().map_err(|error| NodeError::Randomness(error.to_string()))?;
         let mut rotten = Vec::new();
         for signer in members.signers() {
-            match self.write(&members.sign(signer, &key)?, signer, &mut progress) {
+            match self.write(&members.sign(signer, key.public_key())?, signer, &mut progress) {
                 Ok(head) => {
                     self.keep(&key)?;
                     return Ok((Snapshot { path: self.path.clone(), head }, rotten));
@@ -63,6 +78,25 @@ impl Saving {
         }
         let last = rotten.pop().map(|(_, error)| error);
         Err(last.unwrap_or_else(|| SnapshotError::NotLevel("nobody signs".into())))
+    }
+
+    /// Saves the state of this replica with the signatures that other members gave at home. Says
+    /// also which of them do not count, and why.
+    ///
+    /// # Errors
+    /// When too few count, or the file cannot be written.
+    pub fn run_with(
+        &self,
+        replica: StoppedReplica,
+        consents: &[Consent],
+        progress: impl FnMut(u64),
+    ) -> Result<(Snapshot, Vec<String>), SnapshotError> {
+        let key = KeyFile::load(&key_of(&self.path), KeyRole::Client)?.public_key();
+        let signer = at_rest(replica)?;
+        let (head, faults) = signed_head(&signer, key, consents)?;
+        let head = self.write(&head, &signer, progress)?;
+        self.draft.finish().and_then(|finished| finished.keep()).map_err(|error| self.unwritten(error))?;
+        Ok((Snapshot { path: self.path.clone(), head }, faults))
     }
 
     /// Takes away what there is of it, whoever still writes it.
@@ -101,4 +135,14 @@ impl Saving {
     fn unwritten(&self, source: io::Error) -> SnapshotError {
         SnapshotError::Write { path: self.path.clone(), source }
     }
+}
+
+pub(super) fn check_absent(path: &Path) -> Result<(), SnapshotError> {
+    if path.exists() {
+        let path = path.display();
+        return Err(SnapshotError::Refused(format!(
+            "{path} is there already: choose another name, or remove it"
+        )));
+    }
+    Ok(())
 }

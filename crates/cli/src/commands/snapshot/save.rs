@@ -1,5 +1,6 @@
 //! `outvote snapshot save`: the state of a stopped cluster, signed by its replicas.
 
+use super::sign::read_signed;
 use super::verify::{in_json, in_words};
 use crate::application::App;
 use crate::cluster_folder::ClusterFolder;
@@ -7,6 +8,7 @@ use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::files;
 use crate::home_folder::DEFAULT_HOME;
+use crate::moved::Moved;
 use crate::output::{Output, note};
 use crate::snapshot_source::with_bar;
 use crate::stopping::unless_stopped;
@@ -18,8 +20,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Saves names, rooms, history and who sent what of a stopped cluster, for `demo` and `testnet`
-/// with `--from`. Keys of replicas and people are not in it.
+/// Saves names, rooms, history and who sent what of a stopped cluster, for `committee create`, `demo`
+/// and `testnet` with `--from`. Keys of replicas and people are not in it.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot\n\
     \x20        outvote demo --home new --from chat.snapshot --mode federated")]
@@ -32,11 +34,19 @@ pub(crate) struct Save {
     /// on, so keep them as you keep keys.
     #[arg(short = 'o', long)]
     file: PathBuf,
+    /// Files with what other members' `outvote snapshot sign` printed. Then --home is your own alone.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    signed: Vec<PathBuf>,
 }
 
 impl Save {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let saving = Arc::new(Saving::begin(&self.file)?);
+        let saving = if self.signed.is_empty() {
+            Saving::begin(&self.file)
+        } else {
+            Saving::begin_requested(&self.file)
+        };
+        let saving = Arc::new(saving?);
         let (task, own) = (self.clone(), Arc::clone(&saving));
         let runtime = wide_runtime()?;
         let work = runtime.spawn_blocking(move || task.write(&own));
@@ -58,17 +68,37 @@ impl Save {
     }
 
     fn write(&self, saving: &Saving) -> Result<Snapshot, Failure> {
+        let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
         // Until the end: nobody starts a demo here meanwhile.
-        let (replicas, _held) = self.opened()?;
+        let (homes, _held) = self.homes()?;
+        if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
+            let replica = open_replica(home, None)?.0;
+            let (snapshot, faults) =
+                with_bar("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
+            faults.iter().for_each(|fault| note(&format!("not counted: {fault}")));
+            Moved::Signed.mark(home)?;
+            return Ok(snapshot);
+        }
+        if !consents.is_empty() {
+            return Err(Failure::usage("with --signed, name one replica's home with --home: your own"));
+        }
+        let (mut replicas, mut app) = (Vec::new(), None);
+        for home in &homes {
+            let (replica, own) = open_replica(home, app)?;
+            app = Some(own);
+            replicas.push(replica);
+        }
         let (snapshot, rotten) = with_bar("saving the state", |tell| saving.run(replicas, tell))?;
         for (id, why) in rotten {
             note(&format!("the state of replica {id} is not what all signed: {why}"));
         }
+        // The mark is for people, and the snapshot is whole without it.
+        homes.iter().for_each(|home| drop(Moved::Saved.mark(home)));
         Ok(snapshot)
     }
 
-    /// The replicas, and what keeps demos from starting there.
-    fn opened(&self) -> Result<(Vec<StoppedReplica>, Vec<File>), Failure> {
+    /// The replicas' homes, and what keeps demos from starting there.
+    fn homes(&self) -> Result<(Vec<PathBuf>, Vec<File>), Failure> {
         let (mut homes, mut held) = (Vec::new(), Vec::new());
         for place in &self.homes {
             let folder = ClusterFolder::new(place);
@@ -83,22 +113,22 @@ impl Save {
         // One that is named twice is one.
         homes.sort_by_cached_key(|home| home.canonicalize().ok());
         homes.dedup_by_key(|home| home.canonicalize().unwrap_or_else(|_| home.clone()));
-        let (mut replicas, mut app) = (Vec::new(), None);
-        for path in homes {
-            let home = Home::new(&path);
-            if !files::is_there(&home.config())? {
-                return Err(Failure::usage(format!(
-                    "{} is neither the folder of a demo nor a replica's home: name one with --home",
-                    path.display()
-                )));
-            }
-            check_application(&home)?;
-            let own = App::of_home(&path, app)?;
-            app = Some(own);
-            replicas.push(StoppedReplica::open(&home, own.boxed())?);
-        }
-        Ok((replicas, held))
+        Ok((homes, held))
     }
+}
+
+/// Opens a stopped replica, which must run `app` if that is given; and says what it runs.
+pub(super) fn open_replica(path: &Path, app: Option<App>) -> Result<(StoppedReplica, App), Failure> {
+    let home = Home::new(path);
+    if !files::is_there(&home.config())? {
+        return Err(Failure::usage(format!(
+            "{} is neither the folder of a demo nor a replica's home: name one with --home",
+            path.display()
+        )));
+    }
+    check_application(&home)?;
+    let app = App::of_home(path, app)?;
+    Ok((StoppedReplica::open(&home, app.boxed())?, app))
 }
 
 /// What another program ran is that one's to save: the last blocks are executed for it.

@@ -1,0 +1,33 @@
+//! `outvote snapshot request`: the first step of a snapshot that members sign at home.
+
+use crate::failure::Failure;
+use crate::output::Output;
+use clap::Args;
+use outvote::Consent;
+use serde_json::json;
+use std::path::PathBuf;
+
+/// Makes the key of a snapshot that the members sign each on their own machine, and prints what to
+/// send them.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote snapshot request -o chat.snapshot")]
+pub(crate) struct Request {
+    /// The snapshot that you will save. Its key comes beside it, as FILE.key.
+    #[arg(short = 'o', long)]
+    file: PathBuf,
+}
+
+impl Request {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (request, file) = (Consent::request(&self.file)?.to_hex(), self.file.display());
+        output.print(&json!({"request": request, "file": self.file.to_string_lossy()}), |_| {
+            format!(
+                "1. All members stop their replicas, the leader last (`outvote status` names it).\n\
+                 2. Each of the others runs this, and sends you the file:\n\
+                 \x20  outvote snapshot sign {request} > NAME.signed\n\
+                 3. You save the state:\n\
+                 \x20  outvote snapshot save -o {file} --signed NAME.signed..."
+            )
+        })
+    }
+}

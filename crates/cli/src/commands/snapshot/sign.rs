@@ -1,0 +1,63 @@
+//! `outvote snapshot sign`: one member's signatures for a snapshot that another member saves.
+
+use super::save::open_replica;
+use crate::failure::Failure;
+use crate::files;
+use crate::home_folder::HomeFolder;
+use crate::moved::Moved;
+use crate::output::{Output, note};
+use clap::Args;
+use outvote::{Consent, PublicKey};
+use serde_json::{Value, json};
+use std::path::Path;
+
+/// Bytes of a file with signatures at most.
+const SIGNED_BYTES_MAX: u64 = 4096;
+
+/// Signs the state that your replica stopped with. The member who sent the request can then move the
+/// chat to a new cluster, so take it from a member whom you have agreed on.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote snapshot sign REQUEST --home ben > ben.signed")]
+pub(crate) struct Sign {
+    /// The 64 characters that `outvote snapshot request` printed.
+    #[arg(value_parser = request)]
+    request: PublicKey,
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Sign {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let home = self.folder.path();
+        let consent = Consent::give(open_replica(home, None)?.0, self.request)?;
+        // Before the signatures leave: from then on the chat may go on elsewhere.
+        Moved::Signed.mark(home)?;
+        let (replica, block, signed) = (consent.replica(), consent.block(), hex::encode(consent.to_bytes()));
+        output
+            .print(&json!({"replica": replica.0, "block": block.0, "signed": signed}), |_| signed.clone())?;
+        note(&format!(
+            "replica {replica} signed its state after block {block}: send this to the member who asked"
+        ));
+        Ok(())
+    }
+}
+
+fn request(text: &str) -> Result<PublicKey, String> {
+    PublicKey::from_hex(text.trim()).ok_or_else(|| {
+        "a request is the 64 characters that `outvote snapshot request` printed: copy all of them".into()
+    })
+}
+
+/// Reads what this command printed, as text or as JSON.
+pub(super) fn read_signed(path: &Path) -> Result<Consent, Failure> {
+    // Mail programs break long lines.
+    let text: String = files::read(path, SIGNED_BYTES_MAX)?.split_whitespace().collect();
+    let json: Value = serde_json::from_str(&text).unwrap_or_default();
+    let bytes = hex::decode(json["signed"].as_str().unwrap_or(&text)).unwrap_or_default();
+    Consent::from_bytes(&bytes).ok_or_else(|| {
+        let path = path.display();
+        Failure::usage(format!(
+            "{path} holds no member's signatures: give all that `outvote snapshot sign` printed"
+        ))
+    })
+}

@@ -1,0 +1,132 @@
+//! Friends move their chat to a new cluster after a machine died. No secret key leaves its home.
+
+use crate::common::Stage;
+use crate::common::running::{Running, all_reach_each_other};
+use crate::common::{free_ports, until_is};
+use crate::own_machines::{PEOPLE, agree_on_a_committee, done, public_parts, texts};
+use std::fs;
+use std::process::Command;
+
+/// Four friends have talked, and all four replicas are stopped.
+fn stopped_chat(stage: &Stage) {
+    agree_on_a_committee(stage, &public_parts(stage, free_ports()));
+    let running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(stage, name)).collect();
+    stage.done_at_last(&["chat", "register", "ada", "--home", "ada"]);
+    done(stage, &["chat", "create", "garden", "--home", "ada"]);
+    done(stage, &["chat", "send", "garden", "before", "--home", "ada"]);
+    stop_leader_last(stage, running);
+}
+
+fn stop_leader_last(stage: &Stage, mut running: Vec<Running>) {
+    let leader = all_reach_each_other(stage, "ada").iter().position(|one| one["leader"] == true).unwrap();
+    running.rotate_left(leader + 1);
+    running.into_iter().for_each(Running::stop);
+}
+
+fn request(stage: &Stage, file: &str) -> String {
+    stage.json(&["snapshot", "request", "-o", file])["request"].as_str().unwrap().into()
+}
+
+fn sign(stage: &Stage, request: &str, name: &str, file: &str) {
+    fs::write(stage.path(file), done(stage, &["snapshot", "sign", request, "--home", name])).unwrap();
+}
+
+fn save<'a>(signed: &[&'a str]) -> Vec<&'a str> {
+    [&["snapshot", "save", "--home", "ada", "-o", "chat.snapshot", "--signed"], signed].concat()
+}
+
+#[test]
+fn three_friends_sign_at_home_and_the_chat_goes_on_with_its_names() {
+    let stage = Stage::new();
+    stopped_chat(&stage);
+    fs::remove_dir_all(stage.path("dee")).unwrap();
+    let request = request(&stage, "chat.snapshot");
+    sign(&stage, &request, "ben", "ben.signed");
+    let as_json = stage.json(&["snapshot", "sign", &request, "--home", "cy"]);
+    fs::write(stage.path("cy.signed"), format!("\u{feff}{as_json:#}\r\n")).unwrap();
+    done(&stage, &save(&["ben.signed", "cy.signed"]));
+    assert_eq!(stage.json(&["snapshot", "verify", "chat.snapshot"])["valid"], true);
+
+    // The old cluster does not come back by itself, as under a supervisor.
+    for name in ["ada", "ben", "cy"] {
+        let refused = stage.start_and_fail(name);
+        assert!(refused.code == 2 && refused.err.contains("second history"), "{refused:?}");
+    }
+
+    let new = Stage::new();
+    let file = stage.path("chat.snapshot").to_string_lossy().into_owned();
+    let parts = public_parts(&new, free_ports());
+    let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
+    let made =
+        done(&new, &[&["committee", "create", "-o", "committee.toml", "--from", &file], &parts[..]].concat());
+    assert!(made.contains("outvote snapshot restore") && made.contains("1 ben"), "{made}");
+    for name in PEOPLE {
+        fs::copy(new.path("committee.toml"), new.path(name).join("config/committee.toml")).unwrap();
+        done(&new, &["snapshot", "restore", &file, "--home", name]);
+    }
+    assert!(
+        Command::new("cp")
+            .arg("-r")
+            .args([stage.path("ada/client"), new.path("ada")])
+            .status()
+            .unwrap()
+            .success()
+    );
+    let _running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(&new, name)).collect();
+    new.done_at_last(&["chat", "send", "garden", "after", "--home", "ada"]);
+    until_is(&["before", "after"], || texts(&new, "garden", "dee"));
+    assert_eq!(new.run(&["chat", "register", "ada", "--home", "dee"]).code, 3, "her name is still hers");
+}
+
+#[test]
+fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
+    let stage = Stage::new();
+    stopped_chat(&stage);
+    let (asked, other) = (request(&stage, "chat.snapshot"), request(&stage, "other.snapshot"));
+    assert_eq!(request(&stage, "chat.snapshot"), asked);
+    sign(&stage, &asked, "ben", "old.signed");
+
+    // They start again, and talk on.
+    let start = |name: &&str| {
+        Running::of(stage.command(&["start", "--with-parent", "--anyway", "--home", name]), &stage, name)
+    };
+    let running: Vec<Running> = PEOPLE.iter().map(start).collect();
+    stage.done_at_last(&["chat", "send", "garden", "one more", "--home", "ada"]);
+    stop_leader_last(&stage, running);
+
+    sign(&stage, &asked, "ben", "ben.signed");
+    sign(&stage, &asked, "cy", "cy.signed");
+    sign(&stage, &other, "dee", "other.signed");
+    let mut forged =
+        hex::decode(done(&stage, &["snapshot", "sign", &asked, "--home", "dee"]).trim()).unwrap();
+    *forged.iter_mut().nth_back(40).unwrap() ^= 1;
+    fs::write(stage.path("forged.signed"), hex::encode(forged)).unwrap();
+    fs::write(stage.path("cut.signed"), "00ff").unwrap();
+    for (file, code, words) in [
+        ("cy.signed", 1, "2 of the 3 members"),
+        ("old.signed", 1, "replica 1 stopped at block"),
+        ("other.signed", 1, "replica 3 signed for another request"),
+        ("forged.signed", 1, "replica 3 signed another state"),
+        ("cut.signed", 2, "cut.signed holds no member's signatures"),
+    ] {
+        let refused = stage.run(&save(&["cy.signed", file]));
+        assert!(refused.code == code && refused.err.contains(words), "{file}: {refused:?}");
+        assert!(!stage.path("chat.snapshot").exists());
+    }
+    let saved = stage.run(&save(&["forged.signed", "cy.signed", "ben.signed"]));
+    assert!(saved.code == 0 && saved.err.contains("replica 3 signed another state"), "{saved:?}");
+}
+
+#[test]
+fn a_copy_that_a_script_saved_warns_once_and_stops_no_start() {
+    let stage = Stage::new();
+    stopped_chat(&stage);
+    let homes = PEOPLE.iter().flat_map(|name| ["--home", name]);
+    done(&stage, &["snapshot", "save", "-o", "copy.snapshot"].into_iter().chain(homes).collect::<Vec<_>>());
+    for is_warned in [true, false] {
+        let replica = Running::start(&stage, "ada");
+        replica.says(&["serves"]);
+        assert_eq!(replica.said().contains("second history"), is_warned);
+        replica.stop();
+    }
+}
