@@ -19,11 +19,11 @@
   let { room, author, file, isStop = true, onopen }: Props = $props();
   const [MOST_WIDTH, MOST_HEIGHT] = [248, 240];
   /** Of a long screenshot the beginning is shown, and not a thin strip of all of it. */
-  const LEAST_SIDE = 120;
+  const LEAST_WIDTH = 120;
 
   let isShown = $derived(isPicture(file.media) && file.width > 0 && file.height > 0);
   let scale = $derived(Math.min(1, MOST_WIDTH / file.width, MOST_HEIGHT / file.height));
-  const side = (full: number) => `${Math.round(Math.max(full * scale, Math.min(full, LEAST_SIDE)))}px`;
+  let width = $derived(Math.max(file.width * scale, Math.min(file.width, LEAST_WIDTH)));
   let source = $derived(isShown ? chat.attachments.picture(room.name, author, file) : null);
   let name = $derived(escapeName(file.name) || 'a file');
   let trouble = $state('');
@@ -42,8 +42,8 @@
   <button
     class="pic"
     tabindex={isStop ? 0 : -1}
-    style:width={side(file.width)}
-    style:height={side(file.height)}
+    style:width="{Math.round(width)}px"
+    style:height="{Math.round(Math.min(MOST_HEIGHT, (file.height * width) / file.width))}px"
     aria-label="Open the picture: {name}"
     onclick={onopen}
   >

@@ -1,7 +1,8 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { utf8 } from '../lib/bytes.ts';
-  import { begunName } from '../lib/chat/mentions.ts';
+  import { mentionsIn } from '../lib/chat/markup.ts';
+  import { AT, begunName } from '../lib/chat/mentions.ts';
   import { escapeName } from '../lib/escape.ts';
   import { isTouched, leadTo } from '../lib/fields.ts';
   import { isPicture, isTextMeant, sizeOf } from '../lib/files.ts';
@@ -47,6 +48,22 @@
 
   $effect(() => {
     void chat.findPeople(asked ?? '');
+  });
+
+  // A name may be pasted, or be that of a member who never wrote.
+  let hasAt = $derived(chat.version > 1 && AT.test(writing.text));
+  let members = $state.raw<readonly { key: string; name: string }[]>([]);
+  $effect(() => {
+    if (hasAt) {
+      chat.source.people(room.name).then(
+        (all) => (members = all),
+        () => undefined,
+      );
+    }
+  });
+  $effect(() => {
+    const named = hasAt ? mentionsIn(writing.text, members) : [];
+    members.filter(({ key }) => named.includes(key)).forEach(({ key, name }) => chat.people.hear(key, name));
   });
 
   $effect(() => {
@@ -215,9 +232,9 @@
           {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
         </span>{/if}
       <div class="grow">
-        <div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>
+        {#if !upload.isStuck}<div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>{/if}
         {#if upload.isStuck}
-          <div class="t12" role="alert"><UploadTrouble {upload} /></div>
+          <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadTrouble {upload} /></div>
         {:else if ready === null}
           <div class="t12 dim">Getting ready</div>
         {:else if sent >= ready.size}

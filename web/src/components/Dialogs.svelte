@@ -19,9 +19,18 @@
 
   const chat = getChat();
 
+  const PREFETCH_MS = 1_000;
+  const loadViewer = () => import('./PictureViewer.svelte');
+
   let dialog = $derived(view.dialog);
   let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
   let item = $derived(dialog !== null && 'index' in dialog ? room?.lines.item(dialog.index) : undefined);
+
+  // The page's own machine may be away when these are needed, and no other one may serve scripts.
+  $effect(() => {
+    const timer = setTimeout(() => void Promise.allSettled([loadViewer(), import('../lib/pictures/prepare.ts')]), PREFETCH_MS);
+    return () => clearTimeout(timer);
+  });
 
   function pick(symbol: string) {
     const [where, what] = [room, item];
@@ -65,6 +74,10 @@
       </div>
     </Dialog>
   {:else if dialog?.kind === 'picture' && room !== undefined}
-    {#await import('./PictureViewer.svelte') then { default: PictureViewer }}<PictureViewer {room} index={dialog.index} />{/await}
+    {#await loadViewer() then { default: PictureViewer }}
+      <PictureViewer {room} index={dialog.index} />
+    {:catch}
+      <Dialog title="Picture"><p>The page could not load all of itself. Load it anew.</p></Dialog>
+    {/await}
   {/if}
 {/key}

@@ -131,10 +131,10 @@
     }
   }
 
+  /** In this order: with the dialog its room is gone. */
   function answer() {
-    const answered = index;
+    room.writing.answer(index);
     view.dismiss();
-    room.writing.answer(answered);
   }
 
   function keyed(event: KeyboardEvent) {

@@ -4,7 +4,7 @@
   import { MOST_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { fullDate, fullTime } from '../lib/times.ts';
+  import { fullDate, fullTime, saidTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
   import { directWith } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
@@ -72,10 +72,10 @@
           .filter(({ text }) => fits(text))
           .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index)
           .slice(0, MOST_MESSAGES)
-          .map(({ room, index, key, author, timeUs, text }): Hit => {
+          .map(({ room, index, key, author, timeUs, saidUs, text }): Hit => {
             const name = chat.people.shown(key, author);
             const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
-            const about = `${name} in ${title}, ${fullTime(timeUs)}`;
+            const about = `${name} in ${title}, ${saidUs === null ? fullTime(timeUs) : saidTime(saidUs)}`;
             const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
             return {
               id: `message ${room} ${index}`,

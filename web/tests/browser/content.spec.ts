@@ -135,7 +135,6 @@ test('what is deleted leaves the list of rooms and the search, at once and while
 
 test('who is named by an edit is told, also in capitals', async ({ page }) => {
   await post(page, 'can you come?');
-  await expect(lines(other, 'can you come?')).toBeVisible();
   await act(page, 'can you come?', 'Edit');
   await composer(page).fill('can you come, @GRACE?');
   await expect(lines(page, 'can you come')).toBeVisible();

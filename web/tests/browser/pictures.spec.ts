@@ -127,4 +127,8 @@ test('an opened picture fills the screen, is enlarged, turned to the next one, a
   await expect(picture).toHaveAttribute('alt', 'first.gif');
   await touch([[195, 300]], [[195, 500]]);
   await expect(page.getByRole('dialog')).toHaveCount(0);
+  await lines(page, 'second.jpg').locator('.pic').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Reply' }).click();
+  await expect(composer(page)).toBeFocused();
+  await expect(page.locator('.tray')).toContainText('second.jpg');
 });
