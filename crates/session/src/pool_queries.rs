@@ -177,7 +177,7 @@ impl Pool {
         };
         query.timer_at = after_ms(now, REPEAT_MS).min(query.deadline);
         self.timers.set(query.timer_at, Timer::Query(id));
-        query.on_repeated(self.verifier.keyring().quorum());
+        query.on_repeated();
         // Also where its session has no room for it: replicas may agree by now.
         for to in self.links.reachable() {
             self.send_query(to, id);

@@ -8,8 +8,10 @@ use outvote_types::reply::Outcome as SignedOutcome;
 use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
 use std::collections::BTreeMap;
 
-/// The first lead that is tried: each further one is twice as long.
+/// The first lead that is tried: each further one is at least twice as long.
 const FIRST_LEAD: u16 = 2;
+/// Repetitions of the question that one round may outlast: longer than replicas wait for a block.
+const REPEATS_PER_ROUND: u8 = 3;
 
 /// One replica's answer.
 type Word = (Signed<SignedOutcome>, Answer);
@@ -33,9 +35,18 @@ pub(crate) struct Query {
     /// Each replica's last answer without a lead, and with one: a repetition must not take the
     /// place of the answer at which the others are about to arrive.
     answers: BTreeMap<(ReplicaId, bool), Word>,
-    /// R11: the lead of the present round, and who has answered in it.
+    round: Round,
+}
+
+/// R11: one attempt to have replicas answer at the same block. The first has no lead.
+#[derive(Debug, Default)]
+struct Round {
+    /// The block from which the lead counts.
+    base: Sequence,
     lead: u16,
-    in_round: Members,
+    answered: Members,
+    /// How often the question was repeated meanwhile.
+    repeats: u8,
 }
 
 impl Query {
@@ -57,8 +68,7 @@ impl Query {
             timer_at: order_at.min(deadline),
             locks: None,
             answers: BTreeMap::new(),
-            lead: 0,
-            in_round: Members::default(),
+            round: Round::default(),
         }
     }
 
@@ -75,8 +85,8 @@ impl Query {
     }
 
     pub(crate) fn on_answer(&mut self, lead: u16, outcome: Signed<SignedOutcome>, answer: Answer) {
-        if lead == self.lead {
-            self.in_round.add(outcome.body.replica);
+        if lead == self.round.lead {
+            self.round.answered.add(outcome.body.replica);
         }
         self.answers.insert((outcome.body.replica, lead > 0), (outcome, answer));
     }
@@ -156,22 +166,26 @@ impl Query {
     /// R11: once a quorum has answered at different blocks, the question that asks all for a block
     /// that is still ahead of them.
     pub(crate) fn next_round(&mut self, id: u64, quorum: Quorum) -> Option<ToReplica> {
-        if self.in_round.count() < quorum.quorum() || self.lead >= MAX_LEAD || self.is_level(quorum) {
+        let last = &self.round;
+        if last.answered.count() < quorum.quorum() || last.lead >= MAX_LEAD || self.is_level(quorum) {
             return None;
         }
-        self.lead = (self.lead * 2).max(FIRST_LEAD);
-        self.in_round.clear();
-        let min_sequence = reached(self.sequences().into_values(), quorum).max(self.min_sequence);
+        let base = reached(self.sequences().into_values(), quorum).max(self.min_sequence);
+        // So far the cluster moved in the last round trip. Between distant replicas that is dozens
+        // of blocks, and doubling alone would take as many seconds as a page waits.
+        let moved = if last.lead == 0 { 0 } else { base.0.saturating_sub(last.base.0) };
+        let lead = u16::try_from(moved).unwrap_or(MAX_LEAD).max(last.lead).saturating_mul(2);
+        self.round = Round { base, lead: lead.clamp(FIRST_LEAD, MAX_LEAD), ..Round::default() };
         let question = Blob::new(self.question.clone())?;
-        Some(ToReplica::Query { id: id_with_lead(id, self.lead), min_sequence, question })
+        Some(ToReplica::Query { id: id_with_lead(id, self.round.lead), min_sequence: base, question })
     }
 
-    /// The question is repeated. Rounds begin anew if the last one is over, or has not ended for so
-    /// long that one of its answers may be lost.
-    pub(crate) fn on_repeated(&mut self, quorum: Quorum) {
-        if self.lead >= MAX_LEAD || self.in_round.count() >= quorum.weak() {
-            self.lead = 0;
-            self.in_round.clear();
+    /// The question is repeated. Rounds begin anew when one has lasted too long: it was the last,
+    /// or an answer was lost with its link.
+    pub(crate) fn on_repeated(&mut self) {
+        self.round.repeats += 1;
+        if self.round.repeats > REPEATS_PER_ROUND {
+            self.round = Round::default();
         }
     }
 }

@@ -84,8 +84,8 @@ fn asked(outputs: &[Output]) -> Vec<(u64, u16)> {
     outputs.iter().filter_map(of).collect()
 }
 
-// R10: somebody was told of block 8 by replica 0 and the liar, 3. Replica 1 has voted for it and not
-// executed it yet, and 2 has missed it.
+// R10: somebody was told of block 8 by replica 0 and the liar, 3. Replica 1 has voted for it and
+// not executed it yet, and 2 has missed it.
 // Faults: F-K16, F-L15
 #[test]
 fn a_liar_and_a_laggard_pass_off_the_past_to_a_query_but_not_to_one_for_the_latest() {
@@ -169,11 +169,11 @@ fn replicas_at_different_blocks_are_asked_for_one_ahead_that_no_liar_chooses() {
     let sent = asking.answers(0, &[(3, 1 << 40, "a lie"), (0, 10, "10"), (1, 12, "12")]);
     assert_eq!(asked(&sent), [(12, 2); 4]);
     let sent = asking.answers(2, &[(3, 1 << 40, "a lie"), (0, 15, "15"), (1, 16, "16")]);
-    assert_eq!(asked(&sent), [(16, 4); 4], "they were beyond it already");
-    asking.answers(4, &[(0, 20, "20")]);
+    assert_eq!(asked(&sent), [(16, 8); 4], "they moved four blocks meanwhile");
+    asking.answers(8, &[(0, 24, "24")]);
     // The answer to a repetition comes in between.
-    asking.answers(0, &[(0, 21, "21")]);
-    assert!(is_settled_as(&asking.answers(4, &[(2, 20, "20")]), "20"));
+    asking.answers(0, &[(0, 25, "25")]);
+    assert!(is_settled_as(&asking.answers(8, &[(2, 24, "24")]), "24"));
 }
 
 // R7: one replica's answers in two rounds are one word.
@@ -194,4 +194,6 @@ fn rounds_come_to_an_end_where_replicas_never_agree() {
         lead = *next;
     }
     assert_eq!(lead, MAX_LEAD);
+    pass_time(&mut asking.pool, 1200);
+    assert_eq!(asked(&asking.answers(0, &words)), [(11, 2); 4], "after a pause they begin anew");
 }
