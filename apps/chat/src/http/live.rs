@@ -254,12 +254,14 @@ impl Rooms {
             return (room, Some(next));
         }
         let after = next.checked_sub(1).filter(|_| end - next <= ENTRIES_MAX.into());
-        let (events, next) = self.entries(&room, after, sequence).await.unwrap_or_default();
-        // What the answer does not hold, or all of it if there is none, pages ask for.
-        let rest =
-            next.is_none_or(|next| next < end).then(|| event("room", &hint(&room, sequence).to_string()));
-        self.audience.tell_all(events + &rest.unwrap_or_default()).await;
-        (room, next.map(|next| next.max(end)))
+        let (mut events, told) = self.entries(&room, after, sequence).await.unwrap_or_default();
+        // What the answer does not hold pages ask for, and the next one brings it, too.
+        let next = told.unwrap_or(next);
+        if next < end {
+            events += &event("room", &hint(&room, sequence).to_string());
+        }
+        self.audience.tell_all(events).await;
+        (room, Some(next))
     }
 
     /// The event with a room's signed entries, and the index behind the last of them.

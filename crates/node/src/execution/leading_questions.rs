@@ -1,5 +1,6 @@
 //! Questions for a block that is still to come (R11). Under load replicas stand at different
-//! blocks, and keep no earlier state: so a client that needs equal answers asks all for a later one.
+//! blocks, and keep no earlier state: so a client that needs equal answers asks all for a later
+//! one.
 
 use super::Asker;
 use outvote_types::{Instant, Sequence};

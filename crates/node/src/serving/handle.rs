@@ -26,7 +26,8 @@ pub struct NodeHandle {
     execution: Sender<ExecutionJob>,
     executed: ExecutedSource,
     questions: Arc<Semaphore>,
-    /// Signs [`Approval`]s and statements here, and a demonstration's lies. `None` in tests of the HTTP side alone.
+    /// Signs [`Approval`]s and statements here, and a demonstration's lies. `None` in tests of the
+    /// HTTP side alone.
     scheme: Option<Arc<dyn Scheme>>,
 }
 

@@ -151,8 +151,7 @@ impl Node {
         let (ends, failures) = Ends::new(ports.clone(), started.links);
         let workers = Workers::start(&scheme, verify_threads(), &ends.supervisor())?;
         ends.add_workers(workers.clone());
-        let archive = disk.ledger.archive().clone();
-        let pace = config.limits.client_signatures_per_second;
+        let (archive, pace) = (disk.ledger.archive().clone(), config.limits.client_signatures_per_second);
         let context = ConnectionContext::new(client_ports(&ports), &state, &scheme, &workers, &archive, pace);
         ends.add_task(accept(started.clients, context));
         ends.add_task(ask_members(identity, Arc::clone(&state.status)));
