@@ -4,9 +4,9 @@
 //! told apart. Reading order: `options` is what was asked; `cluster` runs replicas, for whatever
 //! else needs them as processes, too; `load` is what clients do, and records it; `costs` says what
 //! was used, and `limit` what this machine could do at best; `measurements` puts these together.
-//! `pages` measures what people who look at a page see of a chat. `document` and `svg` are what
-//! pages of figures are made of; `attack` measures what users lose while somebody attacks, `growth`
-//! how all of it grows.
+//! `pages` measures what people who look at a page see of a chat, `signing` what their signed
+//! answers cost. `document` and `svg` are what pages of figures are made of; `attack` measures what
+//! users lose while somebody attacks, `growth` how all of it grows.
 
 mod error;
 
@@ -22,6 +22,7 @@ mod limit;
 
 mod measurements;
 mod pages;
+mod signing;
 
 pub mod document;
 pub mod svg;
@@ -40,3 +41,4 @@ pub use measurements::{
 };
 pub use options::{Options, Signatures};
 pub use pages::{PagesReport, Phrases, Plan as PagesPlan, pages};
+pub use signing::{PageQuestions, SigningReport, SigningRun, signing};

@@ -12,6 +12,7 @@ use crate::load::recorder::{Latency, Recorder};
 use crate::load::{Crowd, connect, open_sessions, outcome, reach_all};
 use crate::measurements::{CpuSeconds, Measuring, Progress};
 use outvote_client::{Client, Outcome, Tunables};
+use outvote_crypto::KeyPair;
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Blob, Operation};
 use serde::Serialize;
@@ -22,9 +23,7 @@ use tokio::net::TcpStream;
 
 /// People who write.
 const PEOPLE: usize = 20;
-const ROOM: &str = "lobby";
-/// How a message begins, as events have it.
-const BEGIN: &str = "\"text\":\"message ";
+pub(crate) const ROOM: &str = "lobby";
 /// As long as people's messages are.
 const REST: &str = "is about as long as what people write to each other";
 /// The replica whose page is looked at.
@@ -32,6 +31,35 @@ const REPLICA: usize = 0;
 /// How long is waited for the last messages.
 const LAST_MESSAGES: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+/// Which stream pages hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reading {
+    /// One replica's word, as older pages take it.
+    Unsigned,
+    /// Signed answers.
+    Signed,
+}
+
+impl Reading {
+    /// The numbers of the messages in these events.
+    fn numbers(self, events: &str) -> impl Iterator<Item = usize> {
+        // In hexadecimal a digit has a 3 before it, and a blank is 20.
+        let (begin, before_digit) = match self {
+            Self::Unsigned => ("\"text\":\"message ", ""),
+            Self::Signed => ("6d65737361676520", "3"),
+        };
+        events.split(begin).skip(1).filter_map(move |rest| {
+            let pieces = rest.as_bytes().chunks(before_digit.len() + 1);
+            let digits = pieces.map_while(|piece| {
+                char::from(*piece.strip_prefix(before_digit.as_bytes())?.first()?).to_digit(10)
+            });
+            digits
+                .map(|digit| digit as usize)
+                .reduce(|number, digit| number.saturating_mul(10).saturating_add(digit))
+        })
+    }
+}
 
 /// What people do, as operations of the chat.
 #[derive(Clone, Copy, Debug)]
@@ -132,61 +160,85 @@ pub fn pages<'a>(
     progress: Progress<'a>,
 ) -> Measuring<'a, PagesReport> {
     Box::pin(async move {
-        let load_before = load_average();
         progress("letting people in");
-        let people = people(cluster, phrases).await?;
-        let rss_before = rss_mib(cluster);
-        let Some(address) = cluster.files.committee.http.get(REPLICA).cloned() else {
-            return Err(BenchError::Cluster("has no page".into()));
-        };
-        let sent = Sent::default();
-        // Nothing was sent before they look.
-        let mut streams = Vec::with_capacity(plan.pages);
-        for _ in 0..plan.pages {
-            streams.push(open_page(&address).await?);
-        }
-        let from = Instant::now() + plan.warm_up;
-        let until = from + plan.measured;
-        let (seen, answered) = (Arc::new(Recorder::new(from, until)), Arc::new(Recorder::new(from, until)));
-        let (mut looking, mut writing) = (Crowd::default(), Crowd::default());
-        for stream in streams {
-            looking.add(look(stream, Arc::clone(&sent), Arc::clone(&seen)));
-        }
-        let schedules = loops::open(PEOPLE, plan.rate as f64, move |intended| intended >= until)?;
-        for (person, schedule) in people.into_iter().zip(schedules) {
-            writing.add(write(person, phrases, schedule, Arc::clone(&sent), Arc::clone(&answered)));
-        }
-        looking.go_on(plan.warm_up).await?;
-        let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
-        let mut rss_most = rss_before;
-        while Instant::now() < until {
-            looking.go_on(until.saturating_duration_since(Instant::now()).min(LOOK_EVERY)).await?;
-            cluster.check()?;
-            rss_most = rss_most.max(rss_mib(cluster));
-            progress(&format!("{} messages sent", answered.count()));
-        }
-        let (replicas, clients) =
-            (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
-        writing.finish().await?;
-        let (sent, end) = (answered.timed(), Instant::now() + LAST_MESSAGES);
-        let expected = sent * plan.pages as u64;
-        while seen.timed() < expected && Instant::now() < end {
-            looking.go_on(Duration::from_millis(10)).await?;
-        }
-        Ok(PagesReport {
-            n: cluster.n(),
-            pages: plan.pages,
-            rate: plan.rate,
-            seconds: plan.measured.as_secs_f64(),
-            sent,
-            unseen: expected.saturating_sub(seen.timed()),
-            seen_ms: seen.latency(),
-            answered_ms: answered.latency(),
-            rss_mib: [rss_before, rss_most, rss_mib(cluster)],
-            cpu_seconds: CpuSeconds { replicas: replicas.cpu_seconds, clients: clients.cpu_seconds },
-            load_average: (load_before, load_average()),
-        })
+        let people: Vec<Client> =
+            people(cluster, phrases).await?.into_iter().map(|(person, _)| person).collect();
+        Ok(measure(cluster, &people, phrases, (plan, Reading::Signed), |_| (), progress).await?.0)
     })
+}
+
+/// One run, and the processor seconds of the replica that the pages look at. `meanwhile` adds
+/// what pages do besides, once their streams are open.
+pub(crate) async fn measure(
+    cluster: &mut Cluster,
+    people: &[Client],
+    phrases: Phrases,
+    (plan, reading): (Plan, Reading),
+    meanwhile: impl FnOnce(&mut Crowd),
+    progress: Progress<'_>,
+) -> Result<(PagesReport, f64), BenchError> {
+    let rss_before = rss_mib(cluster);
+    let (address, load_before) = (page_address(cluster)?, load_average());
+    let sent = Sent::default();
+    // Nothing was sent before they look.
+    let mut streams = Vec::with_capacity(plan.pages);
+    for _ in 0..plan.pages {
+        streams.push(open_page(&address, reading).await?);
+    }
+    let from = Instant::now() + plan.warm_up;
+    let until = from + plan.measured;
+    let (seen, answered) = (Arc::new(Recorder::new(from, until)), Arc::new(Recorder::new(from, until)));
+    let (mut looking, mut writing) = (Crowd::default(), Crowd::default());
+    for stream in streams {
+        looking.add(look(stream, reading, Arc::clone(&sent), Arc::clone(&seen)));
+    }
+    meanwhile(&mut looking);
+    let schedules = loops::open(PEOPLE, plan.rate as f64, move |intended| intended >= until)?;
+    for (person, schedule) in people.iter().cloned().zip(schedules) {
+        writing.add(write(person, phrases, schedule, Arc::clone(&sent), Arc::clone(&answered)));
+    }
+    looking.go_on(plan.warm_up).await?;
+    let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
+    let looked_at_before = Usage::of(cluster.pid(REPLICA));
+    let mut rss_most = rss_before;
+    while Instant::now() < until {
+        looking.go_on(until.saturating_duration_since(Instant::now()).min(LOOK_EVERY)).await?;
+        cluster.check()?;
+        rss_most = rss_most.max(rss_mib(cluster));
+        progress(&format!("{} messages sent", answered.count()));
+    }
+    let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
+    let looked_at = Usage::of(cluster.pid(REPLICA)) - looked_at_before;
+    writing.finish().await?;
+    let (sent, end) = (answered.timed(), Instant::now() + LAST_MESSAGES);
+    let expected = sent * plan.pages as u64;
+    while seen.timed() < expected && Instant::now() < end {
+        looking.go_on(Duration::from_millis(10)).await?;
+    }
+    let report = PagesReport {
+        n: cluster.n(),
+        pages: plan.pages,
+        rate: plan.rate,
+        seconds: plan.measured.as_secs_f64(),
+        sent,
+        unseen: expected.saturating_sub(seen.timed()),
+        seen_ms: seen.latency(),
+        answered_ms: answered.latency(),
+        rss_mib: [rss_before, rss_most, rss_mib(cluster)],
+        cpu_seconds: CpuSeconds { replicas: replicas.cpu_seconds, clients: clients.cpu_seconds },
+        load_average: (load_before, load_average()),
+    };
+    Ok((report, looked_at.cpu_seconds))
+}
+
+pub(crate) fn page_address(cluster: &Cluster) -> Result<String, BenchError> {
+    cluster
+        .files
+        .committee
+        .http
+        .get(REPLICA)
+        .cloned()
+        .ok_or_else(|| BenchError::Cluster("has no page".into()))
 }
 
 fn rss_mib(cluster: &Cluster) -> f64 {
@@ -194,15 +246,17 @@ fn rss_mib(cluster: &Cluster) -> f64 {
 }
 
 /// People with a name, and a room for them. One that is there already is as good.
-async fn people(cluster: &Cluster, phrases: Phrases) -> Result<Vec<Client>, BenchError> {
+pub(crate) async fn people(
+    cluster: &Cluster,
+    phrases: Phrases,
+) -> Result<Vec<(Client, Arc<KeyPair>)>, BenchError> {
     let client = connect(&cluster.files.committee, Tunables::default()).await?;
     reach_all(&client).await?;
-    let people: Vec<Client> =
-        open_sessions(&client, PEOPLE).await?.into_iter().map(|(person, _)| person).collect();
-    for (number, person) in people.iter().enumerate() {
+    let people = open_sessions(&client, PEOPLE).await?;
+    for (number, (person, _)) in people.iter().enumerate() {
         say(person, (phrases.register)(&format!("person-{number}"))).await?;
     }
-    say(&people[0], (phrases.open)(ROOM)).await?;
+    say(&people[0].0, (phrases.open)(ROOM)).await?;
     Ok(people)
 }
 
@@ -240,9 +294,10 @@ async fn write(
 }
 
 /// Opens the stream of events.
-async fn open_page(address: &str) -> Result<TcpStream, BenchError> {
+async fn open_page(address: &str, reading: Reading) -> Result<TcpStream, BenchError> {
     let mut stream = TcpStream::connect(address).await?;
-    let asked = question(address, "/api/v1/events", "Accept: text/event-stream\r\n");
+    let path = if reading == Reading::Signed { "/api/v1/live" } else { "/api/v1/events" };
+    let asked = question(address, path, "Accept: text/event-stream\r\n");
     stream.write_all(asked.as_bytes()).await?;
     let mut head = [0; 12];
     stream.read_exact(&mut head).await?;
@@ -253,17 +308,25 @@ async fn open_page(address: &str) -> Result<TcpStream, BenchError> {
 }
 
 /// Sees what comes, for ever.
-async fn look(mut stream: TcpStream, sent: Sent, seen: Arc<Recorder>) -> Result<(), BenchError> {
-    let mut buffer = Vec::with_capacity(64 << 10);
+async fn look(
+    mut stream: TcpStream,
+    reading: Reading,
+    sent: Sent,
+    seen: Arc<Recorder>,
+) -> Result<(), BenchError> {
+    // Signed answers may overlap.
+    let (mut buffer, mut shown) = (Vec::with_capacity(64 << 10), Vec::new());
     while stream.read_buf(&mut buffer).await? > 0 {
         let now = Instant::now();
         // An event ends with its line.
         let Some(end) = buffer.iter().rposition(|byte| *byte == b'\n') else { continue };
         let text = String::from_utf8_lossy(&buffer[..end]);
-        for (place, _) in text.match_indices(BEGIN) {
-            let number = text[place + BEGIN.len()..].split(' ').next().and_then(|word| word.parse().ok());
+        for number in reading.numbers(&text) {
             let sent = sent.read().unwrap_or_else(PoisonError::into_inner);
-            if let Some(intended) = number.and_then(|number: usize| sent.get(number)) {
+            shown.resize(sent.len(), false);
+            if let Some(intended) = sent.get(number)
+                && !std::mem::replace(&mut shown[number], true)
+            {
                 seen.committed(0, *intended, now, 1);
             }
         }

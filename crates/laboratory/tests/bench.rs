@@ -113,6 +113,13 @@ fn every_page_sees_every_message() {
     let report = stage.json(&[&["bench"], &options[..]].concat());
     assert!(is_positive(&report["sent"]) && report["unseen"] == 0, "{report}");
     assert!(is_positive(&report["seen_ms"]["p50"]) && is_positive(&report["rss_mib"][1]), "{report}");
+    let report = stage.json(&[&["bench", "--pairs", "1"], &options[..]].concat());
+    for run in [&report["unsigned"][0], &report["signed"][0]] {
+        assert!(
+            is_positive(&run["looked_at_percent"]) && is_positive(&run["pages"]["seen_ms"]["p50"]),
+            "{report}"
+        );
+    }
 }
 
 #[test]

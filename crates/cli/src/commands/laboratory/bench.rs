@@ -9,8 +9,9 @@ use crate::stopping::unless_stopped;
 use crate::trust::Trust;
 use clap::{Args, ValueEnum};
 use outvote_bench::cluster::{Cluster, ClusterFiles};
-use outvote_bench::{BenchError, Fall, Options, PagesPlan, Phrases, Signatures};
-use outvote_chat::{Access, ChatOperation};
+use outvote_bench::{BenchError, Fall, Options, PageQuestions, PagesPlan, Phrases, Signatures};
+use outvote_chat::{Access, ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
+use outvote_types::{BoundedVec, WallTime};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -21,6 +22,16 @@ const PHRASES: Phrases = Phrases {
     register: |name| ChatOperation::Register { name: name.into() }.encode(),
     open: |room| ChatOperation::CreateRoom { room: room.into(), access: Access::Public }.encode(),
     say: |room, text| ChatOperation::Post { room: room.into(), text: text.into() }.encode(),
+};
+/// What their pages ask.
+const QUESTIONS: PageQuestions = PageQuestions {
+    own_rooms: |person, clients, room, page| {
+        let seen = BoundedVec::truncated(vec![ReadMark { room: room.into(), next: u64::MAX }]);
+        // A time that never comes keeps it good, and tells one page's question from another's.
+        let asked = WallTime(u64::MAX - u64::from(page));
+        hex::encode(ChatQuestion::MyRooms { seen, limit: MAX_PAGE }.signed(person, clients, asked).encode())
+    },
+    public_rooms: || hex::encode(ChatQuestion::Rooms { as_key: None, after: None, limit: MAX_PAGE }.encode()),
 };
 /// A day is the longest measurement.
 const SECONDS_MAX: u64 = 86_400;
@@ -102,6 +113,9 @@ pub(crate) struct Bench {
     /// messages a second, 200 unless told.
     #[arg(long, value_name = "PAGES", num_args = 0..=1, default_missing_value = "500", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle"], value_parser = clap::value_parser!(u16).range(1..))]
     pages: Option<u16>,
+    /// With --pages: measures what signed answers cost, in so many pairs of runs with and without.
+    #[arg(long, requires = "pages", value_parser = clap::value_parser!(u16).range(1..))]
+    pairs: Option<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -203,9 +217,13 @@ impl Bench {
         } else if let Some(pages) = self.pages.map(usize::from) {
             let rate = self.rate.unwrap_or(MESSAGES_PER_SECOND);
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
-            let report =
-                outvote_bench::pages(&mut cluster, PHRASES, plan, progress).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            if let Some(pairs) = self.pairs.map(usize::from) {
+                let pairs = outvote_bench::signing(&mut cluster, (PHRASES, QUESTIONS), plan, pairs, progress);
+                output.print(&pairs.await.map_err(failure_of)?, |report| report.in_words())?;
+            } else {
+                let run = outvote_bench::pages(&mut cluster, PHRASES, plan, progress);
+                output.print(&run.await.map_err(failure_of)?, |report| report.in_words())?;
+            }
         } else {
             let report =
                 outvote_bench::throughput(&mut cluster, options, progress).await.map_err(failure_of)?;

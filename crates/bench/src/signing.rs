@@ -1,0 +1,153 @@
+//! What signed answers cost: the same pages and the same messages, in pairs of runs.
+//!
+//! A page holds its stream, and every two seconds asks for its own rooms, with a question that no
+//! other page has, and for the public ones. In one run of a pair it takes one replica's word for
+//! all of that, in the other it gets everything signed.
+
+use crate::cluster::Cluster;
+use crate::error::BenchError;
+use crate::http::get;
+use crate::load::Crowd;
+use crate::measurements::{Measuring, Progress, median};
+use crate::pages::{PagesReport, Phrases, Plan, ROOM, Reading, measure, page_address, people};
+use outvote_crypto::KeyPair;
+use outvote_types::Domain;
+use serde::Serialize;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::time::{Instant, MissedTickBehavior, interval_at};
+
+/// How often a page asks for its rooms while people write.
+const ASK_EVERY: Duration = Duration::from_secs(2);
+/// A replica notices within two signs of life that pages are gone, and has their places free.
+const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
+
+/// What pages ask, as questions of the chat in hexadecimal.
+#[derive(Clone, Copy, Debug)]
+pub struct PageQuestions {
+    /// The rooms of this person, who has read all of this room, as the page with this number asks.
+    pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
+    /// The rooms for everybody.
+    pub public_rooms: fn() -> String,
+}
+
+/// One run of a pair.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct SigningRun {
+    /// What the pages saw.
+    pub pages: PagesReport,
+    /// Processor time of the replica that they look at, in percent of one core.
+    pub looked_at_percent: f64,
+    /// The same of each other replica, on average.
+    pub others_percent: f64,
+    /// Questions that got no answer.
+    pub unanswered: u64,
+}
+
+/// `bench --pages --pairs N --output json`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct SigningReport {
+    /// Pages that take one replica's word.
+    pub unsigned: Vec<SigningRun>,
+    /// Pages that get everything signed, in the same order.
+    pub signed: Vec<SigningRun>,
+}
+
+impl SigningReport {
+    /// For people: medians, and the median of what each pair differs by.
+    #[must_use]
+    pub fn in_words(&self) -> String {
+        let row = |name: &str, of: fn(&SigningRun) -> f64| {
+            let [unsigned, signed] =
+                [&self.unsigned, &self.signed].map(|runs| runs.iter().map(of).collect::<Vec<_>>());
+            let more: Vec<f64> = signed.iter().zip(&unsigned).map(|(with, without)| with - without).collect();
+            format!("\n{name:<38}{:>9.1}{:>9.1}{:>+9.1}", median(&unsigned), median(&signed), median(&more))
+        };
+        let first = self.signed.first().map(|run| run.pages.clone()).unwrap_or_default();
+        let head = format!(
+            "{} pages on one of {} replicas, {} messages a second, {} pairs of {:.0} s (load average {:.1})\n{:38} unsigned   signed     more",
+            first.pages,
+            first.n,
+            first.rate,
+            self.signed.len(),
+            first.seconds,
+            first.load_average.1,
+            ""
+        );
+        let rows = [
+            row("replica that they look at, % of a core", |run| run.looked_at_percent),
+            row("each other replica, % of a core", |run| run.others_percent),
+            row("seen p50, ms", |run| run.pages.seen_ms.p50),
+            row("seen p99, ms", |run| run.pages.seen_ms.p99),
+            row("messages that a stream left out", |run| run.pages.unseen as f64),
+            row("questions without an answer", |run| run.unanswered as f64),
+        ];
+        head + &rows.concat()
+    }
+}
+
+/// Measures so many pairs on replicas that run the chat.
+///
+/// # Errors
+/// When the cluster does not serve, or a page is turned away.
+pub fn signing<'a>(
+    cluster: &'a mut Cluster,
+    (phrases, questions): (Phrases, PageQuestions),
+    plan: Plan,
+    pairs: usize,
+    progress: Progress<'a>,
+) -> Measuring<'a, SigningReport> {
+    Box::pin(async move {
+        progress("letting people in");
+        let (people, keys): (Vec<_>, Vec<_>) = people(cluster, phrases).await?.into_iter().unzip();
+        let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
+        let (address, mut report) = (page_address(cluster)?, SigningReport::default());
+        // Each kind comes first in every other pair: the state grows from run to run.
+        let order = [Reading::Unsigned, Reading::Signed, Reading::Signed, Reading::Unsigned];
+        for reading in order.into_iter().cycle().take(2 * pairs) {
+            let paths_of = |(key, page): (&Arc<KeyPair>, u32)| {
+                let asked = [(questions.own_rooms)(key, &clients, ROOM, page), (questions.public_rooms)()];
+                asked.map(|question| match reading {
+                    Reading::Unsigned => format!("/api/v1/ask?question={question}"),
+                    Reading::Signed => format!("/api/v1/answers?question={question}&from=0"),
+                })
+            };
+            let all: Vec<_> = keys.iter().cycle().zip(0u32..).take(plan.pages).map(paths_of).collect();
+            let unanswered = Arc::new(AtomicU64::new(0));
+            let asking = |pages: &mut Crowd| {
+                for (page, paths) in all.into_iter().enumerate() {
+                    let first = Instant::now() + ASK_EVERY.mul_f64(page as f64 / plan.pages as f64);
+                    pages.add(ask(address.clone(), paths, first, Arc::clone(&unanswered)));
+                }
+            };
+            let (pages, looked_at) =
+                measure(cluster, &people, phrases, (plan, reading), asking, progress).await?;
+            let percent = |seconds: f64| 100.0 * seconds / pages.seconds;
+            let others = (pages.cpu_seconds.replicas - looked_at) / (pages.n - 1).max(1) as f64;
+            let (looked_at_percent, others_percent) = (percent(looked_at), percent(others));
+            let unanswered = unanswered.load(Ordering::Relaxed);
+            let runs = if reading == Reading::Signed { &mut report.signed } else { &mut report.unsigned };
+            runs.push(SigningRun { pages, looked_at_percent, others_percent, unanswered });
+            tokio::time::sleep(BETWEEN_RUNS).await;
+        }
+        Ok(report)
+    })
+}
+
+/// Asks as a page does, for ever.
+async fn ask(
+    address: String,
+    paths: [String; 2],
+    first: Instant,
+    unanswered: Arc<AtomicU64>,
+) -> Result<(), BenchError> {
+    let mut turns = interval_at(first, ASK_EVERY);
+    turns.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    loop {
+        turns.tick().await;
+        for path in &paths {
+            unanswered.fetch_add(get(&address, path).await.is_err().into(), Ordering::Relaxed);
+        }
+    }
+}
