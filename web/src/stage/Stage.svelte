@@ -78,6 +78,22 @@
     };
   });
 
+  // An aside, and a machine that came back, are news until the next line or the next change.
+  let situation = $derived(
+    [chat.rooms.current?.items.length, ...facts.machines.map(({ state, behaviour }) => state + behaviour)].join(),
+  );
+  let before = untrack(() => facts.machines);
+  $effect(() => {
+    void situation;
+    untrack(() => {
+      const { machines } = facts;
+      // Where all were away, it was the page that was.
+      const wasAway = (id: number) => before[id]?.state === 'away' && before.some(({ state }) => state !== 'away');
+      back = machines.find(({ id, state }) => state === 'here' && wasAway(id))?.id ?? null;
+      [before, aside] = [machines, null];
+    });
+  });
+
   // The chat leads here: from a line's proof, or from an offer in its status line.
   $effect(() => {
     const { scene: wanted, line: proven } = view;
@@ -102,18 +118,6 @@
   $effect(() => {
     const story = sought?.();
     untrack(() => story && player.replay(filmOf(story)));
-  });
-
-  // A machine that comes back is news until the next line, or the next trouble.
-  let away: number[] = [];
-  let linesBefore: number | null = null;
-  $effect(() => {
-    const { machines, lines } = factsOf(chat);
-    const come = machines.find(({ id, state }) => state === 'here' && away.includes(id));
-    if (come !== undefined || lines !== linesBefore) {
-      back = come?.id ?? null;
-    }
-    [away, linesBefore] = [machines.filter(({ state }) => state === 'away').map(({ id }) => id), lines];
   });
 
   function filmOf(story: Story, isNow = false): Film {
