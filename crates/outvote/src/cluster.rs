@@ -3,7 +3,9 @@
 use outvote_client::{Client, ClientError, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
-use outvote_node::{Home, HomeKeys, Listeners, Node, NodeConfig, NodeError, Report, RunningNode};
+use outvote_node::{
+    AppRoutes, Home, HomeKeys, Listeners, Node, NodeConfig, NodeError, NodeHandle, Report, RunningNode,
+};
 use outvote_types::{Member, Mode, Parameters, Quorum, ReplicaId, marked_salt};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -37,6 +39,8 @@ pub enum ClusterError {
 
 /// Makes a replica's application; called once per start of a replica.
 type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
+/// Makes its HTTP routes, as often.
+type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
 
 /// Replicas in this process, each with its own keys, ports, database and threads. Their homes are
 /// deleted at the end.
@@ -45,6 +49,7 @@ pub struct Cluster {
     committee: CommitteeFile,
     places: Vec<LocalReplica>,
     make: MakeApplication,
+    routes: MakeRoutes,
     _folder: TempDir,
 }
 
@@ -64,6 +69,8 @@ pub struct ClusterBuilder {
     count: usize,
     parameters: Parameters,
     absent: Vec<ReplicaId>,
+    initial_rules: Option<u16>,
+    routes: MakeRoutes,
     configure: Box<dyn Fn(&mut NodeConfig) + Send>,
 }
 
@@ -118,6 +125,20 @@ impl ClusterBuilder {
         self
     }
 
+    /// Every replica serves the application's own HTTP routes, as with [`Node::routes`].
+    #[must_use]
+    pub fn routes(mut self, make: impl Fn(&NodeHandle) -> AppRoutes + Send + Sync + 'static) -> Self {
+        self.routes = Arc::new(make);
+        self
+    }
+
+    /// The cluster begins with these rules instead of the newest, for tests of an upgrade.
+    #[must_use]
+    pub fn initial_rules(mut self, rules: u16) -> Self {
+        self.initial_rules = Some(rules);
+        self
+    }
+
     /// Starts the replicas of an application on free ports of the loopback interface. `make` is
     /// called once for each replica, in order, and again whenever one is started again. The cluster
     /// begins with the [newest rules](Application::newest_rules) that all of them know.
@@ -149,7 +170,7 @@ impl ClusterBuilder {
         let is_present = |index: &usize| self.absent.iter().all(|id| id.index() != *index);
         let present: Vec<_> = (0..self.count).filter(is_present).map(|index| (index, make())).collect();
         let rules = present.iter().map(|(_, application)| application.newest_rules().unwrap_or(1)).min();
-        let salt = marked_salt(salt()?, rules.unwrap_or(1));
+        let salt = marked_salt(salt()?, self.initial_rules.or(rules).unwrap_or(1));
         let pages: Vec<String> = places.iter().map(|place| place.config.network.http.to_string()).collect();
         let committee = CommitteeFile::create_in(self.mode, members, salt, true, self.parameters)
             .map_err(|error| ClusterError::Committee(error.to_string()))?
@@ -157,7 +178,7 @@ impl ClusterBuilder {
         for place in &places {
             std::fs::write(place.home.committee(), committee.to_toml())?;
         }
-        let mut cluster = Cluster { committee, places, make, _folder: folder };
+        let mut cluster = Cluster { committee, places, make, routes: self.routes, _folder: folder };
         for (index, application) in present {
             cluster.run(index, application).await?;
         }
@@ -182,12 +203,15 @@ impl Cluster {
     pub fn of(count: usize) -> ClusterBuilder {
         let configure = Box::new(|_: &mut NodeConfig| ());
         let (mode, parameters) = (Mode::default(), Parameters::default());
-        ClusterBuilder { mode, count, parameters, absent: Vec::new(), configure }
+        let routes = Arc::new(|_: &NodeHandle| AppRoutes::default());
+        ClusterBuilder { mode, count, parameters, absent: Vec::new(), initial_rules: None, routes, configure }
     }
 
     async fn run(&mut self, index: usize, application: Box<dyn Application>) -> Result<(), ClusterError> {
         let place = &mut self.places[index];
-        let mut node = Node::with_boxed(place.home.clone(), place.config.clone(), application);
+        let routes = Arc::clone(&self.routes);
+        let mut node = Node::with_boxed(place.home.clone(), place.config.clone(), application)
+            .routes(move |handle| routes(handle));
         // Where somebody listens there all the same, the node says so, and names the setting.
         if let Ok(listeners) = place.ports.listen() {
             node = node.listeners(listeners);

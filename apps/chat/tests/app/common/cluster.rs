@@ -3,20 +3,17 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use outvote_chat::{Chat, ChatOperation, ChatQuestion, NEWEST_RULES, routes};
-use outvote_client::{CommitteeFile, MemberEntry};
+use outvote_client::CommitteeFile;
 use outvote_crypto::{KeyPair, sign_request};
-use outvote_node::{Home, Listeners, Node, NodeConfig, RunningNode};
-use outvote_types::Parameters;
 use outvote_types::{
-    Blob, BoundedVec, Domain, Member, Nonce, Operation, PublicKey, Request, RequestBody, WallTime, encode,
+    Blob, BoundedVec, Domain, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody, WallTime, encode,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
-use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 
 /// Nothing here takes so long unless it hangs.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -24,44 +21,20 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub struct Cluster {
     pub committee: CommitteeFile,
     pub pages: Vec<SocketAddr>,
-    nodes: Vec<RunningNode>,
-    _folder: TempDir,
+    replicas: outvote::Cluster,
 }
 
 impl Cluster {
     pub async fn start() -> Self {
-        Self::start_after(async |_| ()).await
+        Self::of(outvote::Cluster::of(4)).await
     }
 
     /// The same after something was done by the first rules: they hold until the last replica is
     /// there.
     pub async fn start_after(first: impl AsyncFnOnce(&Self)) -> Self {
-        let folder = TempDir::new().unwrap();
-        let (mut homes, mut members, mut pages) = (Vec::new(), Vec::new(), Vec::new());
-        for id in 0..4 {
-            let links = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-            links.set_nonblocking(true).unwrap();
-            let http = TcpListener::bind("127.0.0.1:0").await.unwrap();
-            let (at, page) = (links.local_addr().unwrap(), http.local_addr().unwrap());
-            let (home, keys) = Home::init(folder.path().join(id.to_string()), at, page).unwrap();
-            let member =
-                Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-            members.push(MemberEntry { member, address: at.to_string() });
-            pages.push(page);
-            homes.push((home, at, page, Listeners { links, http }));
-        }
-        let salt = members[0].member.link_key.0;
-        let committee = CommitteeFile::create(members, salt, true, Parameters::default()).unwrap();
-        let committee = committee.with_http(pages.iter().map(SocketAddr::to_string));
-        // By it the folder of a demonstration is known.
-        std::fs::write(folder.path().join("committee.toml"), committee.to_toml()).unwrap();
-        let last = homes.pop().unwrap();
-        let mut cluster = Self { committee, pages, nodes: Vec::new(), _folder: folder };
-        for home in homes {
-            cluster.start_replica(home).await;
-        }
+        let mut cluster = Self::of(outvote::Cluster::of(4).initial_rules(1).without(ReplicaId(3))).await;
         first(&cluster).await;
-        cluster.start_replica(last).await;
+        cluster.replicas.start_replica(ReplicaId(3)).await.unwrap();
         // The members agree by themselves that all of them know the newest rules.
         for id in 0..4 {
             cluster.get_until(id, "/api/v1/rules", |rules| rules.json()["version"] == NEWEST_RULES).await;
@@ -69,25 +42,22 @@ impl Cluster {
         cluster
     }
 
-    async fn start_replica(
-        &mut self,
-        (home, at, page, listeners): (Home, SocketAddr, SocketAddr, Listeners),
-    ) {
-        std::fs::write(home.committee(), self.committee.to_toml()).unwrap();
-        let mut config = NodeConfig::default();
-        (config.network.listen, config.network.http) = (at, page);
-        let node = Node::with_config(home, config, Chat).listeners(listeners).routes(routes);
-        self.nodes.push(node.start().await.unwrap());
+    async fn of(builder: outvote::ClusterBuilder) -> Self {
+        let replicas = builder.routes(routes).start(|| Chat).await.unwrap();
+        let committee = replicas.committee().clone();
+        // By it the folder of a demonstration is known.
+        let beside_homes = replicas.home(ReplicaId(0)).unwrap().with_file_name("committee.toml");
+        std::fs::write(beside_homes, committee.to_toml()).unwrap();
+        let pages = (0..4).filter_map(|id| replicas.http(ReplicaId(id))).collect();
+        Self { committee, pages, replicas }
     }
 
-    pub async fn stop_replica(&mut self, id: usize) {
-        self.nodes.remove(id).stop().await;
+    pub async fn stop_replica(&mut self, id: u16) {
+        self.replicas.stop_replica(ReplicaId(id)).await.unwrap();
     }
 
     pub async fn stop(self) {
-        for node in self.nodes {
-            node.stop().await;
-        }
+        self.replicas.stop().await;
     }
 
     pub async fn get(&self, id: usize, path: &str) -> Response {
