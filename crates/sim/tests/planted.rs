@@ -281,3 +281,27 @@ fn an_orphan_is_proposed() -> Option<String> {
 fn an_unchecked_parent_is_caught() {
     is_caught_on(Bug::ParentUnchecked, an_orphan_is_proposed);
 }
+
+/// A replica that clients still reach is cut off from the others. One session writes, and then the
+/// others, which have seen nothing of it, ask for the latest with their tenth request.
+fn a_laggard_answers_first() -> Option<String> {
+    let plan = Plan { trust: Trust::Federated, sessions: 16, requests_per_client: 9, ..Plan::quiet(1, 3) };
+    let mut world = with(plan);
+    world.run_for(2 * SECOND);
+    world.strike(&Fault::Partition(vec![id(2)]));
+    for sessions in [0..1, 1..16] {
+        for session in sessions {
+            world.sessions[session].want(1);
+            world.on_session(session);
+        }
+        world.run_for(2 * SECOND);
+    }
+    verdict(&mut world, 1, 60 * SECOND)
+}
+
+// R10
+// Faults: F-K16
+#[test]
+fn a_latest_answer_by_the_lowest_lock_is_caught() {
+    is_caught_on(Bug::LowestLockIsLatest, a_laggard_answers_first);
+}

@@ -97,7 +97,7 @@ pub const ROWS: &[Row] = &[
     campaign("BytesSinceCheckpointKept", 60),
     campaign("OneWordIsEnough", 60),
     campaign("RetriesUnderNewNonce", 60),
-    campaign("LowestLockIsLatest", 60),
+    stage("LowestLockIsLatest", "a_latest_answer_by_the_lowest_lock_is_caught"),
     test("LongJobsUndivided", "schedules", "workers", "no_member_waits_for_all_of_anothers_long_job"),
     test("EndHeardByOne", "schedules", "workers", "an_end_at_any_moment_ends_every_thread_and_keeps_no_job"),
     test("WokenTooEarly", "schedules", "workers", "every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to"),
