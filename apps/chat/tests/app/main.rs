@@ -15,6 +15,8 @@ mod imported;
 mod openapi;
 #[cfg(feature = "routes")]
 mod page;
+#[cfg(feature = "routes")]
+mod page_routes;
 mod reports;
 mod rules;
 mod secrecy;
