@@ -28,7 +28,8 @@ pub struct RoomView {
     pub owner: PublicKey,
     /// Its owner's name.
     pub owner_name: String,
-    /// When it was opened, microseconds since the Unix epoch.
+    /// When it was opened, microseconds since the Unix epoch; 0 for the lobby of a chat in which
+    /// nothing has happened yet.
     pub created_us: u64,
     /// The index that its next message will get, which is the number of messages.
     pub next_index: u64,

@@ -99,7 +99,7 @@
           >
             <Face name={shownTitle(chat, room)} kind={room.direct === null ? 'room' : 'person'} />
             <b class="cut"><bdi>{shownTitle(chat, room)}</bdi></b>
-            {#if room.latest === null && !isEmpty(room)}
+            {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>
             {:else}
               {@const timeUs = room.latest?.timeUs ?? room.createdUs}
