@@ -2,12 +2,14 @@
   import Alarm from './components/Alarm.svelte';
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
+  import { later } from './state/later.svelte.ts';
   import { Startup } from './state/startup.svelte.ts';
 
   const startup = new Startup();
   let { phase } = $derived(startup);
 
   void startup.start();
+  later.loadWhenIdle();
 </script>
 
 {#if phase.kind === 'starting'}

@@ -2,14 +2,15 @@
   import { untrack } from 'svelte';
   import { MediaQuery } from 'svelte/reactivity';
   import Conversation from './Conversation.svelte';
-  import Details from './Details.svelte';
-  import Dialogs from './Dialogs.svelte';
+  import Dialog from './Dialog.svelte';
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
   import { loadStage } from '../stage/panel.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import type { Chat } from '../state/chat.svelte.ts';
   import { setChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import { notices } from '../state/notices.svelte.ts';
   import { PHONE, view } from '../state/view.svelte.ts';
 
@@ -30,6 +31,31 @@
     void import('../stage/recorder.svelte.ts').then(({ recorder }) => recorder.begin(chat));
   }
 
+  let isWaiting = $derived(
+    later.parts === null && (view.dialog !== null || view.panel === 'details' || view.isAskingMachines || chat.arrival.isAsking),
+  );
+  $effect(() => {
+    if (isWaiting) {
+      later.load();
+    }
+  });
+  $effect(() => {
+    void [rooms.list, rooms.reading.places];
+    void chat.notifier.follow();
+  });
+
+  /** Another tab has read on, or changed a wish. */
+  function stored() {
+    rooms.reading.take(rooms.list);
+    blocked.read();
+    notices.read();
+  }
+
+  function focused() {
+    notices.read();
+    void chat.notifier.follow();
+  }
+
   function keyed(event: KeyboardEvent) {
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k' && chat.name !== null) {
       event.preventDefault();
@@ -39,11 +65,11 @@
 </script>
 
 <svelte:head><title>{news > 0 ? `(${news}) ` : ''}Outvote</title></svelte:head>
-<!-- What is kept changes when another tab has read on. -->
 <svelte:window
   onhashchange={() => chat.follow()}
   onpopstate={() => view.follow()}
-  onstorage={() => rooms.reading.take(rooms.list)}
+  onstorage={stored}
+  onfocus={focused}
   onkeydown={keyed}
 />
 
@@ -55,7 +81,10 @@
     {#if rooms.current !== null}
       <Conversation room={rooms.current} {newsElsewhere} />
       {#if view.panel === 'details'}
-        {#key rooms.current}<Details room={rooms.current} isAlone={phone.current} />{/key}
+        {#key rooms.current}{#if later.parts !== null}<later.parts.Details
+              room={rooms.current}
+              isAlone={phone.current}
+            />{/if}{/key}
       {:else if view.panel === 'stage' && chat.hasStage}
         <div class="panel" role="complementary" aria-label="Stage">
           {#await loadStage() then { default: Stage }}<Stage onclose={() => view.close()} />{/await}
@@ -65,5 +94,11 @@
       <main></main>
     {/if}
   </div>
-  <Dialogs />
+  {#if later.parts !== null}
+    <later.parts.Dialogs />
+  {:else if later.hasFailed && isWaiting}
+    <Dialog title="This part of the page has not come" onclose={() => (view.close(), (view.isAskingMachines = false))}>
+      <p>Load the page anew once you are online. What you wrote is kept.</p>
+    </Dialog>
+  {/if}
 {/if}

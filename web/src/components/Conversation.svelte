@@ -1,15 +1,16 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { fullTime } from '../lib/times.ts';
+  import { until } from '../lib/chat/moderation.ts';
+  import { isChipShown } from '../lib/trust.ts';
   import { plural } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import { shownTitle } from '../state/titles.ts';
+  import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Composer from './Composer.svelte';
   import Icon from './Icon.svelte';
-  import Machines from './Machines.svelte';
   import Mark from './Mark.svelte';
   import Messages from './Messages.svelte';
   import StatusLine from './StatusLine.svelte';
@@ -22,8 +23,14 @@
   let messages = $state<Messages | null>(null);
   let composer = $state<Composer | null>(null);
   let info = $derived(chat.rooms.info(room.name));
-  let title = $derived(shownTitle(chat, info ?? { name: room.name, direct: null }));
+  let title = $derived(titleByName(chat, room.name));
   let shown = $derived(chat.cluster.shown);
+  let hasChip = $derived(
+    view.isAskingMachines ||
+      (shown === null
+        ? chat.committee.demo
+        : isChipShown(shown.trust, shown.marks, chat.committee.demo, chat.ownMachine !== null)),
+  );
   /** Until when the visitor may not write here, and whether they were put out. */
   let silenced = $derived.by(() => {
     const latest = room.items.findLast(
@@ -88,6 +95,7 @@
       </button>{/if}
     <button
       class="chip"
+      style:display={hasChip ? undefined : 'none'}
       style:visibility={shown === null ? 'hidden' : undefined}
       title={shown?.trust.spoken}
       aria-expanded={view.isAskingMachines}
@@ -104,11 +112,9 @@
     <StatusLine {room} />
     {#if silenced !== null}
       <p class="silenced">
-        {silenced.change === 5 ? 'You were banned from this room' : 'You are muted in this room'} until {fullTime(
-          silenced.untilUs,
-        )}.
+        {silenced.change === 5 ? 'You were put out of this room' : 'You were stopped from writing here'}{until(silenced.untilUs)}.
       </p>
     {:else if !room.isClosed}<Composer bind:this={composer} {room} {title} onsend={() => messages?.toEnd()} />{/if}
   {/key}
-  {#if view.isAskingMachines}<Machines />{/if}
+  {#if view.isAskingMachines && later.parts !== null}<later.parts.Machines />{/if}
 </main>

@@ -1,18 +1,22 @@
 <script lang="ts">
+  import { untrack } from 'svelte';
+  import { until } from '../lib/chat/moderation.ts';
   import type { Operation } from '../lib/chat/operations.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { clock, dayName } from '../lib/times.ts';
   import { plural, readAlong, sentence } from '../lib/words.ts';
-  import { act, roleIn } from '../state/actions.ts';
+  import { act } from '../state/actions.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { Members } from '../state/members.svelte.ts';
   import { type Level, notices } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import { shownTitle } from '../state/titles.ts';
+  import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
+  import Choice from './Choice.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
-  import PersonMenu from './PersonMenu.svelte';
+  import NoticesHelp from './NoticesHelp.svelte';
 
   const chat = getChat();
 
@@ -22,53 +26,28 @@
     ['mentions', 'Mentions'],
     ['never', 'Never'],
   ];
+  const members = untrack(() => new Members(chat, room.name));
+  const { me } = chat;
   let info = $derived(chat.rooms.info(room.name));
-  let title = $derived(shownTitle(chat, info ?? { name: room.name, direct: null }));
-  let people = $state.raw<Person[]>([]);
+  let title = $derived(titleByName(chat, room.name));
+  let people = $derived(members.all);
+  let own = $derived(members.find(me));
+  let isGroup = $derived(info?.direct === null);
   let trouble = $state('');
   let saving = $state('');
-  let isLeaving = $state(false);
-  let isBlocked = $state(notices.isBlocked);
-  let asked = $state<string | null>(null);
-  const { me } = chat;
-  let own = $derived(people.find(({ key }) => key === me));
-  const roleOf = (person: Person) => roleIn(chat, info, person);
 
-  // Whoever comes, goes or changes writes an entry, or changes the count.
-  $effect(() => {
-    void [info?.members, info?.nextIndex];
-    chat.source.people(room.name).then(
-      (found) => {
-        people = found;
-        found.forEach(({ key, name }) => chat.people.hear(key, name));
-      },
-      () => undefined,
-    );
-  });
-
-  function tag(person: Person): string {
-    const role = { owner: 'Owner', moderator: 'Moderator', member: '' }[roleOf(person)];
-    if (person.bannedUntilUs / 1_000 > Date.now()) {
-      return `Banned until ${dayName(person.bannedUntilUs)}`;
-    }
-    const muted = person.mutedUntilUs / 1_000 > Date.now() ? `Muted until ${clock(person.mutedUntilUs)}` : role;
-    return person.key === me ? `You${muted === '' ? '' : `, ${muted.toLowerCase()}`}` : muted;
+  function tag({ key, role, mutedUntilUs, bannedUntilUs }: Person): string {
+    const tags = [
+      key === me && 'you',
+      blocked.has(key) && 'blocked',
+      bannedUntilUs / 1_000 > Date.now() && `put out${until(bannedUntilUs)}`,
+      mutedUntilUs / 1_000 > Date.now() ? `cannot write${until(mutedUntilUs)}` : isGroup && role !== 'member' && role,
+    ];
+    return tags.filter(Boolean).join(', ');
   }
 
   async function change(operation: Operation) {
-    [asked, trouble] = [null, ''];
     trouble = await act(chat, operation);
-    people = await chat.source.people(room.name).catch(() => people);
-  }
-
-  async function leave() {
-    [isLeaving, trouble] = [false, ''];
-    trouble = await act(chat, { kind: 'leave', room: room.name });
-    if (trouble === '') {
-      view.close();
-      chat.rooms.forget(room.name);
-      location.hash = '';
-    }
   }
 
   async function save() {
@@ -90,7 +69,7 @@
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="region" aria-label={title}>
     <div class="card">
-      <Face name={title} kind={info?.direct === null ? 'room' : 'person'} size="l" />
+      <Face name={title} kind={isGroup ? 'room' : 'person'} size="l" look={chat.rooms.looks.of(room.name)} />
       <h2><bdi>{title}</bdi></h2>
       <p class="t13 dim">
         {info?.access === 'public'
@@ -99,6 +78,11 @@
             ? `Only the two of you write here. ${readAlong(chat.committee.n)}`
             : 'Only people who were invited read and write here.'}
       </p>
+      {#if chat.version >= 4 && isGroup && (info?.role === 'owner' || info?.role === 'moderator')}
+        <button class="link t13 rename" onclick={() => (view.dialog = { kind: 'rename', room: room.name })}>
+          Change name or picture
+        </button>
+      {/if}
     </div>
     {#if info !== undefined}
       <fieldset>
@@ -111,55 +95,34 @@
                 type="radio"
                 name="notify"
                 checked={notices.level(info) === level}
-                onchange={() => notices.set(room.name, level).then(() => (isBlocked = notices.isBlocked))}
+                onchange={() => notices.set(room.name, level)}
               />{words}
             </label>
           {/each}
         </div>
-        <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />With a sound, in all rooms</label>
-        {#if isBlocked && notices.level(info) !== 'never'}<p class="t13 dim">
-            Your browser blocks notifications from this page. Its settings for this address can allow them.
-          </p>{/if}
+        {#if notices.permission === 'granted'}
+          <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />With a sound, in all rooms</label>
+        {:else if notices.level(info) !== 'never'}
+          <p class="t13 dim help"><NoticesHelp /></p>
+        {/if}
       </fieldset>
     {/if}
     <div class="people">
       <div class="head">
         <h2 class="t13 grow"><b>{plural(info?.members ?? people.length, 'person', 'people')}</b></h2>
-        {#if info?.direct === null}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
+        {#if isGroup}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
             Invite
           </button>{/if}
       </div>
       <ul>
         {#each people as person (person.key)}
+          {@const { key, name } = person}
           <li>
-            <Face name={person.name} size="s" /><span class="grow cut" title="Key {person.key}">
-              <bdi>{chat.people.shown(person.key, person.name)}</bdi>
-            </span><span class="tag">{tag(person)}</span>
-            {#if person.key === me}
-              <span class="icon"></span>
-            {:else}
-              <button
-                class="icon"
-                aria-label="What to do with {chat.people.shown(person.key, person.name)}"
-                aria-expanded={asked === person.key}
-                onclick={() => ([asked, trouble] = [asked === person.key ? null : person.key, ''])}
-              >
-                <Icon name="more" />
-              </button>
-            {/if}
+            <button onclick={() => (view.dialog = key === me ? { kind: 'profile' } : { kind: 'person', room: room.name, key })}>
+              <Face {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+              <span class="tag">{tag(person)}</span>
+            </button>
           </li>
-          {#if asked === person.key}
-            <li>
-              <PersonMenu
-                room={room.name}
-                {person}
-                role={roleOf(person)}
-                own={own === undefined ? 'member' : roleOf(own)}
-                isPublic={info?.access === 'public'}
-                onchange={change}
-              />
-            </li>
-          {/if}
         {/each}
       </ul>
       {#if people.length > 0 && people.length < (info?.members ?? 0)}<p class="t13 dim">
@@ -167,40 +130,27 @@
         </p>{/if}
     </div>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
-    <div class="rows">
-      <div>
-        <button class="grow" disabled={saving !== ''} onclick={save}>
-          <Icon name="save" />{saving || 'Save the room as a folder'}
-        </button>
-      </div>
-      {#if own !== undefined}
-        <div>
-          {#if isLeaving}
-            <span class="grow">{info?.access === 'public' ? 'You can join again.' : 'Only a new invitation leads back.'}</span>
-            <button class="btn small" {@attach (button) => button.focus()} onclick={leave}>Leave</button>
-          {:else}
-            <button class="grow" onclick={() => (isLeaving = true)}><Icon name="leave" />Leave the room</button>
-          {/if}
-        </div>
-      {:else if info?.access === 'public'}
-        <div>
-          <button class="grow" onclick={() => change({ kind: 'join', room: room.name })}>
-            <Icon name="plus" />Join the room
-          </button>
-        </div>
+    <ul class="rows">
+      <Choice icon="save" words={saving || 'Save the room as a folder'} disabled={saving !== ''} onclick={save} />
+      {#if isGroup && own !== undefined}
+        <Choice icon="leave" words="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
+        {#if chat.version > 1 && people.every(({ role }) => role !== 'owner')}
+          <Choice icon="plus" words="Look after the room" onclick={() => change({ kind: 'claim-room', room: room.name })} />
+        {/if}
+      {:else if info?.access === 'public' && members.isKnown}
+        <Choice icon="plus" words="Join the room" onclick={() => change({ kind: 'join', room: room.name })} />
       {/if}
-      {#if chat.version > 1 && info?.direct === null && own !== undefined && roleOf(own) !== 'owner' && !people.some((person) => roleOf(person) === 'owner')}
-        <div>
-          <button class="grow" onclick={() => change({ kind: 'claim-room', room: room.name })}>
-            <Icon name="plus" />Look after the room
-          </button>
-        </div>
-      {/if}
-    </div>
+    </ul>
   </div>
 </div>
 
 <style>
+  .help {
+    margin-top: var(--s2);
+  }
+  .rename {
+    padding: 6px;
+  }
   .sound {
     display: flex;
     align-items: center;

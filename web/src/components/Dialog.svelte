@@ -3,8 +3,9 @@
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
 
-  type Props = { title: string; kind?: string; onclose?: () => void; children: Snippet };
-  let { title, kind = '', onclose, children }: Props = $props();
+  /** With another `step` it shows something else, and the keyboard begins anew. */
+  type Props = { title: string; kind?: string; step?: string; onclose?: () => void; children: Snippet };
+  let { title, kind = '', step, onclose, children }: Props = $props();
   let dialog = $state<HTMLDialogElement | null>(null);
   /**
    * Whether a press began outside: one that began inside, as when text is marked, closes nothing.
@@ -12,7 +13,10 @@
   let isOutside = false;
 
   $effect(() => {
-    dialog?.showModal();
+    void step;
+    if (dialog?.open === false) {
+      dialog.showModal();
+    }
     // The browser would begin with the first button, which closes it.
     (dialog?.querySelector<HTMLElement>('[data-first]') ?? dialog)?.focus();
   });

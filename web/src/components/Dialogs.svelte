@@ -2,19 +2,26 @@
   import { escapeName } from '../lib/escape.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { notices } from '../state/notices.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
   import Evidence from './Evidence.svelte';
   import Invite from './Invite.svelte';
   import Join from './Join.svelte';
+  import Leave from './Leave.svelte';
+  import Machines from './Machines.svelte';
   import MessageMenu from './MessageMenu.svelte';
   import MessageText from './MessageText.svelte';
   import NewRoom from './NewRoom.svelte';
+  import NoticesHelp from './NoticesHelp.svelte';
   import Person from './Person.svelte';
   import Profile from './Profile.svelte';
   import Proof from './Proof.svelte';
+  import Reactors from './Reactors.svelte';
   import Refusal from './Refusal.svelte';
+  import Rename from './Rename.svelte';
+  import Report from './Report.svelte';
   import Search from './Search.svelte';
 
   const chat = getChat();
@@ -53,6 +60,14 @@
     <NewRoom />
   {:else if dialog?.kind === 'profile'}
     <Profile />
+  {:else if dialog?.kind === 'machines'}
+    <Machines isDialog />
+  {:else if dialog?.kind === 'notices'}
+    <Dialog title="Notifications" onclose={() => (notices.isRefused = false)}><p><NoticesHelp /></p></Dialog>
+  {:else if dialog?.kind === 'leave'}
+    <Leave room={dialog.room} />
+  {:else if dialog?.kind === 'rename'}
+    <Rename room={dialog.room} />
   {:else if dialog?.kind === 'invite'}
     <Invite room={dialog.room} />
   {:else if dialog?.kind === 'person'}
@@ -65,6 +80,10 @@
     <Proof {room} index={dialog.index} />
   {:else if dialog?.kind === 'actions' && room !== undefined && item?.kind === 'message'}
     <MessageMenu {room} {item} />
+  {:else if dialog?.kind === 'report' && room !== undefined && item?.kind === 'message'}
+    <Report {room} {item} />
+  {:else if dialog?.kind === 'reactors' && room !== undefined && item?.kind === 'message'}
+    <Reactors {room} {item} symbol={dialog.symbol} />
   {:else if dialog?.kind === 'react'}
     <Dialog title="Your reaction"><EmojiPicker onpick={pick} /></Dialog>
   {:else if dialog?.kind === 'first-text'}

@@ -1,7 +1,10 @@
 <script lang="ts">
+  import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
+  import { home, isLocal } from '../lib/home.ts';
   import { sentence } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
+  import { Links } from '../state/links.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
@@ -12,7 +15,28 @@
   /** Grey bars only for who waits: an answer takes a moment. */
   const LATE_MS = 300;
   let isLate = $state(false);
-  let direct = $derived(chat.rooms.info(room.name)?.direct);
+  const COPIED_MS = 2_000;
+  let info = $derived(chat.rooms.info(room.name));
+  let direct = $derived(info?.direct);
+  let isPublic = $derived(info?.access === 'public');
+  let hasLink = $derived(isPublic || (chat.version > 2 && info?.role !== 'member'));
+  let isCopied = $state(false);
+  let wasCopied = $state(false);
+  const invite = () => (view.dialog = { kind: 'invite', room: room.name });
+
+  async function copyInvitation() {
+    const links = isPublic ? null : new Links(room.name, chat);
+    await links?.begin();
+    const url = links === null ? `${home()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
+    if (url !== undefined && (await copy(url))) {
+      links?.give();
+      [isCopied, wasCopied] = [true, true];
+      setTimeout(() => (isCopied = false), COPIED_MS);
+    } else {
+      // Some browsers copy only at once after a press. The dialog has the link ready.
+      invite();
+    }
+  }
 
   $effect(() => {
     const timer = setTimeout(() => (isLate = true), LATE_MS);
@@ -37,9 +61,14 @@
       <p>Nothing is written here yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
     {:else}
       <p>Nobody has written here yet. Say hello, or bring somebody along.</p>
-      <button class="btn" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
-        <Icon name="copy" />Copy the invitation
-      </button>
+      {#if hasLink}
+        <button class="btn" onclick={copyInvitation}>
+          <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}
+        </button>
+        {#if wasCopied && isLocal()}<p class="t13">
+            It works on this machine alone. <button class="link" onclick={invite}>What to do</button>
+          </p>{/if}
+      {/if}
     {/if}
   </div>
 {:else if isLate}

@@ -60,7 +60,7 @@
     {/each}
   </ul>
   <p>
-    Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest replica never does that, so
+    Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest machine never does that, so
     the two together prove the lie to anybody.
   </p>
   <p>All others keep this proof. {liar} votes no more.</p>

@@ -1,13 +1,21 @@
 <script lang="ts">
-  import { escapeName } from '../lib/escape.ts';
+  import type { Look } from '../lib/chat/rooms.ts';
+  import { signOf } from '../lib/chat/titles.ts';
 
-  let { name, kind = 'person', size = '' }: { name: string; kind?: 'person' | 'room'; size?: '' | 's' | 'l' } = $props();
+  type Props = { name: string; kind?: 'person' | 'room'; size?: '' | 's' | 'l'; look?: Look | undefined };
+  let { name, kind = 'person', size = '', look }: Props = $props();
   const HUES = 11;
   /** The same for the same name, everywhere. */
   let hue = $derived(
     (([...name].reduce((sum, character) => (sum * 59 + (character.codePointAt(0) ?? 0)) % 3_600, 7) % HUES) * 360) / HUES,
   );
-  let letter = $derived([...escapeName(name)].find((character) => /[\p{L}\p{N}\p{Emoji}]/u.test(character)) ?? '·');
+  let sign = $derived(signOf(name, look?.sign));
 </script>
 
-<span class={['face', size, { room: kind === 'room' }]} style:--h={hue} aria-hidden="true">{letter.toLocaleUpperCase()}</span>
+<span
+  class={['face', size, { room: kind === 'room', sign: look?.sign && !/[\p{L}\p{N}]/u.test(sign) }]}
+  style:--h={look?.hue ?? hue}
+  aria-hidden="true"
+>
+  {sign}
+</span>

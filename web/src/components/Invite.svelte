@@ -1,7 +1,7 @@
 <script lang="ts">
-  import { titleOf } from '../lib/chat/titles.ts';
   import { home } from '../lib/home.ts';
   import { getChat } from '../state/context.ts';
+  import { titleByName } from '../state/titles.ts';
   import Dialog from './Dialog.svelte';
   import InviteByLink from './InviteByLink.svelte';
   import InviteByName from './InviteByName.svelte';
@@ -11,7 +11,7 @@
 
   let { room }: { room: string } = $props();
   let info = $derived(chat.rooms.info(room));
-  let title = $derived(titleOf(info ?? { name: room, direct: null }));
+  let title = $derived(titleByName(chat, room));
   let isPublic = $derived(info?.access !== 'invite-only');
   let hosts = $derived((info?.moderators ?? []).map((key) => chat.people.shown(key)).filter((name) => name !== ''));
   /** Older replicas know no links that end. */

@@ -22,7 +22,10 @@
   }
 </script>
 
-<Dialog title="Join {arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null })}?" onclose={decline}>
+<Dialog
+  title="Join {arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null }, arrival.look)}?"
+  onclose={decline}
+>
   <p>
     {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
   </p>

@@ -2,7 +2,7 @@
   import { type Snippet, untrack } from 'svelte';
   import { encode } from 'uqr';
   import { copy } from '../lib/copy.ts';
-  import { home } from '../lib/home.ts';
+  import { isLocal as isLocalAddress } from '../lib/home.ts';
   import Icon from './Icon.svelte';
 
   /**
@@ -12,7 +12,7 @@
   type Props = { url: string; isMain?: boolean; ongive?: () => void; children: Snippet };
   let { url, isMain = true, ongive, children }: Props = $props();
   /** Then no phone can follow the code. */
-  const isLocal = /^https?:\/\/(localhost|127\.|\[::1\])/.test(home());
+  const isLocal = isLocalAddress();
   let code = $derived(encode(url, { border: 0 }));
   let path = $derived(code.data.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : []))).join(''));
   let isCopied = $state(false);
@@ -37,6 +37,9 @@
     {#if isLocal}<p class="t13 terms">
         This address works on this machine alone. For friends elsewhere, put a web server with HTTPS before it, and invite them
         from the page there.
+      </p>{:else if !isSecureContext}<p class="t13 terms">
+        This address has no HTTPS: others in the network can read along, and your friends get no notifications. Whoever runs the
+        machine can put a web server with HTTPS before it.
       </p>{/if}
   </div>
   {#if !isLocal}<div class="qr">

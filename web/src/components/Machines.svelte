@@ -6,17 +6,20 @@
   import { bears, isLying, markOf } from '../lib/trust.ts';
   import { capital, number } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
-  import { stateOfMachine } from '../state/machines.ts';
+  import { stateOfMachine, whoBroke } from '../state/machines.ts';
   import { tellReplica } from '../state/traitor.ts';
   import { view } from '../state/view.svelte.ts';
+  import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
   import Mark from './Mark.svelte';
   import StartOver from './StartOver.svelte';
 
   const chat = getChat();
 
-  const { cluster } = chat;
-  const { committee } = chat;
+  /** It hangs below the chip, or is a dialog where the profile led to it. */
+  let { isDialog = false }: { isDialog?: boolean } = $props();
+  const { cluster, committee } = chat;
+  let isHost = $derived(committee.demo || chat.ownMachine !== null);
   let replicas = $derived([...(cluster.status?.replicas ?? [])].sort((a, b) => a.id - b.id));
   let agreeing = $derived(cluster.sides.filter((side) => side === 'agrees').length);
   let chosen = $state<number | null>(null);
@@ -67,6 +70,15 @@
     }
   }
 
+  function seeThemVote() {
+    view.dismiss();
+    // On a phone the Stage lies above a room.
+    if (view.isAtList && chat.rooms.current !== null) {
+      chat.open(chat.rooms.current.name);
+    }
+    view.open('stage');
+  }
+
   function keyed(event: KeyboardEvent) {
     if (event.key === 'Escape' && document.querySelector('dialog[open]') === null) {
       // What lies below it stays open.
@@ -83,15 +95,20 @@
 </script>
 
 <svelte:window onkeydowncapture={keyed} onpointerdown={pressed} />
-<div class="pop machines" role="dialog" aria-label={title} tabindex="-1">
-  <b>{title}</b>
+{#if isDialog}
+  <Dialog {title}><div class="machines">{@render list()}</div></Dialog>
+{:else}
+  <div class="pop machines" role="dialog" aria-label={title} tabindex="-1"><b>{title}</b>{@render list()}</div>
+{/if}
+
+{#snippet list()}
   <p class="t13 dim about">{about}</p>
   <ul class="rows">
     {#each replicas as replica (replica.id)}
       {@const side = cluster.side(replica)}
       <li data-replica={replica.id} data-side={side}>
         <Mark marks={[markOf(side)]} size={9} />
-        <span class="grow t13 cut">{cluster.nameOf(replica.id)}</span>
+        <span class="grow t13">{cluster.nameOf(replica.id)}<small class="t12 dim">{whoBroke(chat, replica)}</small></span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
         {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
           <button class="link t13" aria-label="Mend it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
@@ -129,14 +146,14 @@
     </p>{/each}
   {#if answer !== '' || lost.length > 0}<StartOver />{/if}
   {#if cluster.status?.clocks_agree === false}<p class="t13 about">
-      The clocks of the machines differ, and no majority agrees on the time. Have all of them set by NTP.
+      The clocks of the machines differ, and no majority agrees on the time. {isHost ? 'Have all of them set by NTP.' : ''}
     </p>{/if}
   {#if cluster.datedUs !== null}<p class="t13 about">
       New messages are dated {fullDate(cluster.datedUs)}, because the machines’ clocks once showed that. Their order is right. The
       dates are, too, once the clocks get there.
     </p>{/if}
-  {#if isAlone}<p class="t13 about">
-      This page reaches your own machine alone. It cannot make anything up, and you would see if it kept new lines from you.
+  {#if isAlone && isHost}<p class="t13 about">
+      This page reaches one machine alone. It cannot make anything up, and you would see if it kept new lines from you.
     </p>{/if}
   <details>
     <summary><Icon name="next" small />Details</summary>
@@ -162,6 +179,6 @@
     {#each cluster.evidence.filter(({ check }) => check?.kind === 'proven').slice(0, 1) as { said } (said.id)}
       <button class="btn small" onclick={() => (view.dialog = { kind: 'evidence', id: said.id })}>See the evidence</button>
     {/each}
-    {#if chat.hasStage}<button class="btn small" onclick={() => view.open('stage')}>See them vote</button>{/if}
+    {#if chat.hasStage}<button class="btn small" onclick={seeThemVote}>See them vote</button>{/if}
   </div>
-</div>
+{/snippet}

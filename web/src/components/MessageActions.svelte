@@ -26,7 +26,7 @@
     </button>
   {/if}
   <button class="icon" tabindex="-1" aria-label="Info" onclick={() => (view.dialog = { kind: 'proof', ...place })}>
-    <Icon name="proof" />
+    <Icon name="info" />
   </button>
   <button class="icon" tabindex="-1" aria-label="More" onclick={() => (view.dialog = { kind: 'actions', ...place })}>
     <Icon name="more" />

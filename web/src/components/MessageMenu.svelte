@@ -2,13 +2,12 @@
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { copy } from '../lib/copy.ts';
   import { FAVOURITES } from '../lib/emoji.ts';
-  import { moderatorsOf, react, remove } from '../state/actions.ts';
+  import { react, remove, reportGoesTo } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
-  import ReportForm from './ReportForm.svelte';
 
   const chat = getChat();
 
@@ -19,7 +18,11 @@
   let isOwn = $derived(item.key === chat.me);
   let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
-  let isReporting = $state(false);
+  let isInCharge = $derived(role === 'owner' || role === 'moderator');
+  /** Who looks after the room alone needs no report. */
+  let mayReport = $derived(
+    isNew && !isOwn && chat.rooms.info(room.name)?.direct === null && (!isInCharge || reportGoesTo(chat, room, item).length > 0),
+  );
   let name = $derived(chat.people.shown(item.key, item.author));
 
   /** First what is to be done: with the dialog its message is gone. */
@@ -52,7 +55,7 @@
       </li>{/if}
     <li>
       <button class="grow" onclick={() => (view.dialog = { kind: 'proof', room: room.name, index: item.index })}>
-        <Icon name="proof" />Info
+        <Icon name="info" />Info
       </button>
     </li>
     {#if isNew && isOwn && Date.now() - item.timeUs / 1_000 < DAY_MS}
@@ -62,7 +65,7 @@
         </button>
       </li>
     {/if}
-    {#if isNew && (isOwn || role === 'owner' || role === 'moderator')}
+    {#if isNew && (isOwn || isInCharge)}
       <li>
         {#if isAsking}
           <span class="grow">It is taken away for good, for everybody.</span><button
@@ -76,13 +79,11 @@
         {/if}
       </li>
     {/if}
-    {#if isNew && !isOwn && moderatorsOf(chat, room).length > 0}
+    {#if mayReport}
       <li>
-        {#if isReporting}
-          <ReportForm {room} {item} />
-        {:else}
-          <button class="grow" onclick={() => (isReporting = true)}><Icon name="flag" />Report to the moderators</button>
-        {/if}
+        <button class="grow" onclick={() => (view.dialog = { kind: 'report', room: room.name, index: item.index })}>
+          <Icon name="flag" />Report
+        </button>
       </li>
     {/if}
   </ul>

@@ -5,6 +5,7 @@
   import { escapeName } from '../lib/escape.ts';
   import { placeOf } from '../lib/rows.ts';
   import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -43,6 +44,8 @@
     return { isNewDay, isJoined: !isFirstNew && !isNewDay && belongs(before, item), hasMore: belongs(item, after) };
   });
   let isOwn = $derived(item.key === chat.me);
+  let isRevealed = $state(false);
+  let isBlocked = $derived(blocked.has(item.key) && !isRevealed);
   let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
   let shown = $derived(chat.people.shown(item.key, item.author) || 'Somebody');
 
@@ -72,12 +75,20 @@
 {/if}
 {#if item.kind === 'change'}
   <div class="note">{noteOf({ ...item, name: called(item.person, item.name), author: called(item.key, item.author) })}</div>
+{:else if item.kind === 'renaming'}
+  <div class="note">{noteOf({ ...item, author: shown })}</div>
+{:else if isBlocked}
+  <div class="note">
+    Hidden: you blocked <bdi>{shown}</bdi>.
+    <button class="link" tabindex={isActive ? 0 : -1} onclick={() => (isRevealed = true)}>Show</button>
+  </div>
 {:else}
   {#snippet more(message: MessageItem)}
     {#if message.reply !== null}
       {@const quoted = room.lines.item(message.reply)}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
-        {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else}<b>
+        {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else if blocked.has(quoted.key)}A
+          hidden message{:else}<b>
             <bdi>{chat.people.shown(quoted.key, quoted.author)}</bdi>
           </b>
           {said(quoted).slice(0, 160)}{/if}

@@ -2,10 +2,11 @@
   import { tick, untrack } from 'svelte';
   import { notShownYet } from '../lib/chat/echoes.ts';
   import type { MessageItem } from '../lib/chat/timeline.ts';
-  import { ignoreRelease } from '../lib/fields.ts';
   import { placeOf } from '../lib/rows.ts';
   import { plural } from '../lib/words.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { Finger } from '../state/finger.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
@@ -23,8 +24,6 @@
   const NEAR = 60;
   /** So far below the upper edge stands what somebody is led to. */
   const BELOW = 96;
-  /** A finger that rests so long asks for more. */
-  const LONG_MS = 450;
   /** Somebody who scrolls has stopped after so long. What else is to be done waits for that. */
   const REST_MS = 100;
   /** Who scrolls on and on may read meanwhile. */
@@ -230,6 +229,7 @@
       Escape: onleave,
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
+        i: () => (view.dialog = { kind: 'proof', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
         ...(chat.version > 1 &&
           !item.isDeleted && { r: () => room.writing.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
@@ -257,17 +257,10 @@
     }
   }
 
-  let holding: ReturnType<typeof setTimeout> | undefined;
+  const finger = untrack(() => new Finger(room));
   function pressed(event: PointerEvent) {
-    const index = indexOf(event.target);
     wanted = undefined;
-    clearTimeout(holding);
-    if (event.pointerType === 'touch' && index !== null) {
-      holding = setTimeout(() => {
-        ignoreRelease();
-        view.dialog = { kind: 'actions', room: room.name, index };
-      }, LONG_MS);
-    }
+    finger.press(event, indexOf(event.target), chat.version > 1);
   }
 </script>
 
@@ -289,15 +282,24 @@
   onpointerleave={() => ([active, pointed] = [null, undefined])}
   onfocusin={(event) => (active = indexOf(event.target))}
   onpointerdown={pressed}
-  onpointerup={() => clearTimeout(holding)}
-  onpointercancel={() => clearTimeout(holding)}
+  onpointermove={(event) => finger.move(event)}
+  onpointerup={() => finger.lift()}
+  onpointercancel={() => finger.cancel()}
 >
   {#if items.length === 0 && pending.length === 0 && room.writing.leaving.length === 0}
     <Empty {room} />
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        <li data-index={item.index} class:found={item.index === wanted} tabindex="-1" {@attach watch}>
+        {@const pulled = finger.pulled?.index === item.index ? finger.pulled : null}
+        <li
+          data-index={item.index}
+          class={{ found: item.index === wanted, pulled }}
+          style:--pull={pulled && `${pulled.by}px`}
+          tabindex="-1"
+          {@attach watch}
+        >
+          {#if pulled?.isEnough}<span class="answers"><Icon name="reply" /></span>{/if}
           <MessageRow
             {room}
             {item}
@@ -318,7 +320,7 @@
 <!-- What is read aloud as it comes. The list itself changes with each scroll. -->
 <div class="sr" role="log" aria-label="Newest messages">
   {#each items.slice(-3) as item (item.index)}
-    {#if item.kind === 'message' && !item.isDeleted}<p>
+    {#if item.kind === 'message' && !item.isDeleted && !blocked.has(item.key)}<p>
         {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}
       </p>{/if}
   {/each}

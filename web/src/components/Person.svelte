@@ -1,55 +1,167 @@
 <script lang="ts">
-  import type { Operation } from '../lib/chat/operations.ts';
-  import type { Person } from '../lib/chat/rooms.ts';
+  import { untrack } from 'svelte';
+  import { fromHex } from '../lib/bytes.ts';
+  import { HOUR_US, NO_END_US, outranks, until } from '../lib/chat/moderation.ts';
+  import type { Operation, Role } from '../lib/chat/operations.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { act, roleIn } from '../state/actions.ts';
+  import { act, directWith } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { Links } from '../state/links.svelte.ts';
+  import { Members } from '../state/members.svelte.ts';
+  import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
+  import BlockChoice from './BlockChoice.svelte';
+  import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
-  import PersonMenu from './PersonMenu.svelte';
 
   const chat = getChat();
 
-  /** Somebody who wrote in a room, and what the visitor may do there. */
+  /** Somebody in a room. What is done to them before everybody stands apart, behind a question. */
   let { room, key }: { room: string; key: string } = $props();
-  let people = $state.raw<readonly Person[]>([]);
-  let trouble = $state('');
-  let info = $derived(chat.rooms.info(room));
-  let name = $derived(chat.people.nameOf(key) || 'Somebody');
-  let person = $derived(people.find((one) => one.key === key));
-  let own = $derived(people.find((one) => one.key === chat.me));
-  const WORDS = { owner: 'looks after this room', moderator: 'is a moderator of this room', member: 'is in this room' };
+  const members = untrack(() => new Members(chat, room));
+  const ROLES: readonly [Role, string, string][] = [
+    ['member', 'Member', 'Reads and writes.'],
+    ['moderator', 'Moderator', 'Also invites, deletes messages, and stops members.'],
+    ['owner', 'Owner', 'Can do all that you can. You cannot undo it.'],
+  ];
+  /** In hours. */
+  const LENGTHS = {
+    stop: { 'An hour': 1, 'A day': 24, 'Until I allow it': Infinity },
+    out: { 'A day': 24, 'A week': 7 * 24, 'Until I allow it': Infinity },
+  };
 
-  $effect(() => {
-    chat.source.people(room).then(
-      (found) => (people = found),
-      () => undefined,
-    );
+  let step = $state<'first' | 'role' | 'stop' | 'out'>('first');
+  let hours = $state(1);
+  let role = $state<Role>('member');
+  let trouble = $state('');
+  let isBusy = $state(false);
+
+  let info = $derived(chat.rooms.info(room));
+  let name = $derived(chat.people.shown(key) || 'Somebody');
+  let bytes = $derived(fromHex(key) ?? new Uint8Array());
+  let person = $derived(members.find(key));
+  let own = $derived(members.find(chat.me)?.role ?? 'member');
+  let hasRoles = $derived(chat.version > 1);
+  let isPublic = $derived(info?.access === 'public');
+  let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > Date.now());
+  let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > Date.now());
+  let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
+  let title = $derived(
+    { first: name, role: `${name}’s role`, stop: `Stop ${name} from writing?`, out: `Put ${name} out of the room?` }[step],
+  );
+  let about = $derived.by(() => {
+    if (person === undefined || isOut) {
+      return person ? `Is out of this room${until(person.bannedUntilUs)}.` : members.isKnown ? 'Is not in this room now.' : '';
+    }
+    const roles = { owner: 'Looks after this room.', moderator: 'Is a moderator of this room.', member: 'Is in this room.' };
+    return isStopped ? `Cannot write here${until(person.mutedUntilUs)}.` : roles[info?.direct ? 'member' : person.role];
   });
 
-  async function change(operation: Operation) {
-    trouble = await act(chat, operation);
-    if (trouble === '') {
+  function ask(next: typeof step) {
+    [step, trouble, hours, role] = [next, '', next === 'stop' ? 1 : 24, person?.role ?? 'member'];
+  }
+
+  async function write() {
+    const direct = await directWith(chat, key);
+    if (direct === null) {
+      trouble = 'That did not work. Try again in a moment.';
+    } else {
       view.dismiss();
+      chat.open(direct);
+    }
+  }
+
+  async function change(operation: Operation) {
+    const shown = view.dialog;
+    isBusy = true;
+    trouble = await act(chat, operation);
+    isBusy = false;
+    if (trouble === '' && view.dialog === shown) {
+      view.dismiss();
+    }
+  }
+
+  const restrict = (what: 'mute' | 'ban', untilUs: number) => change({ kind: 'restrict', room, person: bytes, what, untilUs });
+
+  function confirm(event: SubmitEvent) {
+    event.preventDefault();
+    const untilUs = Math.min(Date.now() * 1_000 + hours * HOUR_US, NO_END_US);
+    if (step === 'role') {
+      void change({ kind: 'set-role', room, person: bytes, role });
+    } else if (step === 'stop' || isPublic) {
+      // Who is merely removed from a public room walks in again.
+      void restrict(step === 'stop' ? 'mute' : 'ban', untilUs);
+    } else {
+      void change({ kind: 'remove', room, member: bytes });
     }
   }
 </script>
 
-<Dialog title={chat.people.shown(key) || name}>
-  <div class="person">
-    <Face {name} size="l" />
-    <p class="grow dim">
-      {person === undefined || person.bannedUntilUs > 0 ? 'is not in this room now' : WORDS[roleIn(chat, info, person)]}
-    </p>
-  </div>
-  <PersonMenu
-    {room}
-    person={person ?? { key, name, role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 }}
-    role={person === undefined ? 'member' : roleIn(chat, info, person)}
-    own={own === undefined || person === undefined ? 'member' : roleIn(chat, info, own)}
-    isPublic={info?.access === 'public'}
-    onchange={change}
-  />
+<Dialog {title} {step}>
+  {#if step === 'first'}
+    <div class="person">
+      <Face name={chat.people.nameOf(key) || name} size="l" />
+      <p class="grow t13 dim">{about}</p>
+    </div>
+    <ul class="rows">
+      {#if hasRoles && !info?.direct}<Choice icon="chat" words="Write to {name}" onclick={write} />{/if}
+      <BlockChoice {key} {name} />
+    </ul>
+    {#if mayAct}
+      <div>
+        <h3 class="t13">As {own === 'owner' ? 'an owner' : 'a moderator'} of <bdi>{titleByName(chat, room)}</bdi></h3>
+        <ul class="rows">
+          {#if isOut}
+            <Choice icon="people" words="Let {name} come back" onclick={() => restrict('ban', 0)} />
+          {:else}
+            {#if hasRoles && own === 'owner'}<Choice
+                icon="people"
+                words="Role: {person?.role}"
+                asks
+                onclick={() => ask('role')}
+              />{/if}
+            {#if isStopped}
+              <Choice icon="pen" words="Let {name} write again" onclick={() => restrict('mute', 0)} />
+            {:else if hasRoles}
+              <Choice icon="hush" words="Stop {name} from writing" asks onclick={() => ask('stop')} />
+            {/if}
+            <Choice icon="leave" words="Put {name} out of the room" asks onclick={() => ask('out')} />
+          {/if}
+        </ul>
+      </div>
+    {/if}
+  {:else}
+    <form onsubmit={confirm} style:display="contents">
+      {#if step === 'role'}
+        <fieldset class="pick" aria-label="Role">
+          {#each ROLES as [value, word, what] (value)}
+            <label>
+              <input type="radio" name="role" {value} bind:group={role} /><span><b>{word}</b><small>{what}</small></span>
+            </label>
+          {/each}
+        </fieldset>
+      {:else if step === 'stop' || isPublic}
+        <fieldset class="seg" aria-label="For how long">
+          {#each Object.entries(LENGTHS[step]) as [words, value] (value)}
+            <label><input class="sr" type="radio" name="length" {value} bind:group={hours} />{words}</label>
+          {/each}
+        </fieldset>
+        <p>{name} {step === 'stop' ? 'can still read' : 'cannot join or write before'}. Everybody here sees that you did it.</p>
+      {:else}
+        <p>
+          {name} gets no new messages from here. Only a new invitation brings {name} back.
+          <!-- They may know the links. -->
+          {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room end, too.{/if}{/await}
+        </p>
+      {/if}
+      <div class="ends">
+        <button type="button" class="btn" onclick={() => ask('first')}>Cancel</button>
+        <button class="btn main" disabled={isBusy}>
+          <span class="cut">{{ role: 'Save', stop: `Stop ${name}`, out: `Put ${name} out` }[step]}</span>
+        </button>
+      </div>
+    </form>
+  {/if}
   {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
 </Dialog>

@@ -1,6 +1,9 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
@@ -9,6 +12,8 @@
 
   let name = $derived(chat.name ?? '');
   const { key } = chat;
+
+  $effect(() => blocked.keys.forEach((one) => chat.people.hear(one, '')));
 </script>
 
 <Dialog title="Your profile">
@@ -28,6 +33,20 @@
     {/if}
   </p>
   {#if key.isExtractable}<p>This browser cannot lock the key away: it lies in the data of this page.</p>{/if}
+  <ul class="rows">
+    <Choice
+      icon="laptop"
+      words="Machines"
+      about={chat.cluster.shown?.trust.spoken ?? ''}
+      asks
+      onclick={() => (view.dialog = { kind: 'machines' })}
+    />
+    {#each blocked.keys as one (one)}
+      {@const who = chat.people.shown(one)}
+      <!-- This browser may have blocked people in an earlier chat. -->
+      {#if who !== ''}<Choice icon="block" words="Unblock {who}" onclick={() => blocked.set(one, false)} />{/if}
+    {/each}
+  </ul>
   <details>
     <summary><Icon name="next" small />Details</summary>
     <dl>

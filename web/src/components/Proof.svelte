@@ -2,7 +2,6 @@
   import { untrack } from 'svelte';
   import { fullTime } from '../lib/times.ts';
   import { worthOf } from '../lib/trust.ts';
-  import { number } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import Dialog from './Dialog.svelte';
@@ -15,17 +14,8 @@
   let line = $derived(room.lines.at(index));
   let item = $derived(room.lines.item(index));
   let check = $derived(line?.check);
+  let isOwn = $derived(item?.key === chat.me);
   let author = $derived(item === undefined ? '' : chat.people.shown(item.key, item.author));
-  let n = $derived(chat.committee.n);
-  let title = $derived(
-    check?.kind === 'absent' && check.isEarlier
-      ? 'Agreed on before the move'
-      : check?.kind !== 'checked'
-        ? 'Agreed'
-        : n === 1
-          ? 'Kept by one machine'
-          : `Agreed by ${number(check.verdict.committers.length)} of ${number(n)}`,
-  );
 
   // Where nobody had a proof, somebody may have one by now.
   $effect(() => {
@@ -34,7 +24,7 @@
   });
 </script>
 
-<Dialog {title}>
+<Dialog title={item === undefined ? 'Sent' : `Sent ${fullTime(item.timeUs)}`}>
   {#if item?.kind === 'message'}
     <figure>
       <blockquote class="bubble">
@@ -42,15 +32,21 @@
             text={item.isEdited ? item.firstText : item.text}
           />{/if}
       </blockquote>
-      <figcaption class="t12 dim">
-        <bdi>{author}</bdi>, {fullTime(item.timeUs)}{item.isEdited ? '. This is the first text: it was edited later.' : ''}
-      </figcaption>
+      {#if !isOwn || item.isEdited}<figcaption class="t12 dim">
+          By <bdi>{author}</bdi>{item.isEdited ? '. This is the first text: it was edited later.' : ''}
+        </figcaption>{/if}
     </figure>
   {/if}
   {#if check?.kind === 'checked'}
-    <Signatures verdict={check.verdict} receipt={check.receipt} line={{ room: room.name, index }} about={worthOf(chat.committee)}>
+    <Signatures
+      verdict={check.verdict}
+      receipt={check.receipt}
+      line={{ room: room.name, index }}
+      about={worthOf(chat.committee, check.verdict.committers.length, isOwn ? 'your line' : 'this line')}
+      hint="The proof shows who wrote it, and when. Everybody in this room can save it."
+    >
       {#snippet more()}
-        <dt>LineAddress</dt>
+        <dt>Place</dt>
         <dd>line {line?.entry.position} of its block, number {index} in its room</dd>
       {/snippet}
     </Signatures>

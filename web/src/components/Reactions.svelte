@@ -1,29 +1,58 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { wordFor } from '../lib/emoji.ts';
+  import { isTouched } from '../lib/fields.ts';
+  import { list } from '../lib/words.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
+  import { view } from '../state/view.svelte.ts';
 
   const chat = getChat();
 
   let { room, item, isStop }: { room: Room; item: MessageItem; isStop: boolean } = $props();
+  const MOST_NAMED = 8;
+  /** The sign at which the mouse or the keyboard points. */
+  let pointed = $state<string | null>(null);
   const isMine = (keys: readonly string[]) => keys.includes(chat.me);
+  const named = (keys: readonly string[]) => keys.filter((key) => key !== chat.me).slice(0, MOST_NAMED);
+
+  function point(symbol: string, keys: readonly string[]) {
+    pointed = isTouched ? null : symbol;
+    named(keys).forEach((key) => chat.people.hear(key, ''));
+  }
+
+  function who(keys: readonly string[]): string {
+    const names = [...(isMine(keys) ? ['You'] : []), ...named(keys).map((key) => chat.people.shown(key) || '…')];
+    return list(names.length < keys.length ? [...names, `${keys.length - names.length} more`] : names);
+  }
+
+  /** A finger cannot point, so its press shows the names first. */
+  function press(symbol: string) {
+    if (isTouched) {
+      view.dialog = { kind: 'reactors', room: room.name, index: item.index, symbol };
+    } else {
+      react(chat, room, item, symbol);
+    }
+  }
 </script>
 
 <div class="marks">
   {#each item.reactions as { symbol, keys } (symbol)}
     <button
       tabindex={isStop ? 0 : -1}
+      data-symbol={symbol}
       aria-pressed={isMine(keys)}
       aria-label="{wordFor(symbol)}, {keys.length}{isMine(keys) ? ', one is yours' : ''}"
-      title={keys
-        .map((key) => chat.people.shown(key))
-        .filter(Boolean)
-        .join(', ')}
-      onclick={() => react(chat, room, item, symbol)}
+      aria-describedby={pointed === symbol ? `reactors-${item.index}` : undefined}
+      onpointerenter={() => point(symbol, keys)}
+      onfocus={() => point(symbol, keys)}
+      onpointerleave={() => (pointed = null)}
+      onblur={() => (pointed = null)}
+      onclick={() => press(symbol)}
     >
       <span aria-hidden="true">{symbol}</span>{keys.length}
     </button>
+    {#if pointed === symbol}<span class="reactors" id="reactors-{item.index}" role="tooltip">{who(keys)}</span>{/if}
   {/each}
 </div>

@@ -20,7 +20,7 @@
     <Signatures
       verdict={state.verdict}
       receipt={state.receipt}
-      about="They prove that this was refused, and why{chat.committee.mode === 'federated'
+      about="These signatures prove that this was refused, and why{chat.committee.mode === 'federated'
         ? ''
         : ': no single machine did that'}."
     />

@@ -5,6 +5,7 @@
   import { readDraft } from '../lib/drafts.ts';
   import { escapeName } from '../lib/escape.ts';
   import { machineTime, shortTime } from '../lib/times.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { notices } from '../state/notices.svelte.ts';
   import { now } from '../state/now.svelte.ts';
@@ -46,6 +47,9 @@
       return 'A deleted message';
     }
     const { key, author, content } = room.latest;
+    if (blocked.has(key)) {
+      return 'A hidden message';
+    }
     return previewOf(
       decodeContent(content),
       key === chat.me ? 'You' : room.direct === null ? chat.people.shown(key, author) : '',
@@ -97,7 +101,11 @@
             tabindex={room.name === stop ? 0 : -1}
             onclick={(event) => opened(event, room.name)}
           >
-            <Face name={shownTitle(chat, room)} kind={room.direct === null ? 'room' : 'person'} />
+            <Face
+              name={shownTitle(chat, room)}
+              kind={room.direct === null ? 'room' : 'person'}
+              look={rooms.looks.of(room.name)}
+            />
             <b class="cut"><bdi>{shownTitle(chat, room)}</bdi></b>
             {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>
@@ -108,7 +116,7 @@
             <p class="cut" dir="auto">{preview(room)}</p>
             {#if unread === 0}
               <span></span>
-            {:else if room.mentions > 0}
+            {:else if room.mentions > 0 && !blocked.has(room.direct?.key ?? '')}
               <span class="count"><span class="sr">You are mentioned</span><span aria-hidden="true">@</span></span>
             {:else}
               <span class={['count', { quiet: notices.level(room) === 'never' }]}>

@@ -1,12 +1,14 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { placeIn } from '../lib/chat/invitation.ts';
+  import type { Look } from '../lib/chat/rooms.ts';
   import { MOST_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
   import { fullDate, fullTime, saidTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
   import { directWith } from '../state/actions.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Searching } from '../state/searching.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
@@ -17,7 +19,16 @@
 
   const chat = getChat();
 
-  type Hit = { id: string; group: string; name: string; kind: 'room' | 'person'; text: string; about: string; go: () => unknown };
+  type Hit = {
+    id: string;
+    group: string;
+    name: string;
+    kind: 'room' | 'person';
+    look?: Look | undefined;
+    text: string;
+    about: string;
+    go: () => unknown;
+  };
   const [MOST_ROOMS_FOUND, MOST_PEOPLE, MOST_MESSAGES] = [8, 5, 20];
 
   let wanted = $state('');
@@ -37,6 +48,7 @@
           group: 'Rooms and people',
           name: shownTitle(chat, room),
           kind: room.direct === null ? 'room' : 'person',
+          look: chat.rooms.looks.of(room.name),
           text: shownTitle(chat, room),
           about,
           go: () => chat.open(room.name),
@@ -55,7 +67,7 @@
             name,
             kind: 'person',
             text: chat.people.shown(key, name),
-            about: 'Write to them',
+            about: 'Write a message',
             go: () => write(key),
           })),
   );
@@ -69,7 +81,7 @@
     !isSearching
       ? []
       : read
-          .filter(({ text }) => fits(text))
+          .filter(({ key, text }) => fits(text) && !blocked.has(key))
           .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index)
           .slice(0, MOST_MESSAGES)
           .map(({ room, index, key, author, timeUs, saidUs, text }): Hit => {
@@ -207,7 +219,7 @@
       <!-- By keyboard it is chosen from the field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
-        <Face name={hit.name} kind={hit.kind} />
+        <Face name={hit.name} kind={hit.kind} look={hit.look} />
         <div class="grow">
           <div class="cut">{before}<mark>{found}</mark>{behind}</div>
           <div class="t13 dim cut">{hit.about}</div>

@@ -8,7 +8,7 @@
   import { saveBytes } from '../lib/save.ts';
   import { explanationOf } from '../lib/verify/conclusion.ts';
   import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
-  import { capital, number } from '../lib/words.ts';
+  import { number } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
@@ -16,8 +16,8 @@
   const chat = getChat();
 
   /** Who signed, what that proves, and the proof itself. */
-  type Props = { verdict: VerifiedReceipt; receipt: Json; about: string; line?: LineAddress; more?: Snippet };
-  let { verdict, receipt, about, line, more }: Props = $props();
+  type Props = { verdict: VerifiedReceipt; receipt: Json; about: string; hint?: string; line?: LineAddress; more?: Snippet };
+  let { verdict, receipt, about, hint, line, more }: Props = $props();
   const { committee } = chat;
   /** In which block each liar was caught first. */
   let lies = $derived.by(() => {
@@ -71,7 +71,8 @@
     </li>
   {/each}
 </ul>
-<p>{committee.quorum === 1 ? 'One signature decides.' : `${capital(committee.quorum)} equal signatures decide.`} {about}</p>
+<p>{about}</p>
+{#if hint !== undefined}<p class="t13 dim">{hint}</p>{/if}
 <details>
   <summary><Icon name="next" small />Details</summary>
   <dl>

@@ -3,6 +3,7 @@
   import { capital } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
+  import { notices } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
@@ -23,14 +24,14 @@
       ? 'another machine'
       : within(cluster.nameOf(cluster.reporter.id)),
   );
-  /** While it is the latest, and nothing else waits or was refused. */
+  /** In a demonstration, while it is the latest, and nothing else waits or was refused. */
   let first = $derived.by(() => {
     const { agreed } = chat;
     const isLatest =
       agreed?.room === room.name &&
       agreed.index === room.items.at(-1)?.index &&
       !chat.sender.waiting.some((one) => one.room === room.name);
-    return agreed?.isFirst === true && isLatest ? agreed : null;
+    return isDemo && agreed?.isFirst === true && isLatest ? agreed : null;
   });
   /** A machine that this page itself caught, the latest first. */
   let caught = $derived(Object.entries(cluster.caught).findLast(([, reasons]) => reasons.length > 0));
@@ -51,7 +52,7 @@
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
     <span class="desk">No machine can prove now what is new. Lines may be missing.</span>
     <span class="phone">New lines may be missing.</span>
-  {:else if shown?.isOwnSilent === true}
+  {:else if shown?.isOwnSilent === true && (isDemo || chat.ownMachine === cluster.me)}
     <span class="desk">
       {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing
       is missing.
@@ -80,7 +81,15 @@
     <span class="desk">
       {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.
     </span>
-    <span class="phone">Agreed {first.tookMs} ms after you sent it.</span>
+    <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
+  {:else if notices.isRefused && notices.permission === 'denied'}
+    <span>Your browser blocks notifications.</span>
+    <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
+  {:else if chat.agreed !== null && notices.isUndecided && !notices.isRefused}
+    <span class="desk">Get a notification when somebody answers?</span>
+    <span class="phone">Get a notification of answers?</span>
+    <button class="link wide" onclick={() => notices.allow()}>Yes</button>
+    <button class="link wide" onclick={() => notices.decline()}>No</button>
   {/if}
 </div>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { readRegistered } from '../lib/chat/entries.ts';
+  import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
   import { home } from '../lib/home.ts';
   import { readAlong } from '../lib/words.ts';
@@ -8,6 +9,7 @@
   import { getChat } from '../state/context.ts';
   import type { Sending } from '../state/sending.svelte.ts';
   import { nameFromBefore } from '../state/traitor.ts';
+  import Face from './Face.svelte';
   import KeepingHint from './KeepingHint.svelte';
   import Mark from './Mark.svelte';
 
@@ -25,6 +27,8 @@
   /** A name like the wanted one that nobody has. */
   let free = $state('');
   let taken = $state('');
+  /** Whether the visitor says that the taken name is their own. */
+  let isSame = $state(false);
   /** Browsers keep a name for one address, and each machine has its own. */
   let others = $derived(chat.replicas.origins.filter(({ url }) => url !== home()).slice(0, MOST_OTHERS));
 
@@ -33,6 +37,8 @@
 
   /** Who invites, if they are known here. */
   let inviter = $derived(chat.people.shown(chat.arrival.inviter));
+  let isGuest = $derived(chat.arrival.invitation !== null);
+  let room = $derived(titleOf({ name: chat.arrival.room, direct: null }, chat.arrival.look));
 
   $effect(() => untrack(() => field)?.focus());
 
@@ -52,7 +58,7 @@
     if (wanted === '' || isBusy) {
       return;
     }
-    [trouble, free, taken, isBusy, arrival.trouble] = ['', '', '', true, ''];
+    [trouble, free, taken, isSame, isBusy, arrival.trouble] = ['', '', '', false, true, ''];
     const [alike] = await chat.findAlike(wanted);
     if (alike !== undefined) {
       [taken, free] = [alike, await findFree(alike)];
@@ -94,45 +100,48 @@
 
 <main class="hello">
   <p class="logo"><Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote</p>
-  <div
-    class="tell"
-    role="img"
-    aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}
-  >
-    {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
-      <figure class:no={said === 'at 9'}>
-        <span>{said}</span>
-        <svg
-          width="56"
-          height="36"
-          viewBox="0 0 56 36"
-          fill="none"
-          stroke="var(--edge)"
-          stroke-width="1.6"
-          stroke-linecap="round"
-          aria-hidden="true"
-        >
-          <rect x="9" y="2" width="38" height="26" rx="4" /><path d="M3 33h50" />
-        </svg>
-      </figure>
-    {/each}
-  </div>
-  <h1>
-    {isTrusting
-      ? `A group chat on ${committee.n === 1 ? 'one machine' : 'machines that trust each other'}`
-      : 'A group chat that no single machine can rewrite'}
-  </h1>
-  {#if chat.arrival.invitation !== null || chat.arrival.trouble !== '' || chat.isAnew}
+  {#if isGuest}
+    <div class="pair">
+      {#if inviter !== ''}<Face name={chat.people.nameOf(chat.arrival.inviter)} size="l" />{/if}
+      {#if room !== ''}<Face name={room} kind="room" size="l" look={chat.arrival.look} />{/if}
+    </div>
+    <h1 class="invitation" aria-live="polite">
+      {#if inviter === ''}You are invited{:else}<bdi>{inviter}</bdi> invites you{/if}
+      {#if room !== ''}to <bdi>{room}</bdi>{/if}
+    </h1>
+  {:else}
+    <div
+      class="tell"
+      role="img"
+      aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}
+    >
+      {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
+        <figure class:no={said === 'at 9'}>
+          <span>{said}</span>
+          <svg
+            width="56"
+            height="36"
+            viewBox="0 0 56 36"
+            fill="none"
+            stroke="var(--edge)"
+            stroke-width="1.6"
+            stroke-linecap="round"
+            aria-hidden="true"
+          >
+            <rect x="9" y="2" width="38" height="26" rx="4" /><path d="M3 33h50" />
+          </svg>
+        </figure>
+      {/each}
+    </div>
+    <h1>
+      {isTrusting
+        ? `A group chat on ${committee.n === 1 ? 'one machine' : 'machines that trust each other'}`
+        : 'A group chat that no single machine can rewrite'}
+    </h1>
+  {/if}
+  {#if chat.arrival.trouble !== '' || (chat.isAnew && !isGuest)}
     <p class="invited" role="status">
-      {#if chat.arrival.trouble !== ''}
-        {escapeName(chat.arrival.trouble)}
-      {:else if inviter !== ''}
-        <bdi>{inviter}</bdi> invites you to {#if chat.arrival.room === ''}a room in this chat{:else}<bdi>
-            {escapeName(chat.arrival.room)}
-          </bdi>{/if}.
-      {:else if chat.isAnew}
-        The demonstration was begun again, with an empty chat. Take your name anew.
-      {/if}
+      {escapeName(chat.arrival.trouble) || 'The demonstration was begun again, with an empty chat. Take your name anew.'}
     </p>
   {/if}
   <KeepingHint />
@@ -153,16 +162,17 @@
       class={['btn', { main: chat.arrival.trouble === '' }]}
       disabled={isBusy && (sending === null || sending.state.kind === 'sending')}
     >
-      Start chatting
+      {isGuest ? 'Join' : 'Start chatting'}
     </button>
   </form>
   <p class="answer" id="about-name" role="status">
-    {#if taken !== ''}
-      <bdi>{escapeName(taken)}</bdi> is taken.
-      {#if free !== ''}How about <button class="link" onclick={() => take(free)}><bdi>{escapeName(free)}</bdi></button>?{/if}
+    {#if taken !== '' && !isSame}
+      <span class="said">There is a <bdi>{escapeName(taken)}</bdi> already. Is that you?</span>
+    {:else if taken !== ''}
+      Then go on in the browser where you took the name: only it can write as <bdi>{escapeName(taken)}</bdi>.
       {#if others.length > 0}
-        <br /><span class="dim">
-          If that is you, go on where you took the name:
+        <span class="dim">
+          If it was this one, you came by another address:
           {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">
               {new URL(url).host}
             </a>{/each}.
@@ -170,16 +180,22 @@
       {/if}
     {:else if trouble !== ''}
       {escapeName(trouble)}
-    {:else if isBusy && sending !== null && sending.state.kind !== 'sending'}
+    {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}
       Waiting for the other machines. Your name is taken as soon as enough of them are here.
     {:else if !isBusy}
       <span class="dim">Pick a name. It cannot be changed later.</span>
     {/if}
   </p>
-  <small>{isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee.n)}</small>
-  {#if !isSecureContext}
-    <small>
-      This address is not protected, so your browser keeps no safe key for it. Open the page over https, or on the machine itself.
-    </small>
+  {#if taken !== ''}
+    <div class="asks">
+      {#if !isSame}<button class="btn" onclick={() => (isSame = true)}>Yes, that is me</button>{/if}
+      {#if free !== ''}<button class="btn" onclick={() => take(free)}>
+          <span class="cut">{isSame ? 'Here' : 'No,'} I am <bdi>{escapeName(free)}</bdi></span>
+        </button>{/if}
+    </div>
   {/if}
+  <small>
+    {isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee.n)}
+    {isSecureContext ? '' : 'At this address, so can others in your network.'}
+  </small>
 </main>

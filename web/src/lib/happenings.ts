@@ -14,7 +14,7 @@ export function happenings(before: Status, now: Status, nameOf: NameOf = replica
   const leader = ({ replicas }: Status) => replicas.find((replica) => replica.leader)?.id;
   const [old, next] = [leader(before), leader(now)];
   const isNew = now.view > before.view && old !== undefined && next !== undefined && old !== next;
-  const text = () => `Most replicas gave up on ${within(nameOf(old ?? 0))}, so ${within(nameOf(next ?? 0))} leads now.`;
+  const text = () => `Most machines gave up on ${within(nameOf(old ?? 0))}, so ${within(nameOf(next ?? 0))} leads now.`;
   const changed = now.replicas.flatMap((replica) => {
     const earlier = before.replicas.find(({ id }) => id === replica.id);
     return earlier === undefined ? [] : changes(earlier, replica, nameOf(replica.id));

@@ -72,6 +72,14 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
   return { words: `${agreeing} of ${n} ${isAbout}`, short: `${agreeing} of ${n}`, spoken, isEnough: true };
 }
 
+/**
+ * Whether the chip stands above the chat. Outside a demonstration it does only while something is
+ * wrong, and a machine that is away while the chat goes on is a matter for those who run one.
+ */
+export function isChipShown({ isEnough }: Trust, marks: readonly Mark[], isDemo: boolean, isHost: boolean): boolean {
+  return isDemo || !isEnough || marks.includes('lies') || (isHost && marks.includes('away'));
+}
+
 /** What so many machines bear, and what they do not. */
 export function bears({ mode, n, f, quorum }: Sizes): string {
   if (mode === 'byzantine') {
@@ -84,9 +92,10 @@ export function bears({ mode, n, f, quorum }: Sizes): string {
   return `They trust each other, and ${number(quorum)} decide. ${away} One that lies is believed.`;
 }
 
-/** What the proof of a line is worth. */
-export function worthOf({ mode }: Sizes): string {
+/** What it is worth that so many machines signed a line. */
+export function worthOf({ mode }: Sizes, signers: number, line: 'your line' | 'this line'): string {
+  const signed = `${capital(signers)} machine${signers === 1 ? '' : 's'} signed ${line}`;
   return mode === 'byzantine'
-    ? 'They prove who wrote this line, when, and that nobody changed it. Anybody can check that, also years from now.'
-    : 'Who trusts every machine here knows by that who wrote this line, and when. One that lies can write in anybody’s name.';
+    ? `${signed}, so no single one can change it.`
+    : `${signed}. That holds if you trust every machine here: one that lies can write in anybody’s name.`;
 }

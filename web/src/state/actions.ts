@@ -4,6 +4,7 @@ import { fromHex, wellFormed } from '../lib/bytes.ts';
 import { encodeContent } from '../lib/chat/content.ts';
 import { mentionsIn } from '../lib/chat/markup.ts';
 import { AT } from '../lib/chat/mentions.ts';
+import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { Operation, Role } from '../lib/chat/operations.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
@@ -14,6 +15,7 @@ import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 import type { Upload } from './upload.svelte.ts';
+import { view } from './view.svelte.ts';
 
 const MOST_MENTIONS = 16;
 
@@ -118,16 +120,17 @@ export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Pe
   return chat.version === 1 && key === room?.owner ? 'owner' : role;
 }
 
-/** Who hears of a message that the visitor reports. */
-export function moderatorsOf(chat: Chat, room: Room): string[] {
+/** Who hears of it if the visitor reports this message. */
+export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): string[] {
   const info = chat.rooms.info(room.name);
-  return info?.direct === null ? info.moderators.filter((key) => key !== chat.me) : [];
+  return info === undefined ? [] : recipientsOf(info, chat.me, key);
 }
 
 const MOST_QUOTED = 200;
 
-/** Writes to each moderator, in the words that the terminal uses. Says how many have it. */
-export async function report(chat: Chat, room: Room, { index, key, text, author }: MessageItem, why: string): Promise<number> {
+/** Writes to each moderator, in the words that the terminal uses. Says who has it. */
+export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
+  const { index, key, text, author } = item;
   const name = chat.people.nameOf(key) || author;
   const said = `reports message ${index} of ${room.name}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
@@ -138,14 +141,31 @@ export async function report(chat: Chat, room: Room, { index, key, text, author 
     saidUs: null,
     reported,
   });
-  let told = 0;
-  for (const moderator of moderatorsOf(chat, room)) {
+  const told: string[] = [];
+  for (const moderator of reportGoesTo(chat, room, item)) {
     const direct = await directWith(chat, moderator);
     if (direct !== null && (await act(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
-      told += 1;
+      told.push(moderator);
     }
   }
   return told;
+}
+
+/** Leaves a room, after making `heir` an owner, and leads to the list. Says why not; else `''`. */
+export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
+  const person = heir === undefined ? null : fromHex(heir);
+  const trouble =
+    (person === null ? '' : await act(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
+    (await act(chat, { kind: 'leave', room }));
+  if (trouble === '') {
+    view.dismiss();
+    view.panel = null;
+    chat.rooms.forget(room);
+    chat.rooms.lost = '';
+    view.go(location.pathname + location.search);
+    chat.follow();
+  }
+  return trouble;
 }
 
 /** Where replicas speak to people at a terminal, or say more than is needed here. */

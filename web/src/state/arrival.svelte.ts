@@ -4,6 +4,7 @@
  */
 
 import { isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
+import type { Look } from '../lib/chat/rooms.ts';
 import { readRedeemed, whyOver } from '../lib/chat/tickets.ts';
 import { keeps } from '../lib/handover.ts';
 import { sentence } from '../lib/words.ts';
@@ -15,6 +16,7 @@ export class Arrival {
   /** The key of who invites, and the room; `''` before they are proven. */
   inviter = $state('');
   room = $state('');
+  look = $state.raw<Look | undefined>();
   /** Whether somebody who has a name is asked before they go in. */
   isAsking = $state(false);
   /** Why a link lets nobody in. */
@@ -56,7 +58,9 @@ export class Arrival {
     if (this.invitation !== invitation) {
       return;
     }
-    const { state, room, by } = await source.invitation(ticketOf(invitation.seed)).catch(() => ({ state: '', room: '', by: '' }));
+    const ticket = ticketOf(invitation.seed);
+    const { state, room, by } = await source.invitation(ticket).catch(() => ({ state: '', room: '', by: '' }));
+    const looks = room === '' ? null : await source.titles([room], ticket).catch(() => null);
     // A name may have been taken with it meanwhile.
     if (this.invitation !== invitation) {
       return;
@@ -65,7 +69,7 @@ export class Arrival {
     if (isNew && why !== '') {
       this.end(why);
     }
-    [this.room, this.inviter] = [room, by];
+    [this.room, this.inviter, this.look] = [room, by, looks?.get(room)];
     if (by !== '') {
       people.hear(by, '');
     }

@@ -6,10 +6,11 @@ import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
-import { home } from '../lib/home.ts';
+import { home, isLocal } from '../lib/home.ts';
 import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
-import { namesOf } from '../lib/machine-names.ts';
+import { namesOf, ownMachine } from '../lib/machine-names.ts';
+import { Notifications } from '../lib/notifications.ts';
 import { clusterBefore } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
@@ -20,7 +21,7 @@ import { Arrival } from './arrival.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { Live } from './live.ts';
-import { notices } from './notices.svelte.ts';
+import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
@@ -53,6 +54,7 @@ export class Chat {
   readonly cluster = new Cluster();
   readonly arrival = new Arrival();
   readonly attachments = new Attachments(this);
+  readonly notifier = new Notifier(this, new Notifications(({ room, index }) => this.goTo(room, index)));
   /** Whether the demonstration that this browser knew was begun again meanwhile. */
   readonly isAnew: boolean;
   /** Whether the visitor came just now, and is to write at once. */
@@ -70,7 +72,11 @@ export class Chat {
     const own = Number(field(description, 'me') ?? 0);
     const clusterId = toHex(committee.cluster);
     const { cluster } = this;
-    [cluster.committee, cluster.me, cluster.nameOf] = [committee, own, namesOf(description, committee.demo, own)];
+    [cluster.committee, cluster.me, cluster.nameOf] = [
+      committee,
+      own,
+      namesOf(description, committee.demo, () => this.ownMachine),
+    ];
     this.description = description;
     this.committee = committee;
     this.key = key;
@@ -84,9 +90,7 @@ export class Chat {
     const { replicas, source, me } = this;
     const receipts = new Receipts(replicas, committee, onLie);
     this.people = new People(source);
-    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) =>
-      notices.tell(room, entry, me, () => this.open(room.name)),
-    );
+    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
     this.sender = new Sender(
       key,
       committee,
@@ -268,13 +272,7 @@ export class Chat {
       const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
       // The proof names as many as decide. The others came a moment later, if they could.
       const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
-      this.agreed = {
-        room: entry.room,
-        index: entry.index,
-        tookMs: sending.tookMs,
-        by,
-        isFirst: isFirst || this.agreed?.isFirst === true,
-      };
+      this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst };
       localStorage.setItem('outvote.wrote', 'yes');
     }
     if (room.lines.newest < entry.index) {
@@ -285,6 +283,11 @@ export class Chat {
   /** How many blocks earlier committees ordered: the chat numbers its own on. */
   get blocksBefore(): number {
     return count(field(field(this.description, 'origin'), 'sequence')) ?? 0;
+  }
+
+  /** The machine that the visitor runs, if any. Guests hear less of machines. */
+  get ownMachine(): number | null {
+    return ownMachine(this.description, isLocal(), this.name);
   }
 
   /** The Stage shows how liars are outvoted, in a demonstration where they are. */

@@ -1,5 +1,6 @@
 /** The members as their own statements show them, the evidence, and whom this page has caught. */
 
+import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { type Happening, happenings } from '../lib/happenings.ts';
 import { field, type Json } from '../lib/json.ts';
@@ -53,6 +54,8 @@ export class Cluster {
   happened = $state.raw<readonly (Happening & { atMs: number })[]>([]);
   /** The latest lie that was proven while the page watched. */
   noticed = $state.raw<{ accused: number; id: string } | null>(null);
+  /** What this page told replicas to do, until they do something else. */
+  readonly told = new SvelteMap<number, string>();
   /** Since when a replica has been away, by the visitor's clock. */
   readonly #awayFromMs = new Map<number, number>();
   /** Whether it is known how things stood when the page came: what changes from then on is news. */
@@ -144,6 +147,11 @@ export class Cluster {
     }
     // An idle cluster says the same twice a second.
     if (JSON.stringify(now) !== JSON.stringify(before)) {
+      for (const { id, behaviour } of before?.replicas ?? []) {
+        if (this.told.get(id) === behaviour && now.replicas.find((one) => one.id === id)?.behaviour !== behaviour) {
+          this.told.delete(id);
+        }
+      }
       this.status = now;
       this.look();
       this.#tell(before === null ? [] : happenings(before, now, this.nameOf));

@@ -2,7 +2,7 @@
 
 import type { ReplicaStatus } from '../lib/status.ts';
 import { clock } from '../lib/times.ts';
-import type { Side } from '../lib/trust.ts';
+import { isLying, type Side } from '../lib/trust.ts';
 import type { Chat } from './chat.svelte.ts';
 
 export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): string {
@@ -20,4 +20,13 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): 
     case 'clock':
       return `clock ${Math.round(Math.abs(behindUs) / 100_000) / 10} s ${behindUs > 0 ? 'behind' : 'ahead'}`;
   }
+}
+
+/** Who is behind a failure in a demonstration. Replicas do not know who told them. */
+export function whoBroke({ cluster, committee }: Chat, replica: ReplicaStatus): string {
+  if (!committee.demo || !isLying(replica)) {
+    return '';
+  }
+  const what = replica.behaviour === 'mute' ? 'fall silent' : 'lie';
+  return cluster.told.get(replica.id) === replica.behaviour ? `You made it ${what}` : `Somebody made it ${what}`;
 }

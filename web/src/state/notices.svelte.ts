@@ -1,30 +1,40 @@
-/**
- * What is told outside of the page: the browser's notifications, for each room as the visitor
- * wishes.
- */
+/** Of which messages the visitor wishes to be notified, and whether the browser allows it. */
 
-import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import { previewOf, titleOf } from '../lib/chat/titles.ts';
+import { keep, readKept } from '../lib/kept.ts';
+import { blocked } from './blocked.svelte.ts';
 
 export type Level = 'always' | 'mentions' | 'never';
+type Room = Pick<RoomInfo, 'name' | 'direct' | 'members' | 'role'>;
 
 const PLACE = 'outvote.notices';
 const SOUND = 'outvote.sound';
+const DECLINED = 'outvote.notices-declined';
+/** In a room of so many people at most, every message is meant for each of them. */
+const FEW = 20;
 
-function kept(): Record<string, Level> {
-  try {
-    const wishes: unknown = JSON.parse(localStorage.getItem(PLACE) ?? '{}');
-    return wishes !== null && typeof wishes === 'object' ? (wishes as Record<string, Level>) : {};
-  } catch {
-    return {};
-  }
-}
+const permissionNow = () => ('Notification' in globalThis ? Notification.permission : 'impossible');
 
 export class Notices {
-  #levels = $state.raw(kept());
-  #isLoud = $state(localStorage.getItem(SOUND) === 'yes');
+  permission = $state<NotificationPermission | 'impossible'>('default');
+  /** Whether the visitor said yes just now, and the browser no. */
+  isRefused = $state(false);
+  #levels = $state.raw<ReadonlyMap<string, Level>>(new Map());
+  #isLoud = $state(false);
+  #isDeclined = $state(false);
+
+  constructor() {
+    this.read();
+  }
+
+  /** Takes what another tab, or the browser's settings, may have changed. */
+  read(): void {
+    this.permission = permissionNow();
+    this.#levels = new Map(Object.entries(readKept(PLACE) ?? {}));
+    this.#isLoud = localStorage.getItem(SOUND) === 'yes';
+    this.#isDeclined = readKept(DECLINED) === true;
+  }
 
   /** Whether they are heard, too, in all rooms. */
   get isLoud(): boolean {
@@ -36,49 +46,43 @@ export class Notices {
     localStorage.setItem(SOUND, isLoud ? 'yes' : 'no');
   }
 
-  /** Rooms of two tell always, unless they are told not to. */
-  level(room: Pick<RoomInfo, 'name' | 'direct'>): Level {
-    return this.#levels[room.name] ?? (room.direct === null ? 'mentions' : 'always');
-  }
-
-  get isBlocked(): boolean {
-    return 'Notification' in globalThis && Notification.permission === 'denied';
-  }
-
-  /** Also asks the browser for leave, which it gives only to a click. */
-  async set(room: string, level: Level): Promise<void> {
-    this.#levels = { ...this.#levels, [room]: level };
-    try {
-      localStorage.setItem(PLACE, JSON.stringify(this.#levels));
-    } catch {
-      // It lasts as long as the page.
+  level({ name, direct, members, role }: Room): Level {
+    if (direct !== null && blocked.has(direct.key)) {
+      return 'never';
     }
-    if (level !== 'never' && 'Notification' in globalThis && Notification.permission === 'default') {
+    return this.#levels.get(name) ?? (direct !== null || (role !== null && members <= FEW) ? 'always' : 'mentions');
+  }
+
+  isWanted(room: Room, { key, notify }: Pick<Entry, 'key' | 'notify'>, me: string): boolean {
+    const level = this.level(room);
+    return !blocked.has(key) && (level === 'always' || (level === 'mentions' && notify.includes(me)));
+  }
+
+  /** Whether neither the visitor nor the browser has said yet whether there may be any. */
+  get isUndecided(): boolean {
+    return this.permission === 'default' && !this.#isDeclined;
+  }
+
+  /** Asks the browser, which listens only after a click. */
+  async allow(): Promise<void> {
+    if (permissionNow() === 'default') {
       await Notification.requestPermission();
     }
+    this.permission = permissionNow();
+    this.isRefused = this.permission !== 'granted';
   }
 
-  tell(room: RoomInfo, entry: Entry, me: string, open: () => void): void {
-    const level = this.level(room);
-    const isWanted = level === 'always' || (level === 'mentions' && entry.notify.includes(me));
-    if (
-      !isWanted ||
-      document.visibilityState === 'visible' ||
-      !('Notification' in globalThis) ||
-      Notification.permission !== 'granted'
-    ) {
-      return;
+  decline(): void {
+    this.#isDeclined = true;
+    keep(DECLINED, true);
+  }
+
+  async set(room: string, level: Level): Promise<void> {
+    this.#levels = new Map(this.#levels).set(room, level);
+    keep(PLACE, Object.fromEntries(this.#levels));
+    if (level !== 'never' && this.permission === 'default') {
+      await this.allow();
     }
-    const notice = new Notification(titleOf(room), {
-      body: previewOf(decodeContent(entry.content), room.direct === null ? entry.author : ''),
-      tag: `${room.name} ${entry.index}`,
-      silent: !this.isLoud,
-    });
-    notice.onclick = () => {
-      window.focus();
-      open();
-      notice.close();
-    };
   }
 }
 

@@ -8,6 +8,7 @@ import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { Source } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
+import { Looks } from './looks.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';
 import type { RoomServices } from './room-services.ts';
@@ -40,6 +41,7 @@ export class Rooms {
   /** Whether no replica gave a current list when it was last asked for. */
   isBehind = $state(false);
   readonly reading: Reading;
+  readonly looks: Looks;
   readonly #services: RoomServices;
   readonly #source: Source;
   readonly #me: string;
@@ -51,6 +53,7 @@ export class Rooms {
     this.#services = services;
     this.#source = services.source;
     this.reading = reading;
+    this.looks = new Looks(services.source);
     this.#me = me;
     this.#onNews = onNews;
   }
@@ -88,7 +91,9 @@ export class Rooms {
       const listed = await this.#source.rooms(
         this.list.length === 0 ? this.reading.places : this.list.map(({ name }) => [name, this.reading.next(name)]),
       );
-      this.#take(await (this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed)));
+      const whole = this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed);
+      await this.looks.follow(listed);
+      this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
     } catch {
       // The list stays as it was, and is asked for again.
@@ -112,6 +117,9 @@ export class Rooms {
       );
       if (before.size > 0 && room.latest !== null && room.latest.index > (known?.latest?.index ?? -1)) {
         this.#tell(room, room.latest);
+      }
+      if (known !== undefined && room.mentions > known.mentions && room.nextIndex > known.nextIndex) {
+        void this.#tellMention(room, known.nextIndex);
       }
     }
     this.list = latestFirst([...now.values()]);
@@ -180,6 +188,7 @@ export class Rooms {
     }
     const now = news.reduce((room, entry) => this.#after(room, entry), known);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
+    void this.looks.follow([now]);
     const said = news.filter((entry) => this.#isTold(entry));
     const naming = said.findLast(({ notify }) => notify.includes(this.#me));
     said.filter((entry, at) => entry === naming || at >= said.length - MOST_TOLD).forEach((entry) => this.#tell(now, entry));
@@ -218,6 +227,16 @@ export class Rooms {
     };
   }
 
+  /** The list shows the latest message alone. One before it, or an edit, may name the visitor. */
+  async #tellMention(room: RoomInfo, from: number): Promise<void> {
+    const range = { after: Math.max(from, room.nextIndex - MOST_BEHIND) - 1, before: room.nextIndex, limit: MOST_BEHIND };
+    const page = await this.#source.entries(room.name, range).catch(() => null);
+    const naming = page?.entries.findLast((entry) => !entry.isHidden && entry.notify.includes(this.#me));
+    if (naming !== undefined && naming.index !== room.latest?.index) {
+      this.#tell(room, naming);
+    }
+  }
+
   #tell(room: RoomInfo, entry: Entry): void {
     if (entry.key !== this.#me) {
       this.#onNews(room, entry);
@@ -238,6 +257,7 @@ export class Rooms {
   async learn(name: string): Promise<void> {
     try {
       const info = await this.#source.room(name, this.reading.next(name));
+      await this.looks.follow([info]);
       if (info.name === name) {
         // Newer replicas name none where all messages were deleted.
         const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);

@@ -42,6 +42,7 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
     for (const origin of replicas.order()) {
       try {
         await replicas.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
+        chat.cluster.told.set(replica, behaviour);
         void chat.refreshSelves();
         return '';
       } catch (error) {

@@ -6,10 +6,11 @@
 import type { LineAddress } from '../lib/chat/content.ts';
 
 export type Dialog =
-  | { kind: 'search' | 'new-room' | 'profile' }
-  | { kind: 'invite'; room: string }
+  | { kind: 'search' | 'new-room' | 'profile' | 'machines' | 'notices' }
+  | { kind: 'invite' | 'leave' | 'rename'; room: string }
   | { kind: 'person'; room: string; key: string }
-  | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture'; room: string; index: number }
+  | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'report'; room: string; index: number }
+  | { kind: 'reactors'; room: string; index: number; symbol: string }
   | { kind: 'refusal'; nonce: number }
   | { kind: 'evidence'; id: string };
 export type Panel = 'details' | 'stage';

@@ -48,7 +48,7 @@ for (const colorScheme of ['light', 'dark'] as const) {
       invite: () => page.getByRole('button', { name: 'Invite', exact: true }).first().click(),
       profile: () => page.getByRole('button', { name: 'Your profile, Mira' }).click(),
       actions: async () => {
-        await lines(page, 'Sixty metres').click();
+        await lines(page, 'Sixty metres').locator('.words').hover();
         await page.getByRole('button', { name: 'More' }).click();
       },
     };
@@ -84,8 +84,8 @@ test('a person without a mouse can do everything', async ({ page }) => {
   expect(await isAtMessages()).toBe(true);
   await page.keyboard.press('ArrowUp');
   await expect(lines(page, 'one')).toBeFocused();
-  await page.keyboard.press('p');
-  await expect(page.getByRole('dialog')).toContainText('Agreed by three of four');
+  await page.keyboard.press('i');
+  await expect(page.getByRole('dialog')).toContainText('Three machines signed');
   await page.keyboard.press('Escape');
   await expect(lines(page, 'one')).toBeFocused();
   await page.keyboard.press('e');

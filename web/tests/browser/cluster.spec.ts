@@ -51,7 +51,7 @@ test('a taken name offers a free one', async ({ person, page, demo }) => {
   await openPage(page, demo.url(1));
   await page.keyboard.type('unique');
   await page.keyboard.press('Enter');
-  await expect(page.locator('.answer')).toContainText('unique is taken. How about unique2?');
+  await expect(page.locator('.answer')).toContainText('There is a unique already. Is that you?');
   await page.getByRole('button', { name: 'unique2' }).click();
   await expect(page.getByRole('button', { name: 'Your profile, unique2' })).toBeVisible();
 });
@@ -64,7 +64,7 @@ test('a message is agreed, checked in the browser, and its saved receipt holds f
   await post(page, 'good morning');
   await page.getByRole('button', { name: 'Sent' }).click();
   const dialog = page.getByRole('dialog');
-  await expect(dialog).toContainText('Agreed by three of four');
+  await expect(dialog).toContainText('Three machines signed');
   await expect(dialog.locator('[data-vote=signed]')).toHaveCount(3);
   await dialog.getByText('Details').click();
   await expect(dialog).toContainText('ada, as at least two machines say');
@@ -161,10 +161,9 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   const messages = /\/answers\?/;
   await guest.route(messages, (route) => route.abort());
   await title(owner).click();
-  await owner.getByRole('button', { name: 'What to do with guest' }).click();
-  await owner.getByRole('button', { name: /^Remove/ }).click();
-  await expect(owner.getByRole('group', { name: 'Remove' })).toContainText('Remove guest?');
-  await owner.getByRole('button', { name: 'Remove', exact: true }).click();
+  await owner.locator('.people').getByRole('button', { name: 'guest' }).click();
+  await owner.getByRole('button', { name: 'Put guest out of the room' }).click();
+  await owner.getByRole('dialog', { name: 'Put guest out of the room?' }).getByRole('button', { name: 'Put guest out' }).click();
   await expect(owner.locator('.people .face')).toHaveCount(1);
   await write(guest, 'one more thing');
   const refused = guest.locator('li[data-state=rejected]');
@@ -224,15 +223,16 @@ test('a replica told to lie is outvoted, the evidence opens, and the chat goes o
   await marker(page, traitor).getByRole('button').click();
   await machines.getByRole('button', { name: /^tell two stories/ }).click();
   await expect(marker(page, traitor)).toHaveAttribute('data-side', 'lies');
+  await expect(marker(page, traitor)).toContainText('You made it lie');
   await expect(page.locator('.chip')).toHaveAccessibleName('One machine lies and is outvoted');
   const evidence = machines.getByRole('button', { name: 'See the evidence' });
   for (let round = 0; round < 40 && (await evidence.count()) === 0; round += 1) {
     await write(page, `testimony ${round}`);
     await page.waitForTimeout(300);
   }
-  await expect(machines).toContainText(`Replica ${traitor} was caught`);
+  await expect(machines).toContainText(`Machine ${traitor} was caught`);
   await evidence.click();
-  await expect(page.getByRole('dialog', { name: `Replica ${traitor} signed both` })).toContainText('All others keep this proof.');
+  await expect(page.getByRole('dialog', { name: `Machine ${traitor} signed both` })).toContainText('All others keep this proof.');
   const ids = await page.locator('dialog code').allTextContents();
   expect(ids.every((id) => /^[0-9a-f]{8}$/.test(id)) && ids[0] !== ids[1]).toBe(true);
   await page.keyboard.press('Escape');

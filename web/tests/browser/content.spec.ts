@@ -228,25 +228,6 @@ test('what was written with a file is there after a reload that came before the 
   await expect(composer(page)).toHaveValue('');
 });
 
-test('a reported message reaches who looks after the room, with a way to it', async ({ page }) => {
-  await other.getByRole('button', { name: 'New room' }).click();
-  await other.getByLabel('Name', { exact: true }).fill('market');
-  await other.getByRole('radio', { name: 'Everybody here' }).check();
-  await other.getByRole('button', { name: 'Create room' }).click();
-  await expect(title(other)).toHaveText('market');
-  await post(other, 'cheap watches');
-  await page.locator('.room-row', { hasText: 'market' }).click();
-  await act(page, 'cheap watches', 'Report to the moderators');
-  await page.getByLabel('What is wrong with it?').fill('this is spam');
-  await page.keyboard.press('Enter');
-  await expect(page.getByRole('dialog')).toContainText('Reported. 1 moderator has the message and your words.');
-  await other.locator('.room-row', { hasText: 'ada' }).click();
-  await expect(texts(other)).toHaveText('reports message 0 of market, by grace: "cheap watches"\nthis is spam');
-  await other.getByRole('button', { name: 'See the reported message' }).click();
-  await expect(title(other)).toHaveText('market');
-  await expect(lines(other, 'cheap watches')).toBeFocused();
-});
-
 test('the Stage and the details stay open when the room changes, and Back leads to the room before', async ({ page }) => {
   await post(other, 'hello');
   await other.getByRole('button', { name: 'New room' }).click();
@@ -268,7 +249,7 @@ test('a letter to one person is read by the two alone', async ({ page }) => {
   await expect(lines(page, 'hello')).toBeVisible();
   await page.keyboard.press('Control+k');
   await page.keyboard.type('grace');
-  await page.getByRole('option', { name: 'Write to them' }).click();
+  await page.getByRole('option', { name: 'Write a message' }).click();
   await expect(title(page)).toHaveText('grace');
   await expect(page.locator('main .bar')).toContainText('Only the two of you');
   await expect(page.locator('.empty')).toContainText('Say hello to grace.');
@@ -279,10 +260,7 @@ test('a letter to one person is read by the two alone', async ({ page }) => {
   // Whoever wrote a message is met by their name there, too.
   await page.locator('.room-row', { hasText: 'Lobby' }).click();
   await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
-  await page
-    .getByRole('dialog', { name: 'grace' })
-    .getByRole('button', { name: /^Write to them/ })
-    .click();
+  await page.getByRole('dialog', { name: 'grace' }).getByRole('button', { name: 'Write to grace' }).click();
   await expect(texts(page)).toHaveText('between us');
 });
 
@@ -299,7 +277,8 @@ test('people whose names look alike are told apart, and a new one is offered ano
   await openPage(late, gateways.url(2));
   await late.getByRole('textbox', { name: 'Your name' }).fill('  Gr\u0430ce ');
   await late.keyboard.press('Enter');
-  await expect(late.locator('.answer')).toContainText('grace is taken. How about grace2?');
+  await expect(late.locator('.answer')).toContainText('There is a grace already. Is that you?');
+  await late.getByRole('button', { name: 'Yes, that is me' }).click();
   await expect(late.locator('.answer').getByRole('link')).toHaveCount(3);
   await late.getByRole('button', { name: 'grace2' }).click();
   await expect(title(late)).toHaveText('Lobby');

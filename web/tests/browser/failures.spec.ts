@@ -61,12 +61,12 @@ test('when its own replica dies the page says so, goes on with another one, and 
   await write(other, 'seen elsewhere');
   await expect(lines(page, 'seen elsewhere')).toBeVisible();
   await expect(page.locator('.slot')).toContainText(
-    /does not answer\. You read through replica [123] now, and nothing\s+is missing\./,
+    /does not answer\. You read through machine [123] now, and nothing\s+is missing\./,
   );
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
   await gateways.startOne(0);
   await expect(page.locator('.slot')).not.toContainText('does not answer');
-  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+  await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   await post(page, 'home again');
   await expect(texts(page)).toHaveText(['before', 'after', 'seen elsewhere', 'home again']);
 });
@@ -269,7 +269,7 @@ test('eight tabs of one browser all hear what is new, also once the one that hel
     if (at === 0) {
       await register(tab, 'ada');
     }
-    await expect(tab.locator('.chip')).toHaveAccessibleName('All four machines agree');
+    await expect(tab.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
     tabs.push(tab);
   }
   await expect.poll(() => gateways.streams(0)).toBe(1);
@@ -362,7 +362,7 @@ test('a replica that hangs is left within two seconds, is not called honest, and
   await openPage(other, gateways.url(1));
   await register(other, 'grace');
   await post(page, 'before');
-  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+  await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   const words = await page.evaluateHandle(() => {
     const seen: string[] = [];
     const look = () =>

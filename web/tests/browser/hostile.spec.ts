@@ -50,8 +50,8 @@ for (const version of [1, 2]) {
     await post(page, 'hello');
     await expect(checked(page)).toHaveCount(1);
     await page.getByRole('button', { name: 'Sent' }).click();
-    await expect(page.getByRole('dialog')).toContainText('Agreed by three of four');
-    await expect(page.locator('[data-vote=signed]')).toHaveText([/Replica 1/, /Replica 2/, /Replica 3/]);
+    await expect(page.getByRole('dialog')).toContainText('Three machines signed');
+    await expect(page.locator('[data-vote=signed]')).toHaveText([/Machine 1/, /Machine 2/, /Machine 3/]);
   });
 }
 
@@ -157,7 +157,7 @@ test('absurd numbers that a member signs of itself scare nobody', async ({ page 
   await gateways.say('lobby', 'one');
   await post(page, 'two');
   await expect(texts(page)).toHaveText(['one', 'two']);
-  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
+  await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   await expect((await openMachines(page)).locator('[data-facts="1"]')).toContainText('leads, view 5, up to date');
 });
 

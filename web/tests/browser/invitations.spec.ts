@@ -40,7 +40,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
 
   const ola = await (await browser.newContext()).newPage();
   await openPage(ola, link);
-  await expect(ola.locator('.invited')).toHaveText('Mira invites you to Thursday climbing.');
+  await expect(ola.getByRole('heading')).toHaveText('Mira invites you to Thursday climbing');
   await register(ola, 'Ola');
   await expect(title(ola)).toHaveText(ROOM);
   await expect(composer(ola)).toBeFocused();
@@ -93,10 +93,10 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await dialog.getByRole('button', { name: 'Copy link' }).click();
   await host.keyboard.press('Escape');
   await title(host).click();
-  await host.getByRole('button', { name: 'What to do with Kim' }).click();
-  await host.getByRole('button', { name: /^Remove/ }).click();
-  await expect(host.getByRole('group', { name: 'Remove' })).toContainText('All invitation links to this room end, too');
-  await host.getByRole('button', { name: 'Remove', exact: true }).click();
+  await host.locator('.people').getByRole('button', { name: 'Kim' }).click();
+  await host.getByRole('button', { name: 'Put Kim out of the room' }).click();
+  await expect(dialog).toContainText('All invitation links to this room end, too');
+  await host.getByRole('button', { name: 'Put Kim out', exact: true }).click();
   await expect(kim.getByText(`You are no longer in “${ROOM}”.`)).toBeVisible();
   await expect(title(kim)).toHaveText('Lobby');
 });
@@ -129,7 +129,7 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await dialog.getByRole('button', { name: 'Copy link' }).click();
   const stranger = await (await browser.newContext()).newPage();
   await openPage(stranger, await inTheNameOf(host, 'Tove', link));
-  await expect(stranger.locator('.invited')).toContainText('Jonas invites you');
+  await expect(stranger.getByRole('heading')).toContainText('Jonas invites you');
   // From now on it is in use, also beside another one.
   await expect(dialog.getByRole('button', { name: /^Withdraw/ })).toBeVisible();
   await expect(dialog.getByRole('button', { name: 'Make another link' })).toBeVisible();

@@ -292,7 +292,7 @@ test('on a phone there is the list, the room, and the way back; Enter breaks the
   await expect(page.getByRole('dialog')).toBeVisible();
   await touch('touchEnd', []);
   await page.getByRole('dialog').getByRole('button', { name: 'Info' }).click();
-  await expect(page.getByRole('dialog')).toContainText('Agreed by');
+  await expect(page.getByRole('dialog')).toContainText('machines signed');
   await page.keyboard.press('Escape');
   await title(page).click();
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('Details');

@@ -23,6 +23,7 @@ const QUESTIONS = [
   'file',
   'invitations',
   'invitation',
+  'titles',
 ];
 const ROUTES = [...QUESTIONS, 'statements', 'live statements', 'live entries', 'receipts', 'submit'];
 /** The pinned committee, and the Stage's recording, which proves nothing. */
@@ -110,7 +111,7 @@ async function tour(page: Page, friend: Page, link: string, round: number): Prom
   await post(friend, `true line ${round}`);
   await lines(page, `true line ${round}`).click();
   await page.keyboard.press('p');
-  await expect(dialog).toContainText('Agreed by three of four');
+  await expect(dialog).toContainText('Three machines signed');
   await page.keyboard.press('Escape');
   await post(page, `true answer ${round}`);
   await title(page).click();

@@ -144,7 +144,9 @@ async function countUnanswered(): Promise<number> {
 export async function openMachines(page: Page): Promise<Locator> {
   const machines = page.locator('.pop.machines');
   if (!(await machines.isVisible())) {
-    await page.locator('.chip').click();
+    // Outside a demonstration the chip is hidden while all is well, and the profile's dialog would
+    // cover the chat.
+    await page.locator('.chip').dispatchEvent('click');
     await machines.getByText('Details').click();
   }
   return machines;

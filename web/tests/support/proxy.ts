@@ -23,6 +23,7 @@ const QUESTIONS: Record<number, string> = {
   15: 'summary',
   16: 'invitations',
   17: 'invitation',
+  18: 'titles',
 };
 /** Digits of a signed question before the question in it: its number, who, when, and a length. */
 const SIGNED_HEAD = 2 * (1 + 32 + 8 + 4);

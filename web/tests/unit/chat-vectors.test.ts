@@ -35,6 +35,9 @@ function written(item: Item, entry: Entry | undefined) {
   if (item.kind === 'change') {
     return { kind: 'change', ...by, person: item.person, name: item.name, change: CHANGES[item.change], until_us: item.untilUs };
   }
+  if (item.kind === 'renaming') {
+    return { kind: 'renaming', ...by, title: item.title };
+  }
   const { file } = item;
   return {
     kind: 'message',
@@ -98,7 +101,10 @@ test('operations, contents and questions have the bytes that the chat reads', ()
   );
   for (const [name, bytes] of bytesOf('contents')) {
     const content = decodeContent(String(bytes));
-    assert.ok(content.kind !== 'unknown' && content.kind !== 'hidden' && content.kind !== 'changed', String(name));
+    assert.ok(
+      content.kind !== 'unknown' && content.kind !== 'hidden' && content.kind !== 'changed' && content.kind !== 'renamed',
+      String(name),
+    );
     assert.equal(toHex(encodeContent(content)), bytes);
   }
   const questions: [string, Question][] = [

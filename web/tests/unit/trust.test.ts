@@ -3,7 +3,7 @@ import test from 'node:test';
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../../src/lib/behaviours.ts';
 import { happenings } from '../../src/lib/happenings.ts';
 import type { ReplicaStatus, Status } from '../../src/lib/status.ts';
-import { bears, sideOf, trust, worthOf } from '../../src/lib/trust.ts';
+import { bears, isChipShown, markOf, sideOf, trust, worthOf } from '../../src/lib/trust.ts';
 
 const four = { mode: 'byzantine', n: 4, f: 1, quorum: 3 } as const;
 
@@ -43,6 +43,18 @@ test('the chip says in a few words how many agree', () => {
   assert.equal(trust(all().map(sideOf), seven).words, 'Waiting for a fifth');
 });
 
+test('outside a demonstration the chip stands only while something is wrong for its reader', () => {
+  const shownTo = (changes: Record<number, Partial<ReplicaStatus>>) => {
+    const sides = all(changes).map(sideOf);
+    const isShown = (isDemo: boolean, isHost: boolean) => isChipShown(trust(sides, four), sides.map(markOf), isDemo, isHost);
+    return { guest: isShown(false, false), host: isShown(false, true), demo: isShown(true, false) };
+  };
+  assert.deepEqual(shownTo({}), { guest: false, host: false, demo: true });
+  assert.deepEqual(shownTo({ 2: { reachable: false } }), { guest: false, host: true, demo: true });
+  assert.equal(shownTo({ 1: { reachable: false }, 2: { reachable: false } }).guest, true);
+  assert.equal(shownTo({ 2: { behaviour: 'equivocate' } }).guest, true);
+});
+
 test('where machines trust each other, nobody promises that a liar is outvoted', () => {
   const sizes = (n: number) => ({ mode: 'federated', n, f: 0, quorum: Math.floor(n / 2) + 1 }) as const;
   const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) =>
@@ -54,8 +66,9 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
   assert.equal(bears(sizes(3)), 'They trust each other, and two decide. One may be away. One that lies is believed.');
   assert.equal(bears(sizes(2)), 'They trust each other, and two decide. None may be away. One that lies is believed.');
   assert.equal(bears(four), 'Three equal votes decide. One of the four may fail or lie.');
-  assert.doesNotMatch(worthOf(sizes(3)), /nobody changed it/);
-  assert.match(worthOf(sizes(3)), /One that lies can write in anybody’s name/);
+  assert.equal(worthOf(four, 3, 'your line'), 'Three machines signed your line, so no single one can change it.');
+  assert.doesNotMatch(worthOf(sizes(3), 2, 'this line'), /no single one/);
+  assert.match(worthOf(sizes(3), 2, 'this line'), /one that lies can write in anybody’s name/);
 });
 
 test('liars are counted in one and the same words', () => {
@@ -83,14 +96,14 @@ const status = (view: number, changes: Record<number, Partial<ReplicaStatus>> = 
 test('what happened between two reports is told once, in words', () => {
   const told = (before: Status, now: Status) => happenings(before, now).map(({ text }) => text);
   assert.deepEqual(told(status(0), status(0)), []);
-  assert.deepEqual(told(status(0), status(2)), ['Most replicas gave up on replica 0, so replica 2 leads now.']);
+  assert.deepEqual(told(status(0), status(2)), ['Most machines gave up on machine 0, so machine 2 leads now.']);
   assert.deepEqual(told(status(2), status(0)), [], 'another reporter, which lags');
-  assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Replica 1 does not answer any more.']);
+  assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Machine 1 does not answer any more.']);
   const lying = status(0, { 2: { behaviour: 'equivocate' } });
-  assert.deepEqual(told(status(0), lying), ['Replica 2 was told to lie: equivocate.']);
+  assert.deepEqual(told(status(0), lying), ['Machine 2 was told to lie: equivocate.']);
   assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), [
-    'Replica 2 keeps to the rules again.',
-    'Replica 2 has lost its vote for good.',
+    'Machine 2 keeps to the rules again.',
+    'Machine 2 has lost its vote for good.',
   ]);
 });
 

@@ -8,7 +8,7 @@ import { toHex } from '../bytes.ts';
 import { contentOfText } from './content.ts';
 import type { Entry } from './entries.ts';
 import { type Access, type Role, ROLES } from './operations.ts';
-import type { Named, Person, RoomInfo } from './rooms.ts';
+import type { Look, Named, Person, RoomInfo } from './rooms.ts';
 import type { Ticket } from './tickets.ts';
 
 /** Items of a list and bytes of a text at most: no answer is longer. */
@@ -179,4 +179,10 @@ export function readInvitation(answer: Uint8Array): Invitation {
       return { state, room: reader.option(text) ?? '', by: reader.option(named)?.key ?? '' };
     },
   });
+}
+
+/** By the names of the rooms that have one. */
+export function readTitles(answer: Uint8Array): Map<string, Look> {
+  const look = (reader: Reader): Look => ({ title: text(reader), sign: text(reader), hue: reader.option(() => reader.u16()) });
+  return read(answer, { 143: (reader) => new Map(reader.list(MOST, () => [text(reader), look(reader)] as const)) });
 }

@@ -37,6 +37,7 @@ export type Content =
   /** Written by the replicas. */
   | { kind: 'hidden'; index: number }
   | Changed
+  | { kind: 'renamed'; title: string }
   /** Of a later version. A note is left out. */
   | { kind: 'unknown'; isNote: boolean };
 
@@ -88,6 +89,8 @@ function read(kind: number, reader: Reader): Content {
         change: reader.u8(),
         untilUs: number(reader),
       };
+    case FIRST_NOTE + 2:
+      return { kind: 'renamed', title: text(reader) };
     default:
       return { kind: 'unknown', isNote: kind >= FIRST_NOTE };
   }
@@ -107,7 +110,7 @@ export function decodeContent(hex: string): Content {
   }
 }
 
-export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'changed' | 'unknown' }>): Uint8Array {
+export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'changed' | 'renamed' | 'unknown' }>): Uint8Array {
   const index = (writer: Writer, value: number) => writer.u64(BigInt(value));
   switch (content.kind) {
     case 'text': {

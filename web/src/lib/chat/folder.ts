@@ -51,7 +51,7 @@ export function transcript(items: readonly Item[]): string {
   const lines = items.flatMap((item) => {
     const saidUs = item.kind === 'message' ? item.saidUs : null;
     const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(saidUs ?? item.timeUs)) ?? [];
-    if (item.kind === 'change') {
+    if (item.kind !== 'message') {
       return [`${clock} (${noteOf(item)})`];
     }
     // In a name this would pass for the end of a shorter one.

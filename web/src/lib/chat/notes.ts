@@ -1,14 +1,16 @@
-/** What changed among the people of a room, in a sentence. */
+/** What changed about a room or among its people, in a sentence. */
 
 import { escapeName } from '../escape.ts';
-import { clock, fullTime } from '../times.ts';
-import type { ChangeItem } from './timeline.ts';
+import { until } from './moderation.ts';
+import type { ChangeItem, RenamingItem } from './timeline.ts';
 
-const DAY_US = 24 * 3_600 * 1_000_000;
-
-export function noteOf({ change, name, author, untilUs, timeUs }: ChangeItem): string {
-  const [whom, who] = [escapeName(name), escapeName(author)];
-  const until = untilUs - timeUs < DAY_US ? clock(untilUs) : fullTime(untilUs);
+export function noteOf(item: ChangeItem | RenamingItem): string {
+  const who = escapeName(item.author);
+  if (item.kind === 'renaming') {
+    return item.title === '' ? `${who} changed the room’s name or picture` : `${who} named the room “${escapeName(item.title)}”`;
+  }
+  const { change, name, untilUs, timeUs } = item;
+  const whom = escapeName(name);
   switch (change) {
     case 0:
       return `${whom} joined`;
@@ -17,11 +19,11 @@ export function noteOf({ change, name, author, untilUs, timeUs }: ChangeItem): s
     case 2:
       return `${who} invited ${whom}`;
     case 3:
-      return `${who} removed ${whom}`;
+      return `${who} put ${whom} out of the room`;
     case 4:
-      return untilUs === 0 ? `${who} lets ${whom} write again` : `${who} muted ${whom} until ${until}`;
+      return untilUs === 0 ? `${who} lets ${whom} write again` : `${who} stopped ${whom} from writing${until(untilUs, timeUs)}`;
     case 5:
-      return untilUs === 0 ? `${who} lets ${whom} come back` : `${who} banned ${whom} until ${until}`;
+      return untilUs === 0 ? `${who} lets ${whom} come back` : `${who} put ${whom} out of the room${until(untilUs, timeUs)}`;
     case 6:
       return `${whom} is a member like others now`;
     case 7:

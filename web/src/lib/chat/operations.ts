@@ -23,6 +23,7 @@ export type Operation =
   | { kind: 'post-content'; room: string; notify: readonly string[]; content: Uint8Array }
   | { kind: 'put-piece'; room: string; file: Uint8Array; size: number; number: number; data: Uint8Array }
   | { kind: 'drop-file'; room: string; author: Uint8Array; file: Uint8Array }
+  | { kind: 'rename-room'; room: string; title: string; sign: string; hue: number | null }
   | { kind: 'set-role'; room: string; person: Uint8Array; role: Role }
   | { kind: 'restrict'; room: string; person: Uint8Array; what: 'mute' | 'ban'; untilUs: number };
 
@@ -45,6 +46,7 @@ const NUMBERS: Record<Operation['kind'], number> = {
   'set-role': 24,
   restrict: 25,
   'claim-room': 26,
+  'rename-room': 27,
 };
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MOST_BYTES = 64 * 1024;
@@ -101,6 +103,12 @@ export function encodeOperation(operation: Operation): Uint8Array {
       break;
     case 'drop-file':
       writer.fixed(operation.author, 32).fixed(operation.file, 32);
+      break;
+    case 'rename-room':
+      writer
+        .string(operation.title)
+        .string(operation.sign)
+        .option(operation.hue, (to, hue) => to.u16(hue));
       break;
     case 'set-role':
       writer.fixed(operation.person, 32).u8(ROLES.indexOf(operation.role));

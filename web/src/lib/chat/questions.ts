@@ -19,7 +19,8 @@ export type Question =
   | { kind: 'file'; room: string; author: string; file: string; from: number }
   | { kind: 'summary'; room: string; next: number }
   | { kind: 'tickets'; room: string }
-  | { kind: 'ticket'; key: Uint8Array };
+  | { kind: 'ticket'; key: Uint8Array }
+  | { kind: 'titles'; rooms: readonly string[] };
 
 /** Stands for the place before the first entry. */
 const BEFORE_ALL = 2n ** 64n - 1n;
@@ -87,6 +88,11 @@ export function encodeQuestion(question: Question): Uint8Array {
       return new Writer().u8(16).string(question.room).bytes();
     case 'ticket':
       return new Writer().u8(17).fixed(question.key, 32).bytes();
+    case 'titles':
+      return new Writer()
+        .u8(18)
+        .list(question.rooms, (list, room) => list.string(room))
+        .bytes();
   }
 }
 

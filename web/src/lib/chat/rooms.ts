@@ -29,6 +29,9 @@ export type RoomInfo = {
   mentions: number;
 };
 
+/** What a room is called and drawn as, beside its name, which is its address. Each may be empty. */
+export type Look = { title: string; sign: string; hue: number | null };
+
 export type Person = Named & { role: Role; mutedUntilUs: number; bannedUntilUs: number };
 
 /** Rooms by their newest message; one where nothing was said yet by its beginning. */

@@ -14,7 +14,7 @@ import { Kind, signingBytes } from '../verify/signing.ts';
 import * as answers from './answers.ts';
 import { isPart } from './invitation.ts';
 import { encodeQuestion, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
-import { LOBBY, type Named, type Person, type RoomInfo } from './rooms.ts';
+import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { Ticket } from './tickets.ts';
 
 /** The newest rules that this page knows. */
@@ -215,6 +215,11 @@ export class Source {
   /** How an invitation stands. What it opens, and who made it, is told to its own key alone. */
   async invitation(ticket: Signer): Promise<answers.Invitation> {
     return answers.readInvitation(await this.ask({ kind: 'ticket', key: ticket.publicKey }, ticket));
+  }
+
+  /** What these rooms are called, as far as they were renamed. A guest asks with the link's key. */
+  async titles(rooms: readonly string[], signer?: Signer): Promise<Map<string, Look>> {
+    return this.version < 4 ? new Map() : answers.readTitles(await this.ask({ kind: 'titles', rooms }, signer));
   }
 
   /** The bytes of a file. Its author may have stored others than its name, a digest, stands for. */

@@ -37,7 +37,8 @@ export type MessageItem = {
   isUnknown: boolean;
 };
 export type ChangeItem = Omit<Changed, 'kind'> & { kind: 'change'; index: number; author: string; key: string; timeUs: number };
-export type Item = MessageItem | ChangeItem;
+export type RenamingItem = { kind: 'renaming'; title: string; index: number; author: string; key: string; timeUs: number };
+export type Item = MessageItem | ChangeItem | RenamingItem;
 
 type Known = { entry: Entry; content: Content };
 type Effect = { kind: 'edit' | 'reaction' | 'hidden'; index: number };
@@ -128,6 +129,8 @@ export class Timeline {
     switch (content.kind) {
       case 'changed':
         return { ...content, kind: 'change', index, author, key, timeUs };
+      case 'renamed':
+        return { kind: 'renaming', title: content.title, index, author, key, timeUs };
       case 'text':
       case 'file':
         return this.#message(entry, content);

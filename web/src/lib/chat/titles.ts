@@ -2,12 +2,26 @@
 
 import { escapeName } from '../escape.ts';
 import type { Content } from './content.ts';
-import { LOBBY, type RoomInfo } from './rooms.ts';
+import { LOBBY, type Look, type RoomInfo } from './rooms.ts';
 
 const MOST_CHARACTERS = 120;
 
-export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>): string {
-  return direct !== null ? escapeName(direct.name) : name === LOBBY ? 'Lobby' : escapeName(name);
+export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, look?: Look): string {
+  return escapeName(direct?.name ?? (look?.title || plainTitle(name)));
+}
+
+/** What a room is called that was never renamed. */
+export function plainTitle(name: string): string {
+  return name === LOBBY ? 'Lobby' : name;
+}
+
+/** What stands in a face. Replicas take any text as a sign, so only its beginning counts. */
+export function signOf(name: string, sign = ''): string {
+  const first = sign !== '' && 'Segmenter' in Intl ? new Intl.Segmenter().segment(sign).containing(0)?.segment : [...sign][0];
+  if (first !== undefined && escapeName(first) === first && !/\p{M}{3}/u.test(first)) {
+    return first;
+  }
+  return ([...escapeName(name)].find((character) => /[\p{L}\p{N}\p{Emoji}]/u.test(character)) ?? '·').toLocaleUpperCase();
 }
 
 /** What was said, in one line, and by whom, unless that goes without saying. */

@@ -1,0 +1,62 @@
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { heirsOf } from '../lib/chat/moderation.ts';
+  import { escapeName } from '../lib/escape.ts';
+  import { leave } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
+  import { Members } from '../state/members.svelte.ts';
+  import { titleByName } from '../state/titles.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Dialog from './Dialog.svelte';
+  import Face from './Face.svelte';
+
+  const chat = getChat();
+
+  let { room }: { room: string } = $props();
+  const members = untrack(() => new Members(chat, room));
+  let picked = $state('');
+  let trouble = $state('');
+  let isBusy = $state(false);
+  let info = $derived(chat.rooms.info(room));
+  let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me) : []);
+  let heir = $derived((heirs.find(({ key }) => key === picked) ?? heirs[0])?.key);
+  let after = $derived.by(() => {
+    if (info?.access === 'public') {
+      return 'You can join again.';
+    }
+    return info?.members === 1 ? 'You are the last one here: nobody could invite you back.' : 'Only a new invitation leads back.';
+  });
+
+  async function submit(event: SubmitEvent) {
+    event.preventDefault();
+    isBusy = true;
+    trouble = await leave(chat, room, heir);
+    isBusy = false;
+  }
+</script>
+
+<Dialog title="Leave {titleByName(chat, room)}?">
+  <form onsubmit={submit} style:display="contents">
+    {#if heirs.length > 0}
+      <fieldset>
+        <legend>Who looks after it then?</legend>
+        <div class="rows long">
+          {#each heirs as { key, name } (key)}
+            <div class="whole">
+              <label class="act">
+                <Face {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+                <input type="radio" name="heir" checked={key === heir} onchange={() => (picked = key)} />
+              </label>
+            </div>
+          {/each}
+        </div>
+      </fieldset>
+    {/if}
+    <p class={{ 't13 dim': heirs.length > 0 }}>{after}</p>
+    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <div class="ends">
+      <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <button class="btn main" disabled={isBusy || (info?.role === 'owner' && !members.isKnown)}>Leave</button>
+    </div>
+  </form>
+</Dialog>

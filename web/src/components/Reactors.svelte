@@ -1,0 +1,44 @@
+<script lang="ts">
+  import type { MessageItem } from '../lib/chat/timeline.ts';
+  import { isSameEmoji, wordFor } from '../lib/emoji.ts';
+  import { react } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
+  import type { Room } from '../state/room.svelte.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Dialog from './Dialog.svelte';
+  import Face from './Face.svelte';
+
+  const chat = getChat();
+
+  /** Who put a sign below a message. */
+  let { room, item, symbol }: { room: Room; item: MessageItem; symbol: string } = $props();
+  const MOST_NAMED = 50;
+  let keys = $derived(item.reactions.find((one) => isSameEmoji(one.symbol, symbol))?.keys ?? []);
+  let others = $derived(keys.filter((key) => key !== chat.me));
+  let isMine = $derived(others.length < keys.length);
+
+  $effect(() => others.slice(0, MOST_NAMED).forEach((key) => chat.people.hear(key, '')));
+
+  function change() {
+    react(chat, room, item, symbol);
+    view.dismiss();
+  }
+</script>
+
+<Dialog title={wordFor(symbol) === symbol ? symbol : `${symbol} ${wordFor(symbol)}`}>
+  <ul class="rows long">
+    {#if isMine}
+      <li>
+        <Face name={chat.name ?? ''} size="s" /><span class="grow">You</span>
+        <button class="btn small" onclick={change}>Take back</button>
+      </li>
+    {/if}
+    {#each others.slice(0, MOST_NAMED) as key (key)}
+      <li>
+        <Face name={chat.people.nameOf(key)} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key) || '…'}</bdi></span>
+      </li>
+    {/each}
+    {#if others.length > MOST_NAMED}<li class="dim">And {others.length - MOST_NAMED} more.</li>{/if}
+  </ul>
+  {#if !isMine}<div class="ends"><button class="btn" onclick={change}>Add yours</button></div>{/if}
+</Dialog>

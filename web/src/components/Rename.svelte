@@ -1,0 +1,115 @@
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { plainTitle, signOf } from '../lib/chat/titles.ts';
+  import { wordFor } from '../lib/emoji.ts';
+  import { escapeName, typedName } from '../lib/escape.ts';
+  import { act } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
+  import { view } from '../state/view.svelte.ts';
+  import Dialog from './Dialog.svelte';
+  import EmojiPicker from './EmojiPicker.svelte';
+  import Face from './Face.svelte';
+  import Icon from './Icon.svelte';
+
+  const chat = getChat();
+
+  let { room }: { room: string } = $props();
+  const SIGNS = ['🧗', '🏔️', '📚', '🍕'];
+  const HUES = { Green: 152, Blue: 212, Violet: 280, Pink: 340, Orange: 24, Yellow: 46 };
+  const MOST_SIGN_BYTES = 32;
+  const [before, plain] = untrack(() => [chat.rooms.looks.of(room), plainTitle(room)] as const);
+
+  let typed = $state(before?.title || plain);
+  let sign = $state(before?.sign ?? '');
+  let hue = $state(before?.hue ?? null);
+  /** One that was picked elsewhere takes the last place. */
+  let signs = $state(offered(before?.sign ?? ''));
+  let isPicking = $state(false);
+  let trouble = $state('');
+  let isBusy = $state(false);
+  let title = $derived(typedName(typed) || plain);
+
+  function offered(own: string): string[] {
+    return own === '' || SIGNS.includes(own) ? SIGNS : [...SIGNS.slice(0, -1), own];
+  }
+
+  function pick(symbol: string) {
+    isPicking = false;
+    trouble = new TextEncoder().encode(symbol).length > MOST_SIGN_BYTES ? 'This emoji has too many parts. Pick another one.' : '';
+    if (trouble === '') {
+      [sign, signs] = [symbol, offered(symbol)];
+    }
+  }
+
+  async function save(event: SubmitEvent) {
+    event.preventDefault();
+    const look = { title: title === plain ? '' : title, sign, hue };
+    const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
+    isBusy = true;
+    trouble = isSame ? '' : await act(chat, { kind: 'rename-room', room, ...look });
+    isBusy = false;
+    if (trouble === '' && view.dialog?.kind === 'rename') {
+      view.dismiss();
+    }
+  }
+</script>
+
+<Dialog title="Name and picture" step={String(isPicking)}>
+  {#if isPicking}
+    <EmojiPicker onpick={pick} />
+    <div class="ends"><button class="btn" onclick={() => (isPicking = false)}>Cancel</button></div>
+  {:else}
+    <form onsubmit={save} style:display="contents">
+      <div class="person">
+        <Face name={title} kind="room" size="l" look={{ title, sign, hue }} />
+        <input
+          class="field grow"
+          aria-label="Name"
+          bind:value={typed}
+          placeholder={plain}
+          maxlength="64"
+          autocomplete="off"
+          data-first
+        />
+      </div>
+      <fieldset>
+        <legend>Letter or emoji</legend>
+        <div class="choose">
+          {#each ['', ...signs] as value (value)}
+            <label>
+              <input
+                class="sr"
+                type="radio"
+                name="sign"
+                aria-label={value === '' ? 'First letter' : wordFor(value)}
+                {value}
+                bind:group={sign}
+              />{signOf(title, value)}
+            </label>
+          {/each}
+          <button type="button" class="icon" aria-label="Other emoji" onclick={() => (isPicking = true)}>
+            <Icon name="smile" />
+          </button>
+        </div>
+      </fieldset>
+      <fieldset>
+        <legend>Colour</legend>
+        <div class="choose">
+          {#each Object.entries(HUES) as [word, value] (value)}
+            <label>
+              <input class="sr" type="radio" name="hue" aria-label={word} {value} bind:group={hue} /><span
+                class="face s"
+                style:--h={value}
+              ></span>
+            </label>
+          {/each}
+        </div>
+      </fieldset>
+      {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+      <div class="ends">
+        <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+        <button class="btn main" disabled={isBusy}>Save</button>
+      </div>
+    </form>
+  {/if}
+</Dialog>

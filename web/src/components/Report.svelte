@@ -1,0 +1,75 @@
+<script lang="ts">
+  import type { MessageItem } from '../lib/chat/timeline.ts';
+  import { list } from '../lib/words.ts';
+  import { report, reportGoesTo } from '../state/actions.ts';
+  import { getChat } from '../state/context.ts';
+  import type { Room } from '../state/room.svelte.ts';
+  import { view } from '../state/view.svelte.ts';
+  import BlockChoice from './BlockChoice.svelte';
+  import Choice from './Choice.svelte';
+  import Dialog from './Dialog.svelte';
+
+  const chat = getChat();
+
+  let { room, item }: { room: Room; item: MessageItem } = $props();
+  const MOST_NAMED = 3;
+  let why = $state('');
+  let isBusy = $state(false);
+  /** Who has it, once it was sent. */
+  let told = $state.raw<readonly string[] | null>(null);
+  let isDone = $derived(told !== null && told.length > 0);
+  let info = $derived(chat.rooms.info(room.name));
+  let name = $derived(chat.people.shown(item.key, item.author));
+  let recipients = $derived(reportGoesTo(chat, room, item));
+  let isAuthorInCharge = $derived(info?.moderators.includes(item.key) === true);
+  let title = $derived.by(() => {
+    if (recipients.length === 0) {
+      return isAuthorInCharge ? `A report would reach ${name}` : 'A report would reach nobody';
+    }
+    return isDone ? 'Reported' : `Report to ${named(recipients)}`;
+  });
+
+  $effect(() => recipients.slice(0, MOST_NAMED).forEach((key) => chat.people.hear(key, '')));
+
+  function named(keys: readonly string[]): string {
+    const names = keys.map((key) => chat.people.shown(key));
+    return keys.length > MOST_NAMED || names.includes('') ? 'those who look after the room' : list(names);
+  }
+
+  async function send(event: SubmitEvent) {
+    event.preventDefault();
+    isBusy = true;
+    told = await report(chat, room, item, why);
+    isBusy = false;
+  }
+</script>
+
+<Dialog {title} step={String(isDone)}>
+  <p class="quote cut"><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
+  {#if recipients.length === 0}
+    <p>Nobody {isAuthorInCharge ? `but ${name}` : ''} looks after this room. You can do this instead:</p>
+    <ul class="rows">
+      <BlockChoice key={item.key} {name} />
+      {#if info?.role}
+        <Choice icon="leave" words="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
+      {/if}
+    </ul>
+  {:else if isDone}
+    <p role="status">Your report went to {named(told ?? [])}. {name} is not told.</p>
+    <ul class="rows"><BlockChoice key={item.key} {name} /></ul>
+  {:else}
+    <form onsubmit={send} style:display="contents">
+      <div>
+        <label class="name" for="why">What is wrong? You may leave this empty.</label>
+        <textarea class="field" id="why" rows="2" bind:value={why} maxlength="500" data-first></textarea>
+      </div>
+      <p class="t13 dim" role="status">
+        {told === null ? `They see your name. ${name} is not told.` : 'That did not work. Try again in a moment.'}
+      </p>
+      <div class="ends">
+        <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+        <button class="btn main" disabled={isBusy}>Send report</button>
+      </div>
+    </form>
+  {/if}
+</Dialog>

@@ -1,0 +1,95 @@
+/** The system's notifications, shown by the page or, where it may not, by a service worker. */
+
+import type { LineAddress } from './chat/content.ts';
+import { home } from './home.ts';
+
+export type Notice = LineAddress & { title: string; body: string; isLoud: boolean };
+
+/** The tab in which somebody works holds this lock, and the others stay quiet. */
+const FOCUS = 'outvote.focus';
+/** The page's policy allows a trusted type of this name for a script's address. */
+const POLICY = 'outvote-worker';
+
+type Policies = {
+  createPolicy(name: string, rules: { createScriptURL: () => string }): { createScriptURL(url: string): string };
+};
+
+const tagOf = ({ room, index }: LineAddress) => `${index} ${room}`;
+
+export class Notifications {
+  readonly #onPress: (line: LineAddress) => void;
+  readonly #shown = new Map<string, Notification>();
+  #script: string | undefined;
+  /** A withdrawal never overtakes what it withdraws. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(onPress: (line: LineAddress) => void) {
+    this.#onPress = onPress;
+    navigator.serviceWorker?.addEventListener('message', ({ data }: MessageEvent<LineAddress>) => onPress(data));
+    let release: (() => void) | undefined;
+    const follow = () => {
+      release?.();
+      if (isWatched()) {
+        const left = new Promise<void>((resolve) => (release = resolve));
+        navigator.locks?.request(FOCUS, { mode: 'shared' }, () => left).catch(() => undefined);
+      }
+    };
+    ['focus', 'blur', 'visibilitychange'].forEach((change) => addEventListener(change, follow));
+    follow();
+  }
+
+  /** Shows it, unless the visitor is in one of the page's tabs. */
+  show(notice: Notice): void {
+    this.#next(async () => {
+      const locks = await navigator.locks?.query().catch(() => undefined);
+      if (!isWatched() && locks?.held?.some(({ name }) => name === FOCUS) !== true) {
+        await this.#show(notice);
+      }
+    });
+  }
+
+  withdraw(line: LineAddress): void {
+    const tag = tagOf(line);
+    this.#next(async () => {
+      this.#shown.get(tag)?.close();
+      this.#shown.delete(tag);
+      const worker = await navigator.serviceWorker?.getRegistration();
+      (await worker?.getNotifications({ tag }))?.forEach((one) => one.close());
+    });
+  }
+
+  #next(work: () => Promise<void>): void {
+    // The room's count tells of the message all the same.
+    this.#turn = this.#turn.then(work).catch(() => undefined);
+  }
+
+  async #show({ title, body, isLoud, room, index }: Notice): Promise<void> {
+    const line = { room, index };
+    const options = { body, tag: tagOf(line), silent: !isLoud, icon: `${home()}/icon.png`, data: line };
+    try {
+      const shown = new Notification(title, options);
+      this.#shown.set(options.tag, shown);
+      shown.onclick = () => {
+        window.focus();
+        this.#onPress(line);
+        shown.close();
+      };
+    } catch {
+      // Browsers on phones refuse the constructor.
+      await navigator.serviceWorker.register(this.#scriptAddress());
+      await (await navigator.serviceWorker.ready).showNotification(title, options);
+    }
+  }
+
+  #scriptAddress(): string {
+    const url = `${home()}/notifications.js`;
+    const { trustedTypes } = globalThis as { trustedTypes?: Policies };
+    this.#script ??= trustedTypes?.createPolicy(POLICY, { createScriptURL: () => url }).createScriptURL(url) ?? url;
+    return this.#script;
+  }
+}
+
+/** A page in sight beside the window in which somebody works is not being read. */
+export function isWatched(): boolean {
+  return document.visibilityState === 'visible' && document.hasFocus();
+}

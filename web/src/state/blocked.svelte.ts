@@ -1,0 +1,33 @@
+/** Whom the visitor does not want to read. This browser alone knows it: nobody is told. */
+
+import { keep, readKept } from '../lib/kept.ts';
+
+const PLACE = 'outvote.blocked';
+
+export class Blocked {
+  keys = $state.raw<readonly string[]>([]);
+
+  constructor() {
+    this.read();
+  }
+
+  /** Takes what is kept, which another tab may have changed. */
+  read(): void {
+    const kept = readKept(PLACE);
+    const keys = Array.isArray(kept) ? kept.filter((key) => typeof key === 'string') : [];
+    if (keys.join() !== this.keys.join()) {
+      this.keys = keys;
+    }
+  }
+
+  has(key: string): boolean {
+    return this.keys.includes(key);
+  }
+
+  set(key: string, isBlocked: boolean): void {
+    this.keys = [...this.keys.filter((other) => other !== key), ...(isBlocked ? [key] : [])];
+    keep(PLACE, this.keys);
+  }
+}
+
+export const blocked = new Blocked();

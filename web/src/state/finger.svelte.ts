@@ -1,0 +1,61 @@
+/** A finger on the messages of a room. */
+
+import { ignoreRelease } from '../lib/fields.ts';
+import { ENOUGH_PULL, Swipe } from '../lib/swipe.ts';
+import type { Room } from './room.svelte.ts';
+import { view } from './view.svelte.ts';
+
+/** A finger that rests so long asks for more. */
+const LONG_MS = 450;
+
+export class Finger {
+  /** The message that follows it, and by how many pixels. */
+  pulled = $state.raw<{ index: number; by: number; isEnough: boolean } | null>(null);
+  readonly #room: Room;
+  #on: { swipe: Swipe; index: number; mayAnswer: boolean } | null = null;
+  #holding: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(room: Room) {
+    this.#room = room;
+  }
+
+  press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, index: number | null, hasAnswers: boolean): void {
+    this.cancel();
+    const item = index === null ? undefined : this.#room.lines.item(index);
+    if (pointerType !== 'touch' || !isPrimary || item?.kind !== 'message') {
+      return;
+    }
+    this.#on = { swipe: new Swipe(clientX, clientY), index: item.index, mayAnswer: hasAnswers && !item.isDeleted };
+    const symbol = (target as Element).closest<HTMLElement>('[data-symbol]')?.dataset['symbol'];
+    const line = { room: this.#room.name, index: item.index };
+    this.#holding = setTimeout(() => {
+      this.cancel();
+      ignoreRelease();
+      view.dialog = symbol === undefined ? { kind: 'actions', ...line } : { kind: 'reactors', symbol, ...line };
+    }, LONG_MS);
+  }
+
+  move({ clientX, clientY }: PointerEvent): void {
+    if (this.#on === null) {
+      return;
+    }
+    const { swipe, index, mayAnswer } = this.#on;
+    swipe.move(clientX, clientY);
+    if (swipe.kind !== 'rest') {
+      clearTimeout(this.#holding);
+    }
+    this.pulled = swipe.kind === 'pull' && mayAnswer ? { index, by: swipe.pull, isEnough: swipe.pull >= ENOUGH_PULL } : null;
+  }
+
+  lift(): void {
+    if (this.pulled?.isEnough === true) {
+      this.#room.writing.answer(this.pulled.index);
+    }
+    this.cancel();
+  }
+
+  cancel(): void {
+    clearTimeout(this.#holding);
+    [this.#on, this.pulled] = [null, null];
+  }
+}

@@ -1,0 +1,33 @@
+/** The people of a room, kept up to date as long as the component that made this is shown. */
+
+import { inOrder } from '../lib/chat/moderation.ts';
+import type { Person } from '../lib/chat/rooms.ts';
+import { roleIn } from './actions.ts';
+import type { Chat } from './chat.svelte.ts';
+
+export class Members {
+  all = $state.raw<readonly Person[]>([]);
+  isKnown = $state(false);
+
+  constructor(chat: Chat, room: string) {
+    $effect(() => {
+      // Whoever comes, goes or changes writes an entry or changes the count, and so the list.
+      const info = chat.rooms.info(room);
+      let isLatest = true;
+      chat.source.people(room).then(
+        (found) => {
+          found.forEach(({ key, name }) => chat.people.hear(key, name));
+          if (isLatest || !this.isKnown) {
+            [this.all, this.isKnown] = [inOrder(found.map((one) => ({ ...one, role: roleIn(chat, info, one) }))), true];
+          }
+        },
+        () => undefined,
+      );
+      return () => (isLatest = false);
+    });
+  }
+
+  find(key: string): Person | undefined {
+    return this.all.find((person) => person.key === key);
+  }
+}

@@ -1,0 +1,215 @@
+/** What people do about each other and about rooms, among real replicas. */
+
+import { type Browser, expect, type Page } from '@playwright/test';
+import { complaints } from '../support/axe.ts';
+import { composer, createRoom, lines, openPage, openRoom, post, register, texts, title } from '../support/page.ts';
+import { test } from '../support/real.ts';
+
+const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, reducedMotion: 'reduce' } as const;
+const dialog = (page: Page) => page.getByRole('dialog');
+const press = (page: Page, name: string | RegExp) => dialog(page).getByRole('button', { name, exact: true }).click();
+
+async function meet(page: Page, name: string): Promise<void> {
+  await page.locator('.by').getByRole('button', { name }).first().click();
+}
+
+async function report(page: Page, text: string): Promise<void> {
+  await lines(page, text).locator('.words').hover();
+  await page.getByRole('button', { name: 'More' }).click();
+  await press(page, 'Report');
+}
+
+/** Waits for the dialog of this name, in which axe-core finds nothing wrong. */
+async function expectDialog(page: Page, name: string): Promise<void> {
+  await expect(page.getByRole('dialog', { name, exact: true })).toBeVisible();
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  expect(await complaints(page), name).toEqual([]);
+}
+
+test('people report, block, stop and leave, each after a question that says who will know', async ({ person }) => {
+  const [kim, noor, ola] = [await person(0, 'Kim'), await person(1, 'Noor'), await person(2, 'Ola')];
+  await createRoom(kim, 'Garden');
+  await post(kim, 'Buy my old bikes');
+  for (const page of [noor, ola]) {
+    await openRoom(page, 'Garden');
+    await expect(title(page)).toHaveText('Garden');
+    await post(page, 'Good morning');
+  }
+
+  await report(ola, 'Buy my old bikes');
+  await expectDialog(ola, 'A report would reach Kim');
+  await press(ola, /^Block Kim/);
+  await expect(lines(ola).first()).toContainText('Hidden: you blocked Kim.');
+  await ola.reload();
+  await expect(lines(ola).first()).toContainText('Hidden: you blocked Kim.');
+  await expect(ola.locator('body')).not.toContainText('bikes');
+  await ola.getByRole('button', { name: 'Show' }).click();
+
+  await meet(kim, 'Noor');
+  await expectDialog(kim, 'Noor');
+  await press(kim, 'Role: member');
+  await kim.getByRole('radio', { name: /^Moderator/ }).check();
+  await expectDialog(kim, 'Noor’s role');
+  await press(kim, 'Save');
+  await report(ola, 'Buy my old bikes');
+  await expectDialog(ola, 'Report to Noor');
+  await ola.getByLabel('What is wrong?').fill('this is spam');
+  await press(ola, 'Send report');
+  await expect(dialog(ola)).toContainText('Your report went to Noor. Kim is not told.');
+  await ola.keyboard.press('Escape');
+  await noor.locator('.room-row b', { hasText: 'Ola' }).click();
+  await expect(texts(noor)).toHaveText('reports message 0 of Garden, by Kim: "Buy my old bikes"\nthis is spam');
+  await noor.getByRole('button', { name: 'See the reported message' }).click();
+  await expect(lines(noor, 'Buy my old bikes')).toBeFocused();
+
+  await meet(kim, 'Ola');
+  await press(kim, 'Stop Ola from writing');
+  await expectDialog(kim, 'Stop Ola from writing?');
+  await expect(composer(ola)).toBeVisible();
+  await dialog(kim).getByText('Until I allow it').click();
+  await press(kim, 'Stop Ola');
+  await expect(ola.locator('.silenced')).toHaveText('You were stopped from writing here.');
+  await meet(kim, 'Ola');
+  await press(kim, 'Let Ola write again');
+  await expect(composer(ola)).toBeVisible();
+  await expect(kim.locator('.room-row b', { hasText: 'Ola' })).toHaveCount(0);
+
+  await title(kim).click();
+  await kim.getByRole('button', { name: 'Leave the room' }).click();
+  await expect(kim.getByRole('radio', { name: 'Noor' })).toBeChecked();
+  await expectDialog(kim, 'Leave Garden?');
+  await press(kim, 'Leave');
+  await expect(kim.locator('.app')).toHaveAttribute('data-at', 'list');
+  await expect(lines(noor, 'Kim made Noor an owner')).toBeVisible();
+});
+
+test('a guest on a phone reads who invites to the renamed room, pulls to answer, and sees who put a sign', async ({
+  browser,
+  person,
+}) => {
+  const host = await person(0, 'Mira');
+  await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await createRoom(host, 'attic', 'invite-only');
+  await host.getByRole('button', { name: 'Copy the invitation' }).click();
+  await expect(host.getByRole('button', { name: 'Copied' })).toBeVisible();
+  const link = await host.evaluate(() => navigator.clipboard.readText());
+  await title(host).click();
+  await host.getByRole('button', { name: 'Change name or picture' }).click();
+  await dialog(host).getByLabel('Name', { exact: true }).fill('Thursday climbing');
+  await dialog(host).getByText('🧗').click();
+  await dialog(host)
+    .locator('label', { has: host.getByLabel('Green') })
+    .click();
+  await expectDialog(host, 'Name and picture');
+  await press(host, 'Save');
+  await expect(host.locator('.room-row', { hasText: 'Thursday climbing' }).locator('.face')).toHaveText('🧗');
+  await post(host, 'Who has the rope?');
+
+  const guest = await (await browser.newContext(PHONE)).newPage();
+  await openPage(guest, link);
+  await expect(guest.getByRole('heading')).toHaveText('Mira invites you to Thursday climbing');
+  await guest.getByRole('textbox', { name: 'Your name' }).fill('Mira');
+  await guest.getByRole('button', { name: 'Join' }).click();
+  await expect(guest.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
+  expect(await complaints(guest)).toEqual([]);
+  await register(guest, 'Sam');
+  await expect(lines(guest, 'Mira named the room “Thursday climbing”')).toBeVisible();
+
+  const line = lines(guest, 'Who has the rope?').first();
+  const devtools = await guest.context().newCDPSession(guest);
+  const { x = 0, y = 0 } = (await line.locator('.words').boundingBox()) ?? {};
+  for (const right of [5, 25, 50, 90]) {
+    const type = right === 5 ? 'touchStart' : 'touchMove';
+    await devtools.send('Input.dispatchTouchEvent', { type, touchPoints: [{ x: x + right, y: y + 5 }] });
+  }
+  await expect(line.locator('.answers')).toBeVisible();
+  await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+  await expect(guest.locator('.composer .quote')).toContainText('Who has the rope?');
+
+  await lines(host, 'Who has the rope?').locator('.words').hover();
+  await host.getByRole('button', { name: 'Thumbs up' }).click();
+  await guest.getByRole('button', { name: 'Thumbs up, 1' }).tap();
+  await expect(dialog(guest).getByRole('listitem')).toContainText('Mira');
+  await expectDialog(guest, '👍 Thumbs up');
+  await press(guest, 'Add yours');
+  await host.getByRole('button', { name: 'Thumbs up, 2' }).hover();
+  await expect(host.getByRole('tooltip')).toHaveText('You and Sam');
+
+  // What is loaded on demand has come before it is needed.
+  await guest.context().setOffline(true);
+  await guest.getByRole('button', { name: /^Back to the rooms/ }).click();
+  await guest.getByRole('button', { name: 'Your profile' }).click();
+  await press(guest, /^Machines/);
+  await expect(dialog(guest).locator('[data-replica]')).toHaveCount(4);
+});
+
+/** A page beside the window in which its owner works, in a browser that is like a phone's. */
+async function beside(browser: Browser, url: string): Promise<Page> {
+  const page = await (await browser.newContext()).newPage();
+  await page.exposeFunction('allow', () => page.context().grantPermissions(['notifications']));
+  await page.addInitScript(() => {
+    document.hasFocus = () => false;
+    const refusing = Object.assign(
+      function () {
+        throw new TypeError('Illegal constructor. Use ServiceWorkerRegistration.showNotification() instead.');
+      },
+      {
+        permission: 'default',
+        async requestPermission() {
+          await (window as unknown as { allow(): Promise<void> }).allow();
+          refusing.permission = 'granted';
+        },
+      },
+    );
+    Object.assign(window, { Notification: refusing });
+  });
+  await openPage(page, url);
+  return page;
+}
+
+test('notifications are offered after a message, come through a service worker, and go with a deletion', async ({
+  browser,
+  demo,
+  person,
+}) => {
+  const page = await beside(browser, demo.url(0));
+  await register(page, 'Tove');
+  const friend = await person(1, 'Jonas');
+  await createRoom(page, 'Hut', 'invite-only');
+  await expect(page.locator('.slot')).not.toContainText('notification');
+  await post(page, 'Anybody?');
+  await post(page, 'Jonas?');
+  await expect(page.locator('.slot')).toContainText('Get a notification when somebody answers?');
+  await page.getByRole('button', { name: 'Yes' }).click();
+  await expect(page.locator('.slot')).not.toContainText('notification');
+  await page.getByRole('button', { name: 'Invite', exact: true }).click();
+  await press(page, 'Change');
+  await page.getByLabel('Or let somebody in by name').fill('Jonas');
+  await page.keyboard.press('Enter');
+  await friend.locator('.room-row', { hasText: 'Hut' }).click();
+  await page.keyboard.press('Escape');
+
+  const standing = () =>
+    page.evaluate(async () => {
+      const shown = await (await navigator.serviceWorker.getRegistration())?.getNotifications();
+      return shown?.map(({ title, body }) => `${title}, ${body}`).sort();
+    });
+  await post(friend, 'a secret');
+  await expect.poll(standing).toEqual(['Hut, Jonas: a secret']);
+  await post(friend, 'where are you?');
+  await expect.poll(standing).toEqual(['Hut, Jonas: a secret', 'Hut, Jonas: where are you?']);
+  await lines(friend, 'a secret').locator('.words').hover();
+  await friend.getByRole('button', { name: 'More' }).click();
+  await press(friend, 'Delete');
+  await press(friend, 'Delete');
+  await expect.poll(standing).toEqual(['Hut, Jonas: where are you?']);
+
+  // A mention counts also where another message has followed before the page could ask.
+  await title(page).click();
+  await page.getByText('Mentions', { exact: true }).click();
+  await page.route(/\/answers\?/, (route) => route.abort());
+  await post(friend, 'the key, @Tove');
+  await post(friend, 'never mind');
+  await page.unrouteAll();
+  await expect.poll(standing).toEqual(['Hut, Jonas: the key, @Tove', 'Hut, Jonas: where are you?']);
+});
