@@ -50,7 +50,7 @@ export class Asker {
   }
 
   /** Throws `Refused`, or `Unreachable` if no replica has a proven answer that is current. */
-  async ask(question: Uint8Array): Promise<Uint8Array> {
+  async ask(question: Uint8Array, hedgeMs?: number): Promise<Uint8Array> {
     const others: SignedAnswer[] = [];
     // While the page opens, the question and the first statements travel side by side.
     const markAtStart = this.#statements.ready.then(() => this.mark);
@@ -65,7 +65,7 @@ export class Asker {
       }
       return block < (await markAtStart) ? attempt(origin) : signed;
     };
-    const proven = await this.#replicas.first(attempt).catch(() => {
+    const proven = await this.#replicas.first(attempt, hedgeMs).catch(() => {
       // What single replicas give as their reason is not proven, and is not repeated.
       throw new Unreachable('too few machines answer to prove anything');
     });

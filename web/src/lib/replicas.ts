@@ -183,7 +183,7 @@ export class Replicas {
    * The first result of `attempt`. The next replica is tried when one fails or takes its time, and
    * one that was overtaken is asked last for a while. Fails with an `AggregateError` if all do.
    */
-  first<T>(attempt: (origin: Origin) => Promise<T>): Promise<T> {
+  first<T>(attempt: (origin: Origin) => Promise<T>, hedgeMs = HEDGE_MS): Promise<T> {
     const from = this.order();
     return new Promise((resolve, reject) => {
       const troubles: unknown[] = [];
@@ -201,7 +201,7 @@ export class Replicas {
         }
         asked += 1;
         waited.add(origin);
-        timer = setTimeout(askNext, HEDGE_MS);
+        timer = setTimeout(askNext, hedgeMs);
         attempt(origin).then(
           (result) => {
             earlier.filter((other) => !isDone && waited.has(other)).forEach((other) => this.mark(other, false));

@@ -43,6 +43,7 @@ try {
   await openPage(page, demo.url(0));
   await register(page, 'ada');
   await createRoom(page, ROOM);
+  await demo.run('chat', 'register', 'importer', '--home', demo.home);
   await fill(demo, page, 'early', FEW);
   await post(page, 'read up to here');
   const times: number[] = [];

@@ -30,6 +30,8 @@ export const MOST_ROOMS = 500;
  * for others alone.
  */
 const MOST_PAGES = 20;
+/** Files take their time: on a slow link, asking the next replica as well makes them slower. */
+const FILE_HEDGE_MS = 2_000;
 const MOST_NAME_CHARACTERS = 1_024;
 
 export class Source {
@@ -226,7 +228,8 @@ export class Source {
   async file(room: string, author: string, file: string): Promise<Uint8Array> {
     const [parts, hasher] = [[] as Uint8Array[], sha256.create()];
     for (let from: number | null = 0; from !== null;) {
-      const { data, next } = answers.readFile(await this.ask({ kind: 'file', room, author, file, from }));
+      const question = await this.#sign({ kind: 'file', room, author, file, from });
+      const { data, next } = answers.readFile(await this.#asker.ask(question, FILE_HEDGE_MS));
       parts.push(data);
       hasher.update(data);
       from = next;
