@@ -21,10 +21,13 @@ mod follow;
 mod questions;
 mod submission;
 
+mod outbox;
+
 pub use builder::ClientBuilder;
 pub use client::{Client, LinkState};
 pub use error::ClientError;
 pub use follow::Follow;
+pub use outbox::{KeptRequest, Outbox, OutboxError, OutboxEvent};
 pub use outvote_session::{
     AnswerError, Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion,
     MemberEntry, OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey,

@@ -23,6 +23,5 @@ pub mod stopping;
 pub mod cluster_report;
 pub mod connection;
 pub mod identities;
-mod kept_requests;
 pub mod seen;
 pub mod sending;

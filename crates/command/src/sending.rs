@@ -1,20 +1,17 @@
-//! Sending under an identity: what waits from earlier commands first, in its order, each once.
+//! Sending under an identity for a person who waits: an outbox beside the key, and words for when it
+//! takes long.
 
 use crate::connection::{connect, out_of_reach};
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
-use crate::identities::Identity;
-use crate::kept_requests::{Entry, KeptRequests, Standing, now_s};
+use crate::identities::{Identity, OUTBOX};
 use crate::output::note;
 use crate::seen;
 use outvote::{
-    Blob, BoundedVec, Client, ClientError, Domain, Finished, KeyPair, Nonce, Operation, Outcome, PublicKey,
-    Request, RequestBody, Submission, SubmitError, sign_author, sign_request,
+    Client, CommitteeFile, Finished, KeyPair, Outbox, OutboxError, OutboxEvent, Outcome, PublicKey,
 };
-use outvote_types::limits::MAX_OPERATION_BYTES;
-use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::pin::pin;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
@@ -25,9 +22,6 @@ const KEPT_AFTER: Duration = Duration::from_millis(1_200);
 const TOLD_AFTER: Duration = Duration::from_millis(1_500);
 /// How long a command waits for an agreement after that.
 const PATIENCE: Duration = Duration::from_millis(8_500);
-/// How long replicas are asked what became of a request whose nonce is used up: too few may know it
-/// by now.
-const LOOKUP: Duration = Duration::from_secs(2);
 /// The pause before something is tried again that did not work.
 const RETRY: Duration = Duration::from_millis(200);
 /// What waited for less than this waited for nothing that is worth a word.
@@ -41,27 +35,12 @@ pub type Hearer = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 pub struct Sender {
     folder: HomeFolder,
     identity: Identity,
-    domain: Domain,
-    kept: KeptRequests,
-    hearer: Hearer,
+    outbox: Outbox,
+    outbox_file: PathBuf,
     /// What sends it, if somebody does not want to wait: the end of a sentence.
     next_time: String,
     /// Links without a session of their own: their questions take no nonces.
     links: OnceCell<Client>,
-    session: OnceCell<Session>,
-    /// Requests that this process sees to.
-    known: Mutex<BTreeSet<u64>>,
-}
-
-struct Session {
-    client: Client,
-    standing: Standing,
-}
-
-/// A request on its way.
-struct Flying {
-    entry: Entry,
-    submission: Submission,
 }
 
 impl Sender {
@@ -73,12 +52,16 @@ impl Sender {
         next_time: String,
         hearer: Hearer,
     ) -> Result<Self, Failure> {
-        let cluster = folder.committee()?.committee.cluster_id();
+        let committee = folder.committee()?;
+        let cluster = committee.committee.cluster_id();
         identity.take_along(&cluster, &folder.handovers());
-        let (kept, domain) = (KeptRequests::of(&identity, &cluster), Domain::clients(&cluster));
+        // Nonces belong to a key and a cluster.
+        let outbox_file = identity.file_about(&cluster, OUTBOX);
+        // Released programs lock the key file, and one of them may run at the same time.
+        let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
+        let outbox = outbox.on_event(listener(folder.clone(), committee, identity.name.clone(), hearer));
         let links = OnceCell::new_with(links);
-        let (session, known) = (OnceCell::new(), Mutex::default());
-        Ok(Self { folder: folder.clone(), identity, domain, kept, hearer, next_time, links, session, known })
+        Ok(Self { folder: folder.clone(), identity, outbox, outbox_file, next_time, links })
     }
 
     /// The key under which it sends.
@@ -98,18 +81,16 @@ impl Sender {
 
     /// Forgets the identity, whose name was refused.
     pub fn forget_identity(&self) {
-        self.kept.remove();
+        // What is not there need not be removed.
+        let _ = std::fs::remove_file(&self.outbox_file);
+        let _ = std::fs::remove_file(&self.identity.file);
     }
 
-    async fn session(&self) -> Result<&Session, Failure> {
-        self.session.get_or_try_init(|| async { self.open(self.links().await?).await }).await
-    }
-
-    async fn open(&self, links: &Client) -> Result<Session, Failure> {
-        let asked_s = now_s();
-        let client = links.open(self.identity.signer(), None).await?;
-        let next = client.next_nonce().await?.0;
-        Ok(Session { client, standing: Standing::new(next, asked_s) })
+    /// The links, once the replicas have said where the session stands.
+    async fn connected(&self) -> Result<&Client, Failure> {
+        let links = self.links().await?;
+        self.outbox.connect(links).await?;
+        Ok(links)
     }
 
     /// As [`Sender::submit`], for a command that somebody waits for.
@@ -124,12 +105,12 @@ impl Sender {
 
     /// Sends what waits, for a command that somebody waits for.
     pub async fn push(&self) -> Result<(), Failure> {
-        if self.kept.waits(None)? { self.patiently(self.flush()).await } else { Ok(()) }
+        if self.outbox.waiting()?.is_empty() { Ok(()) } else { self.patiently(self.flush()).await }
     }
 
     /// Sends what waits, however long that takes.
     pub async fn flush(&self) -> Result<(), Failure> {
-        self.deliver(None).await.map(drop)
+        Ok(self.outbox.flush(self.links().await?).await?)
     }
 
     /// What becomes of what is not agreed on yet, in a sentence.
@@ -179,154 +160,64 @@ impl Sender {
     }
 
     async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Failure> {
-        if operation.len() > MAX_OPERATION_BYTES {
-            return Err(ClientError::from(SubmitError::TooLarge).into());
-        }
-        let mut opening = pin!(self.session());
-        let own = match timeout(KEPT_AFTER, &mut opening).await {
-            Ok(session) => self.keep(author, operation, Some(&session?.standing))?,
-            Err(_) => {
-                let own = self.keep(author, operation, None)?;
-                if opening.await.is_err() {
-                    while self.session().await.is_err() {
-                        sleep(RETRY).await;
-                    }
-                }
-                own
-            }
+        let mut connecting = pin!(self.connected());
+        // What fails at once, as with a demo that is stopped, is not kept.
+        let early = timeout(KEPT_AFTER, &mut connecting).await.ok().transpose()?;
+        let kept = match author {
+            Some(author) => self.outbox.keep_by(author, operation)?,
+            None => self.outbox.keep(operation)?,
         };
-        match self.deliver(Some(own)).await {
-            Ok(Some(finished)) => Ok(finished),
-            Ok(None) => Err(Failure::failed(
-                "another command of yours has sent this, and too few replicas say what came of it: look before you ask for it again",
-            )),
-            Err(failure) if self.kept.waits(Some(own))? => Err(self.pending(&failure.to_string())),
-            Err(failure) => Err(failure),
-        }
-    }
-
-    fn keep(
-        &self,
-        author: Option<&KeyPair>,
-        operation: Vec<u8>,
-        standing: Option<&Standing>,
-    ) -> Result<u64, Failure> {
-        let author = author.map_or_else(Vec::new, |author| author.seed().to_vec());
-        let own = self.kept.add(author, operation, standing)?;
-        self.take_on(own);
-        Ok(own)
-    }
-
-    /// Whether this entry is new to this process.
-    fn take_on(&self, id: u64) -> bool {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).insert(id)
-    }
-
-    /// Sends all that waits up to an entry, or all there is, and gives that entry's outcome.
-    async fn deliver(&self, own: Option<u64>) -> Result<Option<Finished>, Failure> {
-        let session = self.session().await?;
-        loop {
-            let (next, waiting) = self.kept.number(&session.standing)?;
-            let is_own = |entry: &Entry| Some(entry.id) == own;
-            if own.is_some() && !waiting.iter().any(is_own) {
-                return Ok(None);
-            }
-            // Other commands may have used up more than this one has seen.
-            session.client.open(self.identity.signer(), Some(Nonce(next))).await?;
-            let until_own = waiting.iter().position(is_own).map_or(waiting.len(), |at| at + 1);
-            let due = waiting.into_iter().take(until_own).filter(|entry| entry.nonce.is_some());
-            let due = due.filter(|entry| is_own(entry) || self.take_on(entry.id));
-            let flying: Vec<Flying> = due.map(|entry| self.start(session, entry)).collect();
-            if flying.is_empty() {
-                if own.is_none() {
-                    return Ok(None);
-                }
-                // The window is full of what others see to.
+        if early.is_none() && connecting.await.is_err() {
+            while self.connected().await.is_err() {
                 sleep(RETRY).await;
             }
-            for one in flying {
-                let (entry, is_last) = (one.entry.clone(), is_own(&one.entry));
-                let landing = self.land(session, one);
-                let finished = if entry.nonce < Some(next) {
-                    // It was executed, or never will be.
-                    timeout(LOOKUP, landing).await.unwrap_or(Ok(None))?
-                } else {
-                    landing.await?
-                };
-                if let Some(Finished { outcome: Outcome::Committed(committed), .. }) = &finished {
-                    seen::note(&self.folder, session.client.committee(), committed.sequence);
-                }
-                let (nonce, is_used_up) = finished.as_ref().map_or((entry.nonce, false), used_up);
-                let was_waiting = self.kept.settle(entry.id, nonce, is_used_up)?;
-                if is_last {
-                    return Ok(finished);
-                }
-                if was_waiting && entry.age() >= UNNOTICED {
-                    (self.hearer)(&entry.operation, finished.as_ref().map(|finished| &finished.outcome));
-                }
-            }
         }
-    }
-
-    fn start(&self, session: &Session, entry: Entry) -> Flying {
-        Flying { submission: session.client.start_signed(self.sign(&entry)), entry }
-    }
-
-    /// The request of an entry: the same bytes each time.
-    fn sign(&self, entry: &Entry) -> Request {
-        // What is longer is not kept.
-        let payload = Blob::new(entry.operation.clone()).unwrap_or_default();
-        let nonce = Nonce(entry.nonce.unwrap_or_default());
-        let mut operation = Operation { author: None, query: false, payload };
-        if let Ok(seed) = entry.author.as_slice().try_into() {
-            let author = KeyPair::from_seed(seed);
-            let signed = sign_author(&author, &self.domain, &self.key(), nonce, 0, &operation);
-            operation.author = Some(signed.into());
-        }
-        let operations = BoundedVec::truncated(vec![operation]);
-        sign_request(
-            &*self.identity.keys,
-            &self.domain,
-            RequestBody { session: self.key(), nonce, operations },
-        )
-    }
-
-    /// Follows a request to its outcome. None if another command sees to it and no replica says
-    /// what came of it.
-    async fn land(&self, session: &Session, one: Flying) -> Result<Option<Finished>, Failure> {
-        let Flying { mut entry, submission } = one;
-        let mut finished = submission.finished().await;
-        loop {
-            match finished {
-                Ok(Finished { ticket, outcome: Outcome::Pending }) => {
-                    finished = session.client.ask_again(ticket).await;
-                    continue;
-                }
-                Ok(Finished { outcome: Outcome::Rejected(why), .. }) if why.code == "nonce-reused" => {}
-                Err(error @ ClientError::Contradicted { .. }) => {
-                    self.kept.settle(entry.id, entry.nonce, true)?;
-                    return Err(error.into());
-                }
-                done => return Ok(Some(done?)),
+        let links = self.links().await?;
+        match kept.deliver(links).await {
+            Ok(finished) => {
+                note_seen(&self.folder, links.committee(), Some(&finished.outcome));
+                Ok(finished)
             }
-            // Another program that has this key, too, was quicker. Where the session stands now,
-            // links say that are new.
-            let standing = self.open(&connect(&self.folder, None).await?).await?.standing;
-            let Some(numbered) = self.kept.displace(&entry, &standing)? else { return Ok(None) };
-            session.client.open(self.identity.signer(), Some(Nonce(standing.next))).await?;
-            if numbered.nonce.is_none() {
-                // The window is full.
-                return Err(Failure::failed("too much waits already"));
-            }
-            entry = numbered;
-            finished = self.start(session, entry.clone()).submission.finished().await;
+            Err(error) if kept.is_waiting()? => Err(self.pending(&error.to_string())),
+            Err(error) => Err(error.into()),
         }
     }
 }
 
-/// Whose outcome it is, and whether that used up its nonce: replicas give back that of invalid
-/// bytes.
-fn used_up(finished: &Finished) -> (Option<u64>, bool) {
-    let is_invalid = matches!(&finished.outcome, Outcome::Rejected(why) if why.code == "invalid");
-    (Some(finished.ticket.nonce.0), !is_invalid)
+/// Tells people what happens in the outbox of this name.
+fn listener(
+    folder: HomeFolder,
+    committee: CommitteeFile,
+    name: String,
+    hearer: Hearer,
+) -> impl Fn(OutboxEvent<'_>) {
+    move |event| match event {
+        OutboxEvent::Delivered { operation, outcome, waited } => {
+            note_seen(&folder, &committee, outcome);
+            if waited >= UNNOTICED {
+                hearer(operation, outcome);
+            }
+        }
+        OutboxEvent::Locked => note(&format!("another outvote uses the identity `{name}`: waiting for it")),
+        OutboxEvent::NotWritten(error) => {
+            note(&format!("{error}. This is sent all the same, and lost if there is no agreement now"));
+        }
+        _ => {}
+    }
+}
+
+fn note_seen(folder: &HomeFolder, committee: &CommitteeFile, outcome: Option<&Outcome>) {
+    if let Some(Outcome::Committed(committed)) = outcome {
+        seen::note(folder, committee, committed.sequence);
+    }
+}
+
+impl From<OutboxError> for Failure {
+    fn from(error: OutboxError) -> Self {
+        match error {
+            OutboxError::Client(error) => error.into(),
+            OutboxError::Damaged { .. } | OutboxError::OtherKey { .. } => Self::usage(error),
+            other => Self::failed(other),
+        }
+    }
 }

@@ -43,9 +43,8 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Where one machine is enough, [`Embedded`] is a replica in a folder of your program, and where
-//! you trust all machines, [`Mode::Federated`] takes three of them and no more. A [`Snapshot`]
-//! takes the state along from one to the other.
+//! [`Embedded`] is one replica in a folder of your program, and [`Mode::Federated`] takes three
+//! machines that you trust. A [`Snapshot`] takes the state along from one to the other.
 //!
 //! `examples/counter.rs` is the whole of a first replica, `examples/chat.rs` a group chat that
 //! shows what is said as it comes, and `examples/machines.rs` a replica on a machine of its own.
@@ -60,7 +59,7 @@
 //! # In a program that has users and a database
 //!
 //! Operations, questions and answers are bytes of your choice: text, JSON, or `borsh` (version 1)
-//! with [`encode`] and [`decode`].
+//! with [`encode`] and [`decode`]. Requests that must survive a crash go through an [`Outbox`].
 //!
 //! The program of a member is both at once: a [`Node`], and a [`Client`] of
 //! `node.handle().committee().clone()` with a key of its own, which waits with
@@ -130,9 +129,9 @@ pub use embedded::Embedded;
 pub use outvote_client::Verdict;
 pub use outvote_client::{
     AnswerError, Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
-    CommitteeFileError, Conclusion, Finished, Follow, LinkState, MemberEntry, OperationResult, Outcome,
-    ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, SignedAnswer, SignedStatement, Submission,
-    SubmitError, Ticket, Tunables,
+    CommitteeFileError, Conclusion, Finished, Follow, KeptRequest, LinkState, MemberEntry, OperationResult,
+    Outbox, OutboxError, OutboxEvent, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey,
+    SignedAnswer, SignedStatement, Submission, SubmitError, Ticket, Tunables,
 };
 pub use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Sign, sign_author, sign_request};
 pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};

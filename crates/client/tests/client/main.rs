@@ -1,6 +1,9 @@
 //! The half of a client that has sockets.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 
+#[allow(dead_code, reason = "the cluster's tests reach the rest")]
+#[path = "../../src/outbox/contents.rs"]
+mod contents;
 #[path = "../../src/send_queue.rs"]
 mod send_queue;
 #[path = "../../../session/tests/session/support/mod.rs"]
@@ -9,4 +12,5 @@ mod support;
 mod replicas;
 
 mod links;
+mod outbox_vectors;
 mod over_tls;

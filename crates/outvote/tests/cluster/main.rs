@@ -16,6 +16,7 @@ mod http;
 mod liars;
 mod members;
 mod only_copies;
+mod outbox;
 mod outcomes;
 mod poison;
 mod questions;

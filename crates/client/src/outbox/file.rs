@@ -1,0 +1,120 @@
+//! An outbox's file. Each change is made under a lock, and is on disk whole or not at all.
+
+use super::contents::Contents;
+use super::{Outbox, OutboxError, OutboxEvent};
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::PoisonError;
+use std::time::{Duration, Instant};
+
+/// Bytes of the file at most: a full outbox of the longest operations.
+const BYTES_MAX: u64 = 256 << 20;
+/// How long another process holds the lock as a rule.
+const TURN: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_millis(5);
+/// The file may hold secret keys of authors.
+const OWNER_ONLY: u32 = 0o600;
+
+/// A change that could not be written: what the file said, and what it was to say.
+#[derive(Debug)]
+pub(super) struct Unwritten {
+    said: Contents,
+    wanted: Contents,
+}
+
+impl Outbox {
+    /// Reads the file, changes what it says, and writes that down.
+    pub(super) fn update<T>(&self, change: impl FnOnce(&mut Contents) -> T) -> Result<T, OutboxError> {
+        let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = self.lock()?;
+        let said = match (self.read(), &*unwritten) {
+            (Err(_), Some(earlier)) => earlier.said.clone(),
+            (said, _) => said?,
+        };
+        // Other processes may have written meanwhile: theirs stays.
+        let mut contents = match &*unwritten {
+            Some(earlier) => said.with_changes(&earlier.said, &earlier.wanted),
+            None => said.clone(),
+        };
+        let given = change(&mut contents);
+        let written = if contents == said { Ok(()) } else { self.write(&contents, lock.is_some()) };
+        match written.map_err(|source| file_error("write", &self.path, source)) {
+            Ok(()) => *unwritten = None,
+            Err(error) if self.is_best_effort => {
+                if unwritten.replace(Unwritten { said, wanted: contents }).is_none() {
+                    (self.listener)(OutboxEvent::NotWritten(&error));
+                }
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(given)
+    }
+
+    fn read(&self) -> Result<Contents, OutboxError> {
+        let mut bytes = Vec::new();
+        let mut contents =
+            match File::open(&self.path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes)) {
+                Ok(_) => serde_json::from_slice(&bytes)
+                    .map_err(|why| OutboxError::Damaged { path: self.path.clone(), why: why.to_string() })?,
+                Err(error) if error.kind() == ErrorKind::NotFound => Contents::default(),
+                Err(error) => return Err(file_error("read", &self.path, error)),
+            };
+        let own = self.signer.public_key().to_hex();
+        if !contents.session.is_empty() && contents.session != own {
+            return Err(OutboxError::OtherKey { path: self.path.clone() });
+        }
+        contents.session = own;
+        Ok(contents)
+    }
+
+    /// Draft, sync, rename, sync.
+    fn write(&self, contents: &Contents, is_locked: bool) -> io::Result<()> {
+        // Under the lock, a draft that is there was left by a crash.
+        let writer = if is_locked { String::new() } else { format!("-{}", std::process::id()) };
+        let draft = with_ending(&self.path, &format!(".new{writer}"));
+        let _ = fs::remove_file(&draft);
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(OWNER_ONLY).open(&draft)?;
+        let written = file.write_all(&serde_json::to_vec(contents)?).and_then(|()| file.sync_all());
+        if let Err(error) = written.and_then(|()| fs::rename(&draft, &self.path)) {
+            let _ = fs::remove_file(&draft);
+            return Err(error);
+        }
+        let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
+        File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+    }
+
+    /// Waits for this process's turn. None where the file system gives no lock.
+    fn lock(&self) -> Result<Option<File>, OutboxError> {
+        let own = with_ending(&self.path, ".lock");
+        let path = self.lock_file.as_ref().unwrap_or(&own);
+        // NFS locks a file exclusively only if it is open for writing.
+        let mut options = OpenOptions::new();
+        options.write(true).create(self.lock_file.is_none()).truncate(false).mode(OWNER_ONLY);
+        let file = options.open(path).or_else(|refused| File::open(path).map_err(|_| refused));
+        let file = file.map_err(|error| file_error("open", path, error))?;
+        let since = Instant::now();
+        loop {
+            match file.try_lock() {
+                Ok(()) => return Ok(Some(file)),
+                Err(TryLockError::Error(_)) => return Ok(None),
+                Err(TryLockError::WouldBlock) if since.elapsed() < TURN => std::thread::sleep(LOOK_EVERY),
+                Err(TryLockError::WouldBlock) => break,
+            }
+        }
+        (self.listener)(OutboxEvent::Locked);
+        file.lock().map_err(|error| file_error("lock", path, error))?;
+        Ok(Some(file))
+    }
+}
+
+fn with_ending(path: &Path, ending: &str) -> PathBuf {
+    let mut path = path.as_os_str().to_owned();
+    path.push(ending);
+    path.into()
+}
+
+fn file_error(doing: &'static str, path: &Path, source: io::Error) -> OutboxError {
+    OutboxError::File { doing, path: path.into(), source }
+}

@@ -1,0 +1,82 @@
+//! Which request of an outbox gets which nonce. The page's outbox plays the same vectors.
+
+use crate::contents::{Contents, Standing, WaitingRequest};
+use serde::Deserialize;
+
+const NOW_S: u64 = 1_000;
+
+#[derive(Deserialize)]
+struct Vectors {
+    cases: Vec<Case>,
+}
+
+#[derive(Deserialize)]
+struct Case {
+    name: String,
+    next: u64,
+    steps: Vec<Step>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Step {
+    Keep(Vec<Option<u64>>),
+    Executed(u64),
+    Returned(u64),
+    Restart(u64),
+    Waiting(Vec<Option<u64>>),
+}
+
+fn keep(contents: &mut Contents, standing: &Standing) -> Option<u64> {
+    contents.entries += 1;
+    let id = contents.entries;
+    contents.waiting.push(WaitingRequest {
+        id,
+        nonce: None,
+        since_s: NOW_S,
+        author: Vec::new(),
+        operation: vec![1],
+    });
+    contents.number(standing);
+    contents.find(id).unwrap().nonce
+}
+
+fn settle(contents: &mut Contents, nonce: u64, is_used_up: bool) {
+    let id = contents.waiting.iter().find(|request| request.nonce == Some(nonce)).unwrap().id;
+    assert!(contents.settle(id, Some(nonce), is_used_up, NOW_S));
+}
+
+#[test]
+fn requests_get_the_nonces_of_the_vectors() {
+    let vectors: Vectors = serde_json::from_str(include_str!("../../vectors/outbox.json")).unwrap();
+    for Case { name, next, steps } in vectors.cases {
+        let (mut contents, mut standing) = (Contents::default(), Standing { next, asked_s: NOW_S });
+        for step in steps {
+            match step {
+                Step::Keep(nonces) => {
+                    let got: Vec<_> = nonces.iter().map(|_| keep(&mut contents, &standing)).collect();
+                    assert_eq!(got, nonces, "{name}");
+                }
+                Step::Executed(nonce) => settle(&mut contents, nonce, true),
+                Step::Returned(nonce) => settle(&mut contents, nonce, false),
+                Step::Restart(next) => {
+                    contents = serde_json::from_str(&serde_json::to_string(&contents).unwrap()).unwrap();
+                    standing.next = next;
+                }
+                Step::Waiting(nonces) => {
+                    let got: Vec<_> = contents.waiting.iter().map(|request| request.nonce).collect();
+                    assert_eq!(got, nonces, "{name}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_cluster_that_was_put_back_from_copies_is_believed_after_a_minute() {
+    let mut contents = Contents::default();
+    keep(&mut contents, &Standing { next: 9, asked_s: NOW_S });
+    settle(&mut contents, 9, true);
+    assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 60 }), 10);
+    assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 61 }), 4);
+}

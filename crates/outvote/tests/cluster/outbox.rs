@@ -1,0 +1,154 @@
+//! Requests that survive the end of their program.
+
+use crate::support::{PATIENCE, count_of};
+use outvote::{
+    Answer, Application, Client, Cluster, Context, KeyPair, Outbox, OutboxError, OutboxEvent, Outcome,
+    ReplicaId, StateReader, StateWriter,
+};
+use std::fs;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Writes down every operation, and answers with the length of all of them.
+struct Journal;
+
+impl Application for Journal {
+    fn apply(&self, _: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        let all = [state.get(b"all").as_deref().unwrap_or_default(), operation].concat();
+        state.put(b"all", &all);
+        Answer::done((all.len() as u64).to_le_bytes().to_vec())
+    }
+
+    fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
+        Answer::done(state.get(b"all").as_deref().unwrap_or_default().to_vec())
+    }
+}
+
+/// The outbox as a new run of its program has it.
+fn outbox(folder: &Path) -> Outbox {
+    Outbox::new(folder.join("outbox"), Arc::new(KeyPair::from_seed([7; 32])))
+}
+
+async fn links(cluster: &Cluster) -> Client {
+    Client::builder(cluster.committee().clone()).patience(PATIENCE).connect().await.unwrap()
+}
+
+async fn assert_journal(client: &Client, expected: &str) {
+    assert_eq!(client.query("").await.unwrap().answer, Answer::done(expected.as_bytes().to_vec()));
+}
+
+#[tokio::test]
+async fn what_was_kept_or_on_its_way_is_executed_in_order_and_once_by_the_next_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::start(4, || Journal).await.unwrap();
+    let (first, client) = (outbox(folder.path()), links(&cluster).await);
+    first.connect(&client).await.unwrap();
+    for id in [2, 3] {
+        cluster.stop_replica(ReplicaId(id)).await.unwrap();
+    }
+    assert!(
+        timeout(Duration::from_millis(300), first.submit(&client, "a")).await.is_err(),
+        "two of four decide nothing"
+    );
+    drop((first, client));
+    // More than the session's window holds, and without a network.
+    let (second, digits) = (outbox(folder.path()), "0123456789".repeat(7));
+    digits.bytes().for_each(|digit| drop(second.keep([digit]).unwrap()));
+    for id in [2, 3] {
+        cluster.start_replica(ReplicaId(id)).await.unwrap();
+    }
+
+    let told = Arc::new(Mutex::new(Vec::new()));
+    let hears = Arc::clone(&told);
+    let third = outbox(folder.path()).on_event(move |event| {
+        if let OutboxEvent::Delivered { operation, .. } = event {
+            hears.lock().unwrap().extend_from_slice(operation);
+        }
+    });
+    let client = links(&cluster).await;
+    third.submit(&client, "z").await.unwrap();
+    assert_journal(&client, &format!("a{digits}z")).await;
+    assert_eq!(*told.lock().unwrap(), format!("a{digits}").as_bytes());
+    assert!(third.waiting().unwrap().is_empty());
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_request_whose_outcome_was_never_written_down_is_not_executed_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = Cluster::start(4, || Journal).await.unwrap();
+    let (first, client, path) = (outbox(folder.path()), links(&cluster).await, folder.path().join("outbox"));
+    first.connect(&client).await.unwrap();
+    let kept = first.keep("a").unwrap();
+    let before_the_outcome = fs::read(&path).unwrap();
+    kept.deliver(&client).await.unwrap();
+    fs::write(&path, before_the_outcome).unwrap();
+
+    let client = links(&cluster).await;
+    outbox(folder.path()).submit(&client, "b").await.unwrap();
+    assert_journal(&client, "ab").await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = Cluster::start(4, || Journal).await.unwrap();
+    let tunables = outvote::Tunables { deadline_ms: 500, ..Default::default() };
+    let client = Client::builder(cluster.committee().clone()).tunables(tunables).patience(PATIENCE);
+    let (outbox, client) = (outbox(folder.path()), client.connect().await.unwrap());
+    outbox.connect(&client).await.unwrap();
+    let [a, b, c] = ["a", "b", "c"].map(|text| outbox.keep(text).unwrap());
+    let giving_up = async {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        drop(a);
+    };
+    let all = async { tokio::join!(c.deliver(&client), b.deliver(&client), giving_up) };
+    let (c, b, ()) = timeout(PATIENCE, all).await.expect("the first one is sent for its task");
+    let lengths = [b, c].map(|finished| match finished.unwrap().outcome {
+        Outcome::Committed(done) => count_of(done.answer().unwrap()),
+        other => panic!("{other:?}"),
+    });
+    assert_eq!(lengths, [2, 3]);
+    outbox.flush(&client).await.unwrap();
+    assert!(outbox.waiting().unwrap().is_empty());
+    assert_journal(&links(&cluster).await, "abc").await;
+    cluster.stop().await;
+}
+
+#[test]
+fn a_file_of_a_released_program_is_read_and_keeps_its_fields() {
+    let folder = tempfile::tempdir().unwrap();
+    let released = r#"{"entries":2,"next":4,"settled_s":9,"waiting":[{"id":11,"nonce":4,"since_s":9,"operation":"61"},{"id":12,"nonce":null,"since_s":9,"author":"0102","operation":"62"}]}"#;
+    fs::write(folder.path().join("outbox"), released).unwrap();
+    let outbox = outbox(folder.path());
+    drop(outbox.keep("c").unwrap());
+    assert_eq!(outbox.waiting().unwrap(), [b"a", b"b", b"c"]);
+    let now = fs::read_to_string(folder.path().join("outbox")).unwrap();
+    let kept = released.strip_prefix(r#"{"entries":2"#).unwrap().strip_suffix("]}").unwrap();
+    assert!(now.contains(&format!(r#""entries":3{kept}"#)), "{now}");
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_an_error_and_is_left_as_it_is() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("outbox");
+    drop(outbox(folder.path()).keep("a").unwrap());
+    let stranger = Outbox::new(&path, Arc::new(KeyPair::from_seed([8; 32])));
+    assert!(matches!(stranger.keep("b"), Err(OutboxError::OtherKey { .. })));
+    assert!(matches!(outbox(folder.path()).keep(vec![0; 1 << 20]), Err(OutboxError::Client(_))));
+
+    // A folder in the draft's place makes each write fail.
+    fs::create_dir(folder.path().join("outbox.new")).unwrap();
+    assert!(matches!(outbox(folder.path()).keep("b"), Err(OutboxError::File { doing: "write", .. })));
+    let lenient = outbox(folder.path()).best_effort();
+    drop(lenient.keep("c").unwrap());
+    assert_eq!(lenient.waiting().unwrap(), [b"a", b"c"]);
+    assert_eq!(outbox(folder.path()).waiting().unwrap(), [b"a"]);
+
+    fs::write(&path, "{").unwrap();
+    assert!(matches!(outbox(folder.path()).keep("d"), Err(OutboxError::Damaged { .. })));
+    assert_eq!(fs::read(&path).unwrap(), b"{");
+}
