@@ -1,6 +1,7 @@
 //! The part of an invitation link behind its `#`, which browsers send to nobody. The page has the
 //! same (`web/src/lib/chat/invitation.ts`).
 
+use crate::terminal::is_unseen;
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey};
 use std::fmt;
@@ -13,13 +14,15 @@ const LENGTH: usize = (8 * BYTES).div_ceil(5);
 /// So many letters in a row are taken for a part of a link. What a shorter one leaves of the secret
 /// is too much to be guessed.
 const TELLING: usize = 32;
+/// How often a link is percent-encoded on its way at most.
+const ENCODED_MAX: usize = 3;
 
 /// What lets people into a room.
 #[derive(Debug)]
 pub struct Invitation {
     /// The chat's name.
     pub cluster: Digest,
-    /// The ticket. The log knows its public half alone.
+    /// The invitation's own keys. The log knows the public one alone.
     pub ticket: KeyPair,
     /// Who invites, by the link's own word: anybody can write another one. The log knows better
     /// ([`crate::InvitationStatus::by`]).
@@ -56,14 +59,17 @@ impl Invitation {
         runs.any(|run| run.len() >= TELLING && !run.iter().all(u8::is_ascii_hexdigit) && is_strewn(run))
     }
 
-    /// Reads a link, or what stands behind its `#`. `None` if it is not whole.
+    /// Reads a link, or what stands behind its `#`, also as mail programs and messengers pass it on.
+    /// `None` if it is not whole.
     #[must_use]
     pub fn parse(link: &str) -> Option<Self> {
-        let letters = link.rsplit('#').next()?.trim().to_ascii_lowercase();
+        // A service that checks links writes the address into its own, and another one may do so too.
+        let plain = (0..ENCODED_MAX).fold(link.to_ascii_lowercase(), |link, _| percent_decoded(&link));
+        let letters = plain.split('#').find_map(letters_of)?;
         let value = |letter: u8| u8::try_from(LETTERS.iter().position(|one| *one == letter)?).ok();
         let values: Vec<u8> = letters.bytes().map(value).collect::<Option<_>>()?;
         let bit = |at: usize| values[at / 5] >> (4 - at % 5) & 1;
-        if values.len() != LENGTH || (8 * BYTES..5 * LENGTH).any(|at| bit(at) == 1) {
+        if (8 * BYTES..5 * LENGTH).any(|at| bit(at) == 1) {
             return None;
         }
         let part = |part: usize| {
@@ -73,4 +79,31 @@ impl Invitation {
         let [cluster, seed, inviter] = [part(0), part(1), part(2)];
         Some(Self { cluster: Digest(cluster), ticket: KeyPair::from_seed(seed), inviter: PublicKey(inviter) })
     }
+}
+
+/// The word at the beginning of a text, if it is as long as an invitation. Mail programs break a
+/// long word, with an `=` before the break, the `>` of a quotation behind it, or unseen hyphens.
+fn letters_of(text: &str) -> Option<String> {
+    let is_break = |sign: char| sign.is_whitespace() || sign == '>' || is_unseen(sign);
+    let (mut letters, mut rest) = (String::with_capacity(LENGTH), text);
+    while letters.len() < LENGTH {
+        rest = rest.strip_prefix('=').filter(|rest| rest.starts_with(is_break)).unwrap_or(rest);
+        let mut signs = rest.trim_start_matches(is_break).chars();
+        letters.push(signs.next().filter(char::is_ascii_alphanumeric)?.to_ascii_lowercase());
+        rest = signs.as_str();
+    }
+    (!rest.starts_with(|next: char| next.is_ascii_alphanumeric())).then_some(letters)
+}
+
+/// The text with what each `%23` and the like stands for.
+fn percent_decoded(text: &str) -> String {
+    let mut parts = text.split('%');
+    let mut bytes = Vec::from(parts.next().unwrap_or_default());
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
+            None => bytes.extend("%".bytes().chain(part.bytes())),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
 }

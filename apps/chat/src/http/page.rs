@@ -31,6 +31,12 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
         path => path.trim_start_matches('/'),
     };
     let Some(file) = Dist::get(path) else {
+        if let Some(location) =
+            with_fragment(uri.path()).filter(|_| matches!(method, Method::GET | Method::HEAD))
+        {
+            let head = [(header::LOCATION, location), (header::CACHE_CONTROL, "no-store".into())];
+            return (StatusCode::SEE_OTHER, head).into_response();
+        }
         return if path == "index.html" {
             not_built().into_response()
         } else {
@@ -60,6 +66,13 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
         std::borrow::Cow::Owned(bytes) => Body::from(bytes),
     };
     (head, vary, coding, body).into_response()
+}
+
+/// Where a link leads whose `#` a mail program wrote as `%23`, or a second one as `%2523`. The
+/// address is relative, since the page may be below a proxy's path.
+fn with_fragment(path: &str) -> Option<String> {
+    let fragment = path.strip_prefix("/%")?.trim_start_matches("25").strip_prefix("23")?;
+    Some(format!("./{}#{fragment}", "../".repeat(fragment.matches('/').count())))
 }
 
 /// Whether the browser names this coding, and not with the weight 0, which refuses it.

@@ -3,9 +3,9 @@
 use super::log_time::{LogDay, LogTime};
 
 /// Clocks are set back by this many minutes, and lines come late by less.
-const BACK_MAX: u16 = 60;
+pub(super) const BACK_MAX: u16 = 60;
 /// A clock that falls by more than half a day has passed midnight.
-const HALF_A_DAY: u16 = 12 * 60;
+pub(super) const HALF_A_DAY: u16 = 12 * 60;
 
 /// The day where a reader of a log stands.
 #[derive(Debug, Default)]

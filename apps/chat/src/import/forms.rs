@@ -146,15 +146,25 @@ fn read_words(time: LogTime, line: &str) -> Result<Form<'_>, Why> {
 
 /// The time at the beginning of a line, in brackets or not, and what follows.
 fn read_time(line: &str) -> Option<(LogTime, &str)> {
-    let (inner, end) = match line.split_at_checked(1)? {
-        ("[", inner) => (inner, "]"),
-        ("(", inner) => (inner, ")"),
-        _ => (line, ""),
-    };
-    let (time, rest) = LogTime::read(inner)?;
+    let (inner, end) = in_brackets(line);
+    let (time, rest) = LogTime::read_am_pm(inner).or_else(|| LogTime::read(inner))?;
     let rest = rest.strip_prefix(end)?;
     // Some themes have no blank here.
     (rest.is_empty() || rest.starts_with([' ', '\t', '<', '*', '-'])).then_some((time, rest))
+}
+
+/// Whether a line's time says `AM` or `PM`.
+pub(super) fn names_half_of_day(line: &str) -> bool {
+    LogTime::read_am_pm(in_brackets(line).0).is_some()
+}
+
+/// A line without the bracket that it may begin with, and the bracket that closes it.
+fn in_brackets(line: &str) -> (&str, &str) {
+    match line.split_at_checked(1) {
+        Some(("[", inner)) => (inner, "]"),
+        Some(("(", inner)) => (inner, ")"),
+        _ => (line, ""),
+    }
 }
 
 /// `rose<tab>hello`, as `WeeChat` has it.

@@ -2,12 +2,14 @@
 
 use super::days::Days;
 use super::decode::{text_of, without_formatting};
-use super::forms::{Form, Said, form_of};
+use super::forms::{Form, Said, form_of, names_half_of_day};
 use super::log_time::{LogDay, LogTime};
 use super::transcript::{TranscriptMessage, is_note, read_heading};
+use super::twelve_hours::TwelveHours;
 use crate::content::Attachment;
 use crate::names::is_name;
 use crate::operation::MAX_TEXT_BYTES;
+use crate::view::UNKNOWN_KIND;
 use std::collections::VecDeque;
 use std::io::BufRead;
 use std::sync::Arc;
@@ -132,6 +134,7 @@ pub struct LogLines<R> {
     line: u64,
     is_over: bool,
     days: Days,
+    twelve_hours: TwelveHours,
     /// The last message of a transcript of ours: its text may go on.
     entry: Option<TranscriptMessage>,
     is_transcript: bool,
@@ -148,12 +151,15 @@ impl<R: BufRead> LogLines<R> {
     pub fn new(reader: R, file: impl Into<String>, day: Option<LogDay>) -> Self {
         let mut days = Days::default();
         days.begin(day);
+        let mut twelve_hours = TwelveHours::default();
+        twelve_hours.begin_day(day);
         Self {
             reader,
             file: file.into(),
             line: 0,
             is_over: false,
             days,
+            twelve_hours,
             entry: None,
             is_transcript: false,
             said: None,
@@ -162,6 +168,20 @@ impl<R: BufRead> LogLines<R> {
             events: 0,
             guessed: None,
         }
+    }
+
+    /// If the log's clock has twelve hours, its first line is from after noon.
+    #[must_use]
+    pub fn beginning_after_noon(mut self) -> Self {
+        self.twelve_hours.begin_after_noon();
+        self
+    }
+
+    /// What the times so far are if the log's clock has twelve hours. Messages come with those of
+    /// a 24-hour clock.
+    #[must_use]
+    pub const fn twelve_hours(&self) -> &TwelveHours {
+        &self.twelve_hours
     }
 
     /// The file's name.
@@ -218,6 +238,7 @@ impl<R: BufRead> LogLines<R> {
         if let Some(day) = read_heading(&line) {
             self.end_entry();
             self.is_transcript = true;
+            self.twelve_hours.rule_out();
             self.events += 1;
             self.days.begin(day);
         } else if self.is_transcript {
@@ -243,9 +264,9 @@ impl<R: BufRead> LogLines<R> {
     /// No further line belongs to the last message of a transcript.
     fn end_entry(&mut self) {
         match self.entry.take() {
-            // The place of a message that was taken away.
+            // The place of a message that was taken away, or that could not be read.
             Some(TranscriptMessage { text, .. })
-                if text == "(deleted)" || text.starts_with("(deleted by ") =>
+                if text == "(deleted)" || text.starts_with("(deleted by ") || text == UNKNOWN_KIND =>
             {
                 self.events += 1
             }
@@ -257,6 +278,10 @@ impl<R: BufRead> LogLines<R> {
     fn read_log(&mut self, line: &str) {
         match form_of(line) {
             Ok(Form::Said(Said { time, nick, text, is_action })) => {
+                if names_half_of_day(line) {
+                    self.twelve_hours.rule_out();
+                }
+                self.twelve_hours.take(time, self.line);
                 let text = if is_action { format!("* {nick} {text}") } else { text.into() };
                 self.say(time, nick, text, self.line);
             }
@@ -264,6 +289,7 @@ impl<R: BufRead> LogLines<R> {
             Ok(Form::Day(day)) => {
                 self.events += 1;
                 self.days.begin(day);
+                self.twelve_hours.begin_day(day);
             }
             Ok(Form::Event) => self.events += 1,
             // Copied from a page: its blanks do not break.

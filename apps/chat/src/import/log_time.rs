@@ -86,6 +86,15 @@ impl LogDay {
         Some((Self::new(None, month_named(name)?, rest[..end].parse().ok()?)?, &rest[end..]))
     }
 
+    /// The day that may stand before a time, and what follows.
+    fn read_before_time(text: &str) -> Option<(Option<Self>, &str)> {
+        match (Self::read_iso(text), Self::read_month(text)) {
+            (Some((day, rest)), _) => Some((Some(day), rest.strip_prefix([' ', 'T'])?)),
+            (None, Some((day, rest))) => Some((Some(day), rest.strip_prefix(' ')?)),
+            (None, None) => Some((None, text)),
+        }
+    }
+
     /// The day that a line names, as in `--- Day changed Tue Dec 15 2026` or `--- 2026-12-15 (UTC)
     /// ---`.
     pub(super) fn named_in(line: &str) -> Option<Self> {
@@ -184,14 +193,25 @@ impl LogTime {
     /// `2026-12-14T20:01:07+0100`, and what follows. The zone is read over: the time stays what the
     /// log's writer saw.
     pub(super) fn read(text: &str) -> Option<(Self, &str)> {
-        let (day, rest) = match LogDay::read_iso(text) {
-            Some((day, rest)) => (Some(day), rest.strip_prefix([' ', 'T'])?),
-            None => match LogDay::read_month(text) {
-                Some((day, rest)) => (Some(day), rest.strip_prefix(' ')?),
-                None => (None, text),
-            },
-        };
+        let (day, rest) = LogDay::read_before_time(text)?;
         let (hour, rest) = two_digits(rest)?;
+        Self::read_minutes(day, hour, rest)
+    }
+
+    /// The same for a time such as `8:01 PM` or `08:01:07am`.
+    pub(super) fn read_am_pm(text: &str) -> Option<(Self, &str)> {
+        let (day, rest) = LogDay::read_before_time(text)?;
+        let (digits, rest) = rest.split_at(rest.bytes().take(2).take_while(u8::is_ascii_digit).count());
+        let hour: u8 = digits.parse().ok().filter(|hour| (1..=12).contains(hour))?;
+        let (time, rest) = Self::read_minutes(day, hour % 12, rest)?;
+        let (half, rest) = rest.strip_prefix([' ', '\u{202f}']).unwrap_or(rest).split_at_checked(2)?;
+        let hours = [("am", 0), ("pm", 12)].iter().find(|(mark, _)| half.eq_ignore_ascii_case(mark))?.1;
+        // Otherwise it begins a nick, as in `08:01 amy: hello`.
+        rest.starts_with([']', ')', ' ', '\t']).then_some((Self { hour: time.hour + hours, ..time }, rest))
+    }
+
+    /// What follows the hour.
+    fn read_minutes(day: Option<LogDay>, hour: u8, rest: &str) -> Option<(Self, &str)> {
         let (minute, rest) = two_digits(rest.strip_prefix(':')?)?;
         let (second, rest) = match rest.strip_prefix(':').and_then(two_digits) {
             Some((second, rest)) => (Some(second), without_zone(without_fraction(rest))),

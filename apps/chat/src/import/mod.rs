@@ -15,6 +15,7 @@ mod plan;
 mod posted;
 mod stamp;
 mod transcript;
+mod twelve_hours;
 
 pub use decode::{Decoded, decoded};
 pub use lines::{ImportError, LogLines, LoggedFile, MAX_LINE_BYTES, Message, Why, parse_line};
@@ -22,4 +23,5 @@ pub use log_time::{LogDay, LogTime};
 pub use plan::{Envelope, ImportPlan, Origin, PlannedOperation};
 pub use posted::{Posted, log_name};
 pub use stamp::read_stamp;
-pub use transcript::{agreed_heading, log_heading};
+pub use transcript::{REMARKS_MARK, agreed_heading, log_heading};
+pub use twelve_hours::{ClockTurn, TwelveHours};

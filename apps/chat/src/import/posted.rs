@@ -63,10 +63,17 @@ impl Posted {
     /// the next log.
     pub fn new_of(&mut self, messages: Vec<Message>) -> Vec<Message> {
         self.log += 1;
-        messages.into_iter().filter(|message| !self.has(message)).collect()
+        messages.into_iter().filter(|message| !self.has(message, fit)).collect()
     }
 
-    fn has(&mut self, message: &Message) -> bool {
+    /// The same for a log whose clock has twelve hours. An earlier import may have taken its times
+    /// as they are written.
+    pub fn new_of_twelve_hours(&mut self, messages: Vec<Message>) -> Vec<Message> {
+        self.log += 1;
+        messages.into_iter().filter(|message| !self.has(message, fit_on_dial)).collect()
+    }
+
+    fn has(&mut self, message: &Message, fit: fn(When, LogTime) -> Option<u8>) -> bool {
         let (log, time) = (self.log, message.time);
         let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
         // Each line of the room stands for one of the log: the one that fits best.
@@ -94,6 +101,12 @@ fn fit(when: When, time: LogTime) -> Option<u8> {
         When::Here(said) => (time.day.is_some() && said.agrees(time)).then_some(1),
         When::Unknown => Some(0),
     }
+}
+
+/// The same, where the line of the room may have the other half of the day.
+fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
+    let other_half = LogTime { hour: (time.hour + 12) % 24, ..time };
+    fit(when, time).or_else(|| matches!(when, When::Log(said) if said.agrees(other_half)).then_some(0))
 }
 
 /// Person and text, without what editors, terminals and earlier imports change.

@@ -1,5 +1,5 @@
 //! What `outvote chat history` prints: `HH:MM name: text` below a line that names the day, and each
-//! further line of a text below the first.
+//! further line of a text below the first. Remarks about a message have a line of their own.
 
 use super::log_time::{LogDay, LogTime};
 
@@ -20,6 +20,10 @@ pub(super) struct TranscriptMessage {
 /// Marks the days of agreed times, and of times that a log had.
 const AGREED: &str = " (UTC)";
 const FROM_A_LOG: &str = ", from a log";
+
+/// Begins the line below a message that says what it answers, and which signs it got. The lines of
+/// a text are indented further, so none passes for it.
+pub const REMARKS_MARK: &str = "  ~ ";
 
 /// The line above the messages of a day, such as `--- 2026-12-14 (UTC) ---`.
 #[must_use]
@@ -66,6 +70,9 @@ impl TranscriptMessage {
     pub(super) fn goes_on(&mut self, line: &str) -> bool {
         if line.is_empty() {
             self.gaps += 1;
+            return true;
+        }
+        if line.starts_with(REMARKS_MARK) {
             return true;
         }
         let blanks = line.bytes().take(self.indent).take_while(|byte| *byte == b' ').count();

@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 pub struct RoomList {
     me: PublicKey,
     rooms: BTreeMap<String, RoomSummary>,
+    /// Their names, that with the latest message first.
+    order: Vec<String>,
     read: BTreeMap<String, u64>,
 }
 
@@ -20,7 +22,7 @@ impl RoomList {
     #[must_use]
     pub fn new(me: PublicKey, marks: impl IntoIterator<Item = ReadMark>) -> Self {
         let read = marks.into_iter().map(|mark| (mark.room, mark.next)).collect();
-        Self { me, rooms: BTreeMap::new(), read }
+        Self { me, rooms: BTreeMap::new(), order: Vec::new(), read }
     }
 
     /// How far each room was read: for the next question, and to be kept.
@@ -33,6 +35,8 @@ impl RoomList {
     /// in what somebody opens to the reader later, nothing was.
     pub fn replace(&mut self, rooms: impl IntoIterator<Item = RoomSummary>) {
         self.rooms = rooms.into_iter().map(|room| (room.room.clone(), room)).collect();
+        self.order = self.rooms.keys().cloned().collect();
+        self.order.sort_by_key(|name| self.rooms.get(name).map(rank));
         let is_first = self.read.is_empty();
         for (name, room) in &self.rooms {
             let is_news = !is_first && room.role.is_some();
@@ -60,6 +64,11 @@ impl RoomList {
             summary.unread = summary.unread.saturating_add(1);
             summary.mentions = summary.mentions.saturating_add(u32::from(entry.notify.contains(&self.me)));
         }
+        // Only this room moves.
+        let own = self.rooms.get(room).map(rank);
+        self.order.retain(|name| name != room);
+        let at = self.order.partition_point(|name| self.rooms.get(name).map(rank) < own);
+        self.order.insert(at, room.into());
     }
 
     /// The room was read up to its end.
@@ -73,9 +82,17 @@ impl RoomList {
     /// The rooms, that with the latest message first.
     #[must_use]
     pub fn rooms(&self) -> Vec<&RoomSummary> {
-        let latest = |room: &RoomSummary| room.latest.as_ref().map_or(room.created_us, |entry| entry.time_us);
-        let mut rooms: Vec<&RoomSummary> = self.rooms.values().collect();
-        rooms.sort_by_key(|room| Reverse(latest(room)));
-        rooms
+        self.order.iter().filter_map(|name| self.rooms.get(name)).collect()
     }
+
+    /// The room of this name.
+    #[must_use]
+    pub fn room(&self, name: &str) -> Option<&RoomSummary> {
+        self.rooms.get(name)
+    }
+}
+
+/// Where a room stands in the list.
+fn rank(room: &RoomSummary) -> (Reverse<u64>, &str) {
+    (Reverse(room.latest.as_ref().map_or(room.created_us, |entry| entry.time_us)), &room.room)
 }

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// An own message may be edited for so long.
 const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
-/// Bytes of a reaction's symbol at most: a longer one is not shown.
-pub const MAX_SYMBOL_BYTES: usize = 32;
+/// Bytes of a reaction's symbol at most: a longer one is not shown. Unicode's longest emoji has 35.
+pub const MAX_SYMBOL_BYTES: usize = 64;
 /// Entries that are kept for each line that is: itself, and what was said about it.
 const ABOUT_EACH: usize = 10;
 
@@ -72,7 +72,7 @@ pub struct MessageItem {
     pub file: Option<Attachment>,
     /// The signs under it.
     pub reactions: Vec<ReactionItem>,
-    /// Whom it names.
+    /// Whom it names, also by an edit.
     #[serde(serialize_with = "keys")]
     pub notify: Vec<PublicKey>,
     /// Whether it takes a newer program to read it.
@@ -300,35 +300,43 @@ impl Timeline {
                 let before = std::mem::replace(&mut message.text, text.clone());
                 message.first_text.get_or_insert(before);
                 message.is_edited = true;
+                let added: Vec<_> = entry.notify.iter().filter(|key| !message.notify.contains(key)).collect();
+                message.notify.extend(added);
             }
         }
     }
 
-    /// G15: of each person and sign the last word counts.
+    /// G15: of each person and sign the last word counts. A sign is shown in its fullest form.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
-        let mut last: BTreeMap<(&str, PublicKey), (u64, bool)> = BTreeMap::new();
+        let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
         for Line { entry, content } in self.said_about(index) {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
-                && (1..=MAX_SYMBOL_BYTES).contains(&symbol.len())
+                && symbol.len() <= MAX_SYMBOL_BYTES
             {
-                last.insert((symbol, entry.key), (entry.index, *is_on));
+                last.insert((plain_sign(symbol), entry.key), (entry.index, symbol, *is_on));
             }
         }
-        let mut standing: Vec<(u64, &str, PublicKey)> = last
-            .into_iter()
-            .filter(|(_, (_, is_on))| *is_on)
-            .map(|((symbol, key), (index, _))| (index, symbol, key))
-            .collect();
-        standing.sort_unstable();
-        let mut reactions: Vec<ReactionItem> = Vec::new();
-        for (_, symbol, key) in standing {
-            match reactions.iter_mut().find(|reaction| reaction.symbol == symbol) {
-                Some(reaction) => reaction.keys.push(key),
-                None => reactions.push(ReactionItem { symbol: symbol.into(), keys: vec![key] }),
+        let mut standing: Vec<_> =
+            last.into_iter().filter(|((sign, _), (.., is_on))| *is_on && !sign.is_empty()).collect();
+        standing.sort_unstable_by_key(|(_, (index, ..))| *index);
+        let mut reactions: Vec<(String, ReactionItem)> = Vec::new();
+        for ((sign, key), (_, symbol, _)) in standing {
+            let Some((_, reaction)) = reactions.iter_mut().find(|(known, _)| *known == sign) else {
+                reactions.push((sign, ReactionItem { symbol: symbol.into(), keys: vec![key] }));
+                continue;
+            };
+            reaction.keys.push(key);
+            if symbol.len() > reaction.symbol.len() {
+                reaction.symbol = symbol.into();
             }
         }
-        reactions
+        reactions.into_iter().map(|(_, reaction)| reaction).collect()
     }
+}
+
+/// A sign without the selectors that ask for colour or for none: keyboards differ in them.
+fn plain_sign(symbol: &str) -> String {
+    symbol.replace(['\u{fe0e}', '\u{fe0f}'], "")
 }
 
 /// The entry that a content is about.

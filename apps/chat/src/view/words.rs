@@ -5,6 +5,8 @@ use crate::terminal::{escape, escape_name};
 
 /// Characters of a message that an answer repeats at most.
 const QUOTED: usize = 60;
+/// Stands for a message that this program cannot read.
+pub(crate) const UNKNOWN_KIND: &str = "(this takes a newer version of this program)";
 
 impl MessageItem {
     /// The text, with the name of the file that it goes with.
@@ -36,18 +38,18 @@ impl MessageItem {
             };
         }
         if self.is_unknown {
-            return "(this takes a newer version of this program)".into();
+            return UNKNOWN_KIND.into();
         }
-        let mut words = self.said();
-        if let Some(reply) = self.reply {
-            words.push_str(&format!(" (to message {reply})"));
-        }
-        if self.is_edited {
-            words.push_str(" (edited)");
-        }
-        for reaction in &self.reactions {
-            words.push_str(&format!(" [{} {}]", reaction.symbol, reaction.keys.len()));
-        }
-        words
+        let remarks = self.remarks();
+        if remarks.is_empty() { self.said() } else { format!("{} {remarks}", self.said()) }
+    }
+
+    /// What there is to say about it, such as `(to message 3) (edited) [👍 2]`.
+    #[must_use]
+    pub fn remarks(&self) -> String {
+        let reply = self.reply.map(|reply| format!("(to message {reply})"));
+        let edited = self.is_edited.then(|| "(edited)".into());
+        let signs = self.reactions.iter().map(|one| format!("[{} {}]", one.symbol, one.keys.len()));
+        reply.into_iter().chain(edited).chain(signs).collect::<Vec<_>>().join(" ")
     }
 }

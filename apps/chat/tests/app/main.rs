@@ -18,6 +18,7 @@ mod page;
 #[cfg(feature = "routes")]
 mod page_routes;
 mod reports;
+mod room_lists;
 mod rules;
 mod secrecy;
 #[cfg(feature = "routes")]
@@ -29,4 +30,6 @@ mod subscribers;
 mod terminals;
 #[cfg(feature = "routes")]
 mod traitors;
+mod twelve_hours;
+mod typed;
 mod views;

@@ -90,6 +90,19 @@ async fn what_is_not_served_is_a_404_and_what_is_takes_no_other_method() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_link_whose_sign_a_mail_program_encoded_leads_on() {
+    let cluster = Cluster::start().await;
+    for (path, location) in
+        [("/%23abc1", "./#abc1"), ("/%2523abc1", "./#abc1"), ("/%23//a.org", "./../../#//a.org")]
+    {
+        let answer = cluster.get(0, path).await;
+        assert_eq!((answer.status, &*answer.headers["location"]), (303, location), "{path}");
+    }
+    assert_eq!(cluster.get(0, "/%24abc1").await.status, 404);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn proxies_pass_each_event_on_at_once() {
     let cluster = Cluster::start().await;
     // The head alone is the same, and ends.

@@ -6,9 +6,9 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{committee, person};
-use outvote_chat::view::{Item, Outbox, RoomList, Sending, Timeline};
+use outvote_chat::view::{Item, Outbox, Sending, Timeline};
 use outvote_chat::{
-    Access, Attachment, Change, ChatOperation, ChatQuestion, Content, EntryView, ReadMark, Restriction, Role,
+    Attachment, Change, ChatOperation, ChatQuestion, Content, EntryView, ReadMark, Restriction, Role,
     direct_name,
 };
 use outvote_ledger::Members;
@@ -45,7 +45,7 @@ fn edit(index: u64, text: &str) -> Content {
     Content::Edit { index, text: text.into() }
 }
 
-fn react(index: u64, symbol: &str, is_on: bool) -> Content {
+pub(crate) fn react(index: u64, symbol: &str, is_on: bool) -> Content {
     Content::Reaction { index, symbol: symbol.into(), is_on }
 }
 
@@ -113,7 +113,27 @@ fn messages() -> Vec<Case> {
                 entry(5, 1, &react(0, "👍", true)),
                 entry(6, 1, &react(0, "🎂", true)),
                 entry(7, 1, &react(0, "", true)),
-                entry(8, 1, &react(0, &"x".repeat(33), true)),
+                entry(8, 1, &react(0, &"x".repeat(65), true)),
+            ],
+        ),
+        (
+            "one sign from several keyboards, and the longest emoji",
+            vec![
+                entry(0, 1, &text("we are three now")),
+                entry(1, 1, &react(0, "\u{2764}", true)),
+                entry(2, 2, &react(0, "\u{2764}\u{fe0f}", true)),
+                entry(3, 3, &react(0, "\u{2764}\u{fe0e}", true)),
+                entry(4, 3, &react(0, "\u{2764}", false)),
+                entry(5, 3, &react(0, "\u{fe0f}", true)),
+                entry(6, 3, &react(0, "👩🏽\u{200d}❤\u{fe0f}\u{200d}💋\u{200d}👨🏿", true)),
+            ],
+        ),
+        (
+            "an edit names somebody, and only its author's counts",
+            vec![
+                EntryView { notify: vec![key(3)], ..entry(0, 1, &text("@eve?")) },
+                EntryView { notify: vec![key(2), key(3)], ..entry(1, 1, &edit(0, "@eve, @ben?")) },
+                EntryView { notify: vec![key(1)], ..entry(2, 2, &edit(0, "@ada")) },
             ],
         ),
     ]
@@ -362,37 +382,4 @@ fn an_own_message_goes_when_its_room_shows_it_and_its_end_is_final() {
     assert_eq!(left, [other]);
     outbox.dismiss(other);
     assert!(outbox.messages().is_empty());
-}
-
-#[test]
-fn the_list_counts_what_comes_until_it_is_read() {
-    let mut town = crate::rules::town::Town::new();
-    let (ada, ben) = (person(1), person(2));
-    town.say(&ben, "lobby", &Content::text("first")).unwrap();
-    town.join(&ada, "lobby").unwrap();
-    let mut list = RoomList::new(ada.public_key(), [ReadMark { room: "lobby".into(), next: 0 }]);
-    let seen: Vec<(String, u64)> = list.marks().into_iter().map(|mark| (mark.room, mark.next)).collect();
-    let seen: Vec<(&str, u64)> = seen.iter().map(|(room, next)| (room.as_str(), *next)).collect();
-    list.replace(town.rooms(&ada, &seen));
-    let unread = |list: &RoomList| {
-        list.rooms().iter().map(|room| (room.room.clone(), room.unread)).collect::<Vec<_>>()
-    };
-    assert_eq!(unread(&list), [("lobby".into(), 1), ("attic".into(), 0)]);
-    town.say_to(&ben, "lobby", &Content::text("second"), &[ada.public_key()]).unwrap();
-    town.say(&ben, "lobby", &react(0, "!", true)).unwrap();
-    for entry in town.entries(&ada, "lobby").unwrap() {
-        list.take("lobby", &entry);
-    }
-    let lobby = list.rooms()[0];
-    assert_eq!((lobby.unread, lobby.mentions, lobby.latest.as_ref().unwrap().index), (2, 1, 1));
-    list.read("lobby");
-    assert_eq!(
-        (list.rooms()[0].unread, list.marks().iter().find(|mark| mark.room == "lobby").unwrap().next),
-        (0, 3)
-    );
-    // Where somebody lets her in later, nothing was read.
-    town.create(&ben, "hut", Access::InviteOnly).unwrap();
-    town.invite(&ben, "hut", &ada).unwrap();
-    list.replace(town.rooms(&ada, &[]));
-    assert_eq!(list.marks().iter().find(|mark| mark.room == "hut").unwrap().next, 0);
 }

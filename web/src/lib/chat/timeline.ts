@@ -9,7 +9,7 @@ import type { Entry } from './entries.ts';
 
 /** How long authors may change what they wrote. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
-const MOST_SYMBOL_BYTES = 32;
+const MOST_SYMBOL_BYTES = 64;
 
 export type Reaction = { symbol: string; keys: readonly string[] };
 export type MessageItem = {
@@ -148,13 +148,14 @@ export class Timeline {
     const effects = this.#effectsOn(index);
     const hidden = effects.find(({ content }) => content.kind === 'hidden');
     const isDeleted = entry.isHidden || hidden !== undefined;
-    const edit = effects.findLast(
+    const edits = effects.filter(
       (one) =>
         one.content.kind === 'edit' &&
         one.entry.key === key &&
         one.entry.timeUs - timeUs <= EDIT_US &&
         (one.content.text !== '' || said.kind === 'file'),
     );
+    const edit = edits.at(-1);
     const text = edit?.content.kind === 'edit' ? edit.content.text : said.text;
     return {
       kind: 'message',
@@ -171,7 +172,7 @@ export class Timeline {
       reply: isDeleted ? null : said.reply,
       file: said.kind === 'file' && !isDeleted ? said : null,
       reactions: isDeleted ? [] : reactions(effects),
-      notify: isDeleted ? [] : notify,
+      notify: isDeleted ? [] : [...new Set([...notify, ...edits.flatMap((one) => one.entry.notify)])],
       reported: said.kind === 'text' && !isDeleted ? (said.reported ?? null) : null,
       isUnknown: false,
     };
@@ -184,29 +185,33 @@ function contentOfHidden(kind: string): Content {
   return isMessage ? { kind: 'text', text: '', reply: null, saidUs: null } : { kind: 'unknown', isNote: true };
 }
 
+/** A sign without the selectors that ask for colour or for none: keyboards differ in them. */
+export const plainSign = (symbol: string) => symbol.replace(/\ufe0e|\ufe0f/g, '');
+
 /**
- * Per person and symbol the last one counts. Symbols and people stand in the order of those that
- * do.
+ * Per person and sign the last one counts. Signs and people stand in the order of those that do,
+ * and a sign in its fullest form.
  */
 function reactions(effects: readonly Known[]): Reaction[] {
   const last = new Map<string, { symbol: string; key: string; isOn: boolean }>();
   for (const { entry, content } of effects) {
     if (
       content.kind === 'reaction' &&
-      content.symbol !== '' &&
+      plainSign(content.symbol) !== '' &&
       // A unit of a string takes three bytes at most.
       (3 * content.symbol.length <= MOST_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES)
     ) {
-      const name = `${entry.key} ${content.symbol}`;
+      const name = `${entry.key} ${plainSign(content.symbol)}`;
       last.delete(name);
       last.set(name, { symbol: content.symbol, key: entry.key, isOn: content.isOn });
     }
   }
-  const keys = new Map<string, string[]>();
+  const signs = new Map<string, { symbol: string; keys: string[] }>();
   for (const { symbol, key } of [...last.values()].filter(({ isOn }) => isOn)) {
-    const who = keys.get(symbol) ?? [];
-    who.push(key);
-    keys.set(symbol, who);
+    const sign = signs.get(plainSign(symbol)) ?? { symbol, keys: [] };
+    sign.keys.push(key);
+    sign.symbol = symbol.length > sign.symbol.length ? symbol : sign.symbol;
+    signs.set(plainSign(symbol), sign);
   }
-  return [...keys].map(([symbol, who]) => ({ symbol, keys: who }));
+  return [...signs.values()];
 }
