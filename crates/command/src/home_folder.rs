@@ -4,6 +4,7 @@ use crate::failure::Failure;
 use crate::files::{self, CONFIG_BYTES_MAX};
 use clap::Args;
 use outvote::{CommitteeFile, Home, load_committee};
+use outvote_crypto::shell::shell_word;
 use outvote_session::committee_file::machine_names;
 use outvote_session::handovers_in;
 use outvote_types::handover::origin_of;
@@ -13,6 +14,9 @@ use std::path::{Path, PathBuf};
 
 /// Where the demo lives unless something else is said.
 pub const DEFAULT_HOME: &str = "outvote-demo";
+/// Where the committee file lies in the folder of a cluster, and in a replica's home.
+const OF_CLUSTER: &str = "committee.toml";
+const OF_REPLICA: &str = "config/committee.toml";
 
 /// The folder to work on.
 #[derive(Clone, Debug, Args)]
@@ -68,27 +72,61 @@ impl HomeFolder {
 
     /// The committee file of a cluster's folder or of a replica's home.
     pub fn committee_path(&self) -> Result<PathBuf, Failure> {
-        for path in [self.home.join("committee.toml"), self.home.join("config/committee.toml")] {
+        for path in [self.home.join(OF_CLUSTER), self.home.join(OF_REPLICA)] {
             if files::is_there(&path)? {
                 return Ok(path);
             }
         }
         let home = self.home.display();
-        let is_here =
-            ["committee.toml", "config/committee.toml"].iter().any(|file| Path::new(file).is_file());
+        let others = self.others_nearby();
         Err(Failure::usage(if Home::new(&self.home).config().is_file() {
             format!(
                 "{home} has no config/committee.toml yet: install the file that `outvote committee create` made for all members"
             )
-        } else if is_here {
+        } else if !others.is_empty() {
             format!(
-                "no committee.toml in {home} or its config folder, but there is one in this folder: say `--home .`"
+                "no committee.toml in {home} or its config folder, but there is one nearby: {}",
+                how_to_name(&others)
             )
         } else {
             format!(
                 "no committee.toml in {home} or its config folder: start `outvote demo`, or name the right folder with --home"
             )
         }))
+    }
+
+    /// Fails if the home of another cluster lies beside this one. For commands that were not told
+    /// their home and make a key: its name is lost if it is looked for in the other one.
+    pub fn check_it_is_the_only_one(&self) -> Result<(), Failure> {
+        let cluster =
+            |path: &Path| Self { home: path.into() }.committee().ok().map(|file| file.committee.cluster_id());
+        let own = self.committee()?.committee.cluster_id();
+        let mut others = self.others_nearby();
+        others.retain(|other| cluster(other).is_some_and(|other| other != own));
+        if others.is_empty() {
+            return Ok(());
+        }
+        others.push(self.home.clone());
+        Err(Failure::usage(format!(
+            "there is more than one chat here, and a new key belongs to one of them: {}",
+            how_to_name(&others)
+        )))
+    }
+
+    /// The replicas' homes in the working directory, and that directory if it has a committee file.
+    fn others_nearby(&self) -> Vec<PathBuf> {
+        let names = std::fs::read_dir(".")
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|entry| PathBuf::from(entry.file_name()));
+        let mut found: Vec<PathBuf> =
+            names.filter(|home| *home != self.home && home.join(OF_REPLICA).is_file()).collect();
+        found.sort();
+        if [OF_CLUSTER, OF_REPLICA].iter().any(|file| Path::new(file).is_file()) {
+            found.push(".".into());
+        }
+        found
     }
 
     /// Where the identities of people at this terminal are kept.
@@ -100,4 +138,16 @@ impl HomeFolder {
     pub fn path(&self) -> &Path {
         &self.home
     }
+}
+
+/// Where the application's numbering of blocks begins, by a committee file or the folder with it.
+pub fn origin_in(committee: &Path) -> Origin {
+    let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
+    origin_of(&files::read(path, CONFIG_BYTES_MAX).map(|text| handovers_in(&text)).unwrap_or_default())
+}
+
+/// How a command is told that one of these homes is meant.
+fn how_to_name(homes: &[PathBuf]) -> String {
+    let options: Vec<String> = homes.iter().map(|home| format!("`--home {}`", shell_word(home))).collect();
+    format!("say {}, or set OUTVOTE_HOME", options.join(" or "))
 }

@@ -72,9 +72,14 @@ impl Identities {
         Self { folder: folder.identities() }
     }
 
-    /// Where a name's key is.
+    /// Where a name's key is. Some disks ignore case, so `ada` beside `Ada` gets a file whose name
+    /// is all escapes.
     pub fn path(&self, name: &str) -> PathBuf {
-        self.folder.join(format!("{}.key", file_name(name)))
+        let [plain, escaped] =
+            [is_plain, |_| false].map(|is_plain| format!("{}.key", file_name(name, is_plain)));
+        let files = self.files();
+        let is_taken = files.iter().any(|file| *file == escaped || file.eq_ignore_ascii_case(&plain));
+        self.folder.join(if is_taken && !files.contains(&plain) { escaped } else { plain })
     }
 
     /// The name under which a key is here: as it was typed, if it was taken so, and otherwise
@@ -197,10 +202,14 @@ impl Identities {
         }
     }
 
-    fn names(&self) -> Vec<String> {
+    fn files(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        let files = entries.filter_map(|entry| entry.file_name().into_string().ok());
-        let mut names: Vec<String> = files.filter_map(|file| name_of(file.strip_suffix(".key")?)).collect();
+        entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
+    }
+
+    fn names(&self) -> Vec<String> {
+        let mut names: Vec<String> =
+            self.files().iter().filter_map(|file| name_of(file.strip_suffix(".key")?)).collect();
         names.sort();
         names
     }
@@ -214,12 +223,16 @@ fn set_aside_if_cut(path: &Path) -> bool {
     is_cut && fs::rename(path, path.with_extension("cut")).is_ok()
 }
 
-/// A file name for any name: what could mean something to a file system is written as `%` and two
-/// hexadecimal digits.
-fn file_name(name: &str) -> String {
+/// Whether a byte means nothing to a file system.
+fn is_plain(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_')
+}
+
+/// A file name for any name: what is not plain is written as `%` and two hexadecimal digits.
+fn file_name(name: &str, is_plain: fn(u8) -> bool) -> String {
     let mut file = String::new();
     for byte in name.bytes() {
-        if byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_') {
+        if is_plain(byte) {
             file.push(char::from(byte));
         } else {
             file.push_str(&format!("%{byte:02x}"));

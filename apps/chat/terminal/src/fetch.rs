@@ -17,6 +17,9 @@ use std::path::{Path, PathBuf};
 
 /// Names that are tried for a file whose own one is taken here.
 const NAMES_TRIED: u32 = 1000;
+/// Bytes of a saved file's name at most, before its ending and of that.
+const STEM_BYTES_MAX: usize = 200;
+const ENDING_BYTES_MAX: usize = 20;
 
 /// Keeps the file or picture of a message on this machine.
 ///
@@ -90,6 +93,10 @@ pub(super) fn free_name(name: &str) -> PathBuf {
         (Some(stem), Some(ending)) => (stem.to_string_lossy(), format!(".{}", ending.to_string_lossy())),
         _ => (name.into(), String::new()),
     };
+    // File systems count bytes, and the ending says what opens it.
+    let ending = &ending[..ending.floor_char_boundary(ENDING_BYTES_MAX)];
+    let stem = &stem[..stem.floor_char_boundary(STEM_BYTES_MAX)];
+    let own = PathBuf::from(format!("{stem}{ending}"));
     let others = (2..NAMES_TRIED).map(|number| PathBuf::from(format!("{stem}-{number}{ending}")));
-    std::iter::once(path.into()).chain(others).find(|path| !path.exists()).unwrap_or_else(|| path.into())
+    std::iter::once(own.clone()).chain(others).find(|path| !path.exists()).unwrap_or(own)
 }

@@ -1,33 +1,28 @@
 //! Files and pictures as they are sent: in pieces that replicas order like messages.
 
 use crate::answers::misfit;
+use crate::picture;
 use crate::say;
 use crate::speaker::Speaker;
+use imagesize::{Compression, ImageType};
+use outvote_chat::view::file_name;
 use outvote_chat::{
     Attachment, ChatAnswer, ChatOperation, Content, MAX_FILE_BYTES, PIECE_BYTES, is_shown_as_picture,
 };
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
+use outvote_crypto::shell::shell_word;
 use outvote_types::{Blob, Digest};
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, IsTerminal as _, Read as _};
 use std::path::Path;
-
-/// Characters of a file's name that are sent at most, as by the page.
-const NAME_CHARACTERS: usize = 80;
-/// How the notes begin that a camera leaves in a picture, and where they stand at the latest.
-const CAMERA_NOTES: [&[u8]; 3] = [b"Exif\0\0", b"eXIf", b"EXIF"];
-const CAMERA_NOTES_WITHIN: usize = 1 << 16;
 
 /// Stores a file beside a room, and gives the operation that shows it there.
 pub(super) async fn store(
     speaker: &Speaker,
     room: &str,
-    path: &Path,
-    text: String,
+    (attachment, bytes): (Attachment, Vec<u8>),
 ) -> Result<ChatOperation, Failure> {
-    let bytes = read(path)?;
-    let attachment = describe(path, &bytes, text);
     let (file, size) = (attachment.file, attachment.size);
     let pieces: Vec<&[u8]> = bytes.chunks(PIECE_BYTES).collect();
     let mut next = 0;
@@ -42,7 +37,7 @@ pub(super) async fn store(
             Err(failure) if failure.is_pending() => {
                 return Err(Failure::pending(format!(
                     "{} is not sent: there is no agreement at the moment. Run the same command again, and it goes on where it stopped",
-                    path.display()
+                    attachment.name
                 )));
             }
             Err(failure) => return Err(failure),
@@ -67,30 +62,62 @@ fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-fn describe(path: &Path, bytes: &[u8], text: String) -> Attachment {
-    let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
-    let media = mime_guess::from_path(path).first_or_octet_stream().essence_str().to_string();
-    let (mut width, mut height) = (0, 0);
-    if is_shown_as_picture(&media)
-        && let Ok(size) = imagesize::blob_size(bytes)
-    {
-        [width, height] = [size.width, size.height].map(|side| u16::try_from(side).unwrap_or(u16::MAX));
-        let beginning = &bytes[..bytes.len().min(CAMERA_NOTES_WITHIN)];
-        if CAMERA_NOTES.iter().any(|mark| beginning.windows(mark.len()).any(|part| part == *mark)) {
-            note(&format!(
-                "{name} goes as it is, with what the camera wrote into it: that may be the place where it was taken"
-            ));
-        }
+/// A file as it is sent, and what its message says of it. A picture loses the camera's notes,
+/// unless it is to go as the original.
+pub(super) fn prepare(
+    path: &Path,
+    text: String,
+    is_original: bool,
+) -> Result<(Attachment, Vec<u8>), Failure> {
+    let mut bytes = read(path)?;
+    let picture = picture::without_notes(&bytes);
+    let is_on_its_side = picture.as_ref().is_some_and(|picture| picture.is_on_its_side);
+    match picture {
+        _ if is_original => {}
+        Some(picture) => bytes = picture.bytes,
+        None if picture::may_tell_a_place(&bytes) => warn(path)?,
+        None => {}
     }
-    Attachment {
-        file: Digest::of(bytes),
-        size: u32::try_from(bytes.len()).unwrap_or(u32::MAX),
-        name: name.chars().take(NAME_CHARACTERS).collect(),
-        media,
-        width,
-        height,
-        text,
-        reply: None,
-        said: None,
+    let media = media_of(path, &bytes);
+    let size = imagesize::blob_size(&bytes).ok().filter(|_| is_shown_as_picture(&media));
+    let sides = size.map_or([0; 2], |size| {
+        if is_on_its_side { [size.height, size.width] } else { [size.width, size.height] }
+    });
+    let [width, height] = sides.map(|side| u16::try_from(side).unwrap_or(u16::MAX));
+    let name = file_name(&path.file_name().unwrap_or(path.as_os_str()).to_string_lossy(), &media);
+    let (file, size) = (Digest::of(&bytes), u32::try_from(bytes.len()).unwrap_or(u32::MAX));
+    Ok((Attachment { file, size, name, media, width, height, text, reply: None, said: None }, bytes))
+}
+
+/// A person gets the chance to think again. A script is told, and goes on.
+fn warn(path: &Path) -> Result<(), Failure> {
+    let what = format!(
+        "{} may tell the place where it was taken, and this program cannot take that out",
+        path.display()
+    );
+    if !io::stdin().is_terminal() {
+        note(&format!("{what}: it goes as it is"));
+        return Ok(());
     }
+    Err(Failure::usage(format!(
+        "{what}, so it was not sent. Make a JPEG of it (`magick {} photo.jpg`), or send it as it is with `outvote chat send ROOM --original PATH`",
+        shell_word(path)
+    )))
+}
+
+/// The media type: of a picture by its contents, otherwise by its name.
+fn media_of(path: &Path, bytes: &[u8]) -> String {
+    let named = mime_guess::from_path(path).first_or_octet_stream();
+    let media = match imagesize::image_type(bytes) {
+        Ok(ImageType::Jpeg) => "image/jpeg",
+        Ok(ImageType::Png) => "image/png",
+        Ok(ImageType::Gif) => "image/gif",
+        Ok(ImageType::Webp) => "image/webp",
+        Ok(ImageType::Heif(Compression::Av1)) => "image/avif",
+        Ok(ImageType::Heif(Compression::Hevc)) => "image/heic",
+        // It is called a picture, and would be shown as a broken one.
+        _ if is_shown_as_picture(named.essence_str()) => "application/octet-stream",
+        _ => named.essence_str(),
+    };
+    media.into()
 }

@@ -79,14 +79,14 @@ impl Invite {
         let page = self.page.or(own).ok_or_else(|| {
             Failure::usage("no replica here has a page: say --page URL, where your friends reach one")
         })?;
-        let ticket =
+        let keys =
             KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
-        let (room, key) = (speaker.room(&self.room).await?, ticket.public_key());
+        let (room, key) = (speaker.room(&self.room).await?, keys.public_key());
         let until = Duration::from_micros(now_us()) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
         let opens = Opens::room(room.clone(), self.people);
         let inviter = speaker.sender()?.key();
-        let invitation = Invitation { cluster: file.committee.cluster_id(), ticket, inviter };
+        let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
         let link = format!("{}/#{invitation}", page.trim_end_matches('/'));
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
@@ -95,7 +95,7 @@ impl Invite {
         match speaker.tell(&operation, words).await {
             // It is sent later, and the link's secret stands nowhere else.
             Err(failure) if failure.is_pending() => {
-                let words = format!("{link}\nworks once that is agreed on");
+                let words = format!("{link}\nworks once that is sent");
                 Ok(Told { failure: Some(failure), ..Told::new(json!({"link": link}), words) })
             }
             told => {
@@ -111,30 +111,32 @@ impl Invitations {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
         let question = ChatQuestion::Tickets { room };
-        let (ChatAnswer::Tickets { tickets }, _) = speaker.reader().await?.ask(&question).await? else {
+        let (ChatAnswer::Tickets { tickets: invitations }, _) =
+            speaker.reader().await?.ask(&question).await?
+        else {
             return Err(misfit());
         };
-        let mut lines: Vec<String> = tickets.iter().map(line).collect();
+        let mut lines: Vec<String> = invitations.iter().map(line).collect();
         if lines.is_empty() {
             lines.push(
                 "no invitation links that are shown to you: `outvote chat invite ROOM` makes one".into(),
             );
         }
-        Ok(Told::new(json!({"invitations": tickets}), lines.join("\n")))
+        Ok(Told::new(json!({"invitations": invitations}), lines.join("\n")))
     }
 }
 
-fn line(ticket: &TicketView) -> String {
-    let label: &str = if ticket.label.is_empty() { "Link" } else { &ticket.label };
-    let names: Vec<_> = ticket.came.iter().map(|guest| escape_name(&guest.name)).collect();
+fn line(invitation: &TicketView) -> String {
+    let label: &str = if invitation.label.is_empty() { "Link" } else { &invitation.label };
+    let names: Vec<_> = invitation.came.iter().map(|guest| escape_name(&guest.name)).collect();
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
-    let state = match ticket.state {
-        TicketState::Open => format!("works for {} more", span(ticket.until_us.saturating_sub(now_us()))),
+    let state = match invitation.state {
+        TicketState::Open => format!("works for {} more", span(invitation.until_us.saturating_sub(now_us()))),
         over => over.in_words().into(),
     };
-    let (key, by) = (ticket.key.to_hex(), escape_name(&ticket.by.name));
-    let (label, came) = (escape_name(label), ticket.came.len());
-    format!("{label}, by {by}: {came} of {} came{names}, {state}  {key}", ticket.uses)
+    let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));
+    let (label, came) = (escape_name(label), invitation.came.len());
+    format!("{label}, by {by}: {came} of {} came{names}, {state}  {key}", invitation.uses)
 }
 
 impl Withdraw {

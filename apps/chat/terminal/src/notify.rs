@@ -1,18 +1,24 @@
 //! `outvote chat notify`: of which messages `chat tui` tells while nobody looks at it.
 
+use crate::rooms;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::{Args, ValueEnum};
+use outvote_chat::RoomSummary;
 use outvote_chat::terminal::escape_name;
 use outvote_command::failure::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 
+/// In a room of so many people each message is meant for all of them.
+const SMALL_ROOM: u64 = 20;
+
 /// Says of which messages in a room `chat tui` tells while you look elsewhere.
 ///
-/// Unless told otherwise these are the ones that name you, and all in direct rooms. The terminal
-/// must be able to show notifications, or ring (`chat tui --bell`).
+/// Unless told otherwise these are all in your direct rooms and in your rooms of up to 20 people,
+/// and elsewhere the ones that name you. The terminal must be able to show notifications, or ring
+/// (`chat tui --bell`).
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat notify lobby always")]
 pub(super) struct Notify {
@@ -37,10 +43,10 @@ pub(super) enum Level {
 pub(super) type Levels = BTreeMap<String, Level>;
 
 impl Level {
-    /// What holds for a room.
-    pub(super) fn of(levels: &Levels, room: &str, is_direct: bool) -> Self {
-        let usual = if is_direct { Self::Always } else { Self::Mentions };
-        levels.get(room).copied().unwrap_or(usual)
+    /// What holds for a room where nothing was wished.
+    pub(super) fn usual(room: &RoomSummary) -> Self {
+        let is_small = room.role.is_some() && room.members <= SMALL_ROOM;
+        if room.direct.is_some() || is_small { Self::Always } else { Self::Mentions }
     }
 }
 
@@ -53,7 +59,18 @@ impl Notify {
             levels.insert(room.clone(), level);
             speaker.keep_levels(&levels)?;
         }
-        let level = Level::of(&levels, &room, room.starts_with('@'));
+        let level = match levels.get(&room) {
+            Some(level) => *level,
+            None => {
+                let known = rooms::all(&speaker.reader().await?, &[])
+                    .await?
+                    .into_iter()
+                    .find(|known| known.room == room);
+                // A direct room is not there before its first message.
+                let unknown = if room.starts_with('@') { Level::Always } else { Level::Mentions };
+                known.as_ref().map_or(unknown, Level::usual)
+            }
+        };
         let what = match level {
             Level::Always => "each message",
             Level::Mentions => "messages that name you",

@@ -34,9 +34,7 @@ pub(super) struct Register {
 impl Register {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         check_name(&self.name)?;
-        let folder = speaker.folder.clone();
-        // The cluster first: no key is left behind for a place that has none.
-        folder.committee()?;
+        let folder = speaker.folder_for_keys()?.clone();
         let identities = Identities::of(&folder);
         let is_adopted = import::adopt(&folder, &self.name)?;
         let (identity, is_new) = identities.load_or_create(&self.name)?;

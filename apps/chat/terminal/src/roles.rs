@@ -7,14 +7,14 @@ use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, Restriction};
 use outvote_command::failure::Failure;
-use outvote_command::time_words::now_us;
+use outvote_command::time_words::{now_us, span};
 use outvote_types::WallTime;
 use std::time::Duration;
 
 /// Makes somebody an owner, a moderator or a member of a room.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat role plans ben moderator\n\
-    Moderators invite, delete, mute, remove and ban. Owners do that with moderators, too, and give roles. A room can have several owners.")]
+    Moderators invite, delete, stop from writing, remove and ban. Owners do that with moderators, too, and give roles. A room can have several owners.")]
 pub(super) struct Role {
     #[command(flatten)]
     somebody: PersonArgs,
@@ -29,9 +29,11 @@ enum Rank {
     Owner,
 }
 
-/// Keeps somebody from writing in a room for a time.
+/// Stops somebody from writing in a room for a time.
+///
+/// Everybody in the room sees that. To hear less of a room yourself, use `outvote chat notify`.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat mute plans ben --for 2h")]
+#[command(visible_alias = "stop-writing", after_help = "Example: outvote chat mute plans ben --for 2h")]
 pub(super) struct Mute {
     #[command(flatten)]
     limit: Limit,
@@ -100,12 +102,13 @@ impl Limit {
         let PersonArgs { room, person: name } = self.somebody;
         let until = Duration::from_micros(now_us()) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
-        let (who, place) = (escape_name(&name), escape_name(&room));
+        let (who, shown) = (escape_name(&name), escape_name(&room));
+        let time = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = match (what, self.off) {
-            (Restriction::Mute, false) => format!("{who} may only read in {place} for now"),
-            (Restriction::Mute, true) => format!("{who} may write in {place} again"),
-            (Restriction::Ban, false) => format!("{who} is banned from {place} for now"),
-            (Restriction::Ban, true) => format!("{who} may come back to {place}"),
+            (Restriction::Mute, false) => format!("{who} is stopped from writing in {shown} for {time}"),
+            (Restriction::Mute, true) => format!("{who} may write in {shown} again"),
+            (Restriction::Ban, false) => format!("{who} is banned from {shown} for {time}"),
+            (Restriction::Ban, true) => format!("{who} may come back to {shown}"),
         };
         let (person, room) = (speaker.key_of(&name).await?, speaker.room(&room).await?);
         speaker.tell(&ChatOperation::Restrict { room, person, what, until: WallTime(until) }, words).await

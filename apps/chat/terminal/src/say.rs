@@ -1,6 +1,7 @@
 //! What can be said besides a plain message: answers, signs, another text, nothing any more.
 
 use crate::answers::misfit;
+use crate::mentions::named_in;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use crate::{shown, text};
@@ -121,7 +122,7 @@ pub(super) async fn posting(
         Content::File(file) => &file.text,
         _ => "",
     };
-    let named = timeout(NAMING_PATIENCE, speaker.named_in(text)).await.unwrap_or_else(|_| Ok(Vec::new()));
+    let named = timeout(NAMING_PATIENCE, named_in(speaker, &room, text)).await;
     let notify = BoundedVec::truncated(named.unwrap_or_default());
     let content =
         Blob::new(content.encode()).ok_or_else(|| Failure::usage("this is too long: send it in parts"))?;
@@ -159,7 +160,7 @@ impl Reply {
         let answer = post(speaker, &room, &content).await?;
         let whom = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
         let whom = whom.unwrap_or_default();
-        Told::of(&answer, format!("agreed: your answer{whom} stands in {}", escape_name(&typed)))
+        Told::of(&answer, format!("sent: your answer{whom} stands in {}", escape_name(&typed)))
     }
 }
 
@@ -171,7 +172,7 @@ impl React {
         let content = Content::Reaction { index, symbol: self.sign, is_on: !self.off };
         let answer = post(speaker, &room, &content).await?;
         let what = if self.off { "your sign is gone from" } else { "your sign stands under" };
-        Told::of(&answer, format!("agreed: {what} message {index}"))
+        Told::of(&answer, format!("sent: {what} message {index}"))
     }
 }
 
@@ -180,14 +181,22 @@ impl Edit {
         let MessageArgs { room, message: index } = self.old;
         let (room, text) = (speaker.room(&room).await?, text::read(&self.text)?);
         // Clients pass over an edit of somebody else's message: it would stand for nothing.
-        if let Some(entry) = subject(speaker, &room, index).await?
+        let old = subject(speaker, &room, index).await?;
+        if let Some(entry) = &old
             && entry.key != speaker.sender()?.key()
         {
             let whose = escape_name(&entry.author).into_owned();
             return Err(Failure::usage(format!("message {index} is {whose}'s: only its author can edit it")));
         }
-        let answer = post(speaker, &room, &Content::Edit { index, text }).await?;
-        Told::of(&answer, format!("agreed: message {index} has its new text"))
+        let mut edit = posting(speaker, room, &Content::Edit { index, text }).await?;
+        if let (ChatOperation::PostContent { notify, .. }, Some(old)) = (&mut edit, old) {
+            // The message itself has told these.
+            *notify = BoundedVec::truncated(
+                notify.iter().filter(|key| !old.notify.contains(key)).copied().collect(),
+            );
+        }
+        let (answer, _) = speaker.act(&edit).await?;
+        Told::of(&answer, format!("sent: message {index} has its new text"))
     }
 }
 
@@ -196,7 +205,7 @@ impl Delete {
         let MessageArgs { room, message: index } = self.old;
         let room = speaker.room(&room).await?;
         let (answer, _) = speaker.act(&ChatOperation::HideMessage { room, index }).await?;
-        Told::of(&answer, format!("agreed: message {index} is deleted"))
+        Told::of(&answer, format!("message {index} is deleted"))
     }
 }
 
@@ -217,7 +226,7 @@ impl Direct {
         let room = open_direct(speaker, speaker.key_of(&self.person).await?).await?;
         if let Some(text) = text {
             let answer = post(speaker, &room, &Content::text(text)).await?;
-            return Told::of(&answer, format!("agreed: {} can read it", escape_name(&self.person)));
+            return Told::of(&answer, format!("sent: {} can read it", escape_name(&self.person)));
         }
         let timeline = shown::latest(&speaker.reader().await?, &room, None, DIRECT_SHOWN).await?.0;
         let messages = shown::messages(&timeline, &room, DIRECT_SHOWN);

@@ -1,6 +1,7 @@
 //! `outvote chat send`: one message, with a file and a receipt if wanted.
 
 use crate::answers::{misfit, parse};
+use crate::show::receipt_command;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use crate::{file, say, text, waited};
@@ -32,9 +33,13 @@ pub(super) struct Send {
     /// What somebody wrote behind it, who forgot the quotes.
     #[arg(hide = true)]
     more: Vec<String>,
-    /// Sends this file or picture, of 1 MiB at most; the text goes with it.
+    /// Sends this file or picture, of 1 MiB at most; the text goes with it. A photo loses what the
+    /// camera wrote into it, such as the place where it was taken.
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
+    /// Sends this file byte for byte, also a photo with the place where it was taken.
+    #[arg(long, value_name = "PATH", conflicts_with = "file")]
+    original: Option<PathBuf>,
     /// Keeps the receipt in this file: a proof for anybody that the message stands where it stands.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
@@ -46,8 +51,10 @@ impl Send {
         let text = self.text()?;
         let sender = speaker.sender()?;
         let room = speaker.room_to_write(&typed).await?;
-        let operation = match &self.file {
-            Some(path) => file::store(speaker, &room, path, text).await?,
+        let operation = match self.original.as_ref().or(self.file.as_ref()) {
+            Some(path) => {
+                file::store(speaker, &room, file::prepare(path, text, self.original.is_some())?).await?
+            }
             None => say::saying(speaker, room.clone(), text).await,
         };
         let said = sender.say(operation.encode()).await;
@@ -61,12 +68,12 @@ impl Send {
         }
         let (ticket, committed) = settled(said?)?;
         let answer = parse(committed.answer().ok_or_else(misfit)?)?;
-        let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
+        let ChatAnswer::Posted { index, sequence, .. } = &answer else {
             return Err(misfit());
         };
         // A direct room is named after the other one.
         let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
-        let mut words = format!("agreed: message {index} of {shown} (block {sequence})");
+        let mut words = format!("sent: message {index} of {shown} (block {sequence})");
         if let Some(file) = &self.receipt {
             // Replicas hand out what closed rooms say to few.
             let said = vec![operation.encode()];
@@ -77,8 +84,8 @@ impl Send {
             // A person who takes it for a message that was not sent says it twice.
             kept.map_err(|why| {
                 Failure::failed(format!(
-                    "the message stands, and only its receipt is missing: {why}. \
-                     `outvote receipt get {sequence} {position} -o FILE` fetches it"
+                    "the message stands, and only its receipt is missing: {why}. {} fetches it",
+                    receipt_command(&typed, *index)
                 ))
             })?;
             words.push_str(&format!("; the receipt is in {}", file.display()));
@@ -90,7 +97,7 @@ impl Send {
     fn text(&mut self) -> Result<String, Failure> {
         match (self.text.take(), self.more.is_empty()) {
             (Some(text), true) => text::read(&text),
-            (None, _) if self.file.is_some() => Ok(String::new()),
+            (None, _) if self.file.is_some() || self.original.is_some() => Ok(String::new()),
             (None, _) => Err(Failure::usage(
                 "what is to be said? Give the text behind the room, in quotes, or `-` to take it from standard input",
             )),

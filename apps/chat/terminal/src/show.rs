@@ -12,11 +12,16 @@ use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline};
 use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE};
 use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_crypto::shell::shell_word;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 /// Before the further lines of a text.
 const INDENT: usize = 2;
+const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas have no receipt for it. One that was saved then \
+                           holds, with the committee file of that time";
 
 /// Shows all about a message: its first text, who put signs under it, its receipt.
 ///
@@ -26,13 +31,26 @@ const INDENT: usize = 2;
 pub(super) struct Show {
     #[command(flatten)]
     what: MessageArgs,
+    /// Keeps its receipt in this file: a proof for anybody that the message stands where it stands.
+    #[arg(long, value_name = "FILE")]
+    receipt: Option<PathBuf>,
 }
 
 impl Show {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let MessageArgs { room, message: index } = self.what;
-        let (reader, room) = (speaker.reader().await?, speaker.room(&room).await?);
+        let MessageArgs { room: typed, message: index } = self.what;
+        let (reader, room) = (speaker.reader().await?, speaker.room(&typed).await?);
         let entry = shown::message(&reader, &room, index).await?;
+        let receipt = match (reader.block(entry.sequence), &self.receipt) {
+            (Some(block), Some(file)) => {
+                let receipt = reader.client.receipt_of(block, entry.position, entry.payloads(&room)).await?;
+                files::replace(file, receipt.to_json().as_bytes())?;
+                format!("its receipt is in {}", file.display())
+            }
+            (Some(_), None) => format!("its receipt: {}", receipt_command(&typed, index)),
+            (None, Some(_)) => return Err(Failure::failed(FROM_BEFORE)),
+            (None, None) => FROM_BEFORE.into(),
+        };
         let (mut timeline, mut names, mut after) = (Timeline::default(), BTreeMap::new(), index);
         names.insert(entry.key, entry.author.clone());
         timeline.take(entry);
@@ -58,8 +76,13 @@ impl Show {
             }
         }
         let words = in_words(&message, &names, answered(&reader, &room, &message).await);
-        Ok(Told::new(serde_json::to_value(&message).map_err(Failure::failed)?, words))
+        Ok(Told::new(serde_json::to_value(&message).map_err(Failure::failed)?, format!("{words}\n{receipt}")))
     }
+}
+
+/// What fetches the receipt of a message, also in a closed room.
+pub(super) fn receipt_command(room: &str, index: u64) -> String {
+    format!("`outvote chat show {} {index} --receipt FILE`", shell_word(room))
 }
 
 /// The message that this one answers, if it is there.
@@ -97,7 +120,5 @@ fn in_words(message: &Shown, names: &BTreeMap<PublicKey, String>, answered: Opti
         let media = escape_name(&file.media);
         lines.push(format!("{} bytes, {media}: `outvote chat fetch` keeps the file", file.size));
     }
-    let (sequence, position) = (message.sequence, message.position);
-    lines.push(format!("its receipt: `outvote receipt get {sequence} {position} -o FILE`"));
     lines.join("\n")
 }

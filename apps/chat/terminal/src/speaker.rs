@@ -10,10 +10,7 @@ use clap::Args;
 use outvote::{Client, KeyPair};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::split_tag;
-use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Invitation, MAX_NOTIFIED, ReadMark, composed, direct_name,
-    is_name,
-};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Invitation, ReadMark, composed, direct_name};
 use outvote_command::connection::{connect, settled};
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
@@ -26,17 +23,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::OnceCell;
 
-/// Words of a name that is looked for in a text at most.
-const NAME_WORDS: usize = 3;
-/// Words of the tag behind it: a dot and digits.
-const TAG_WORDS: usize = 2;
-
 /// Where the chat is and who talks. All commands of the chat take it.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Who {
-    /// A replica's home, or the folder of a demo or a trial network.
-    #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
-    home: PathBuf,
+    /// A replica's home, or the folder of a demo or a trial network; `outvote-demo` unless told
+    /// otherwise.
+    #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
+    home: Option<PathBuf>,
     /// Under which of the names registered here; the last registered one unless told otherwise.
     #[arg(id = "as", long = "as", value_name = "NAME", global = true)]
     name: Option<String>,
@@ -45,6 +38,8 @@ pub(super) struct Who {
 /// Somebody at this terminal. One set of links serves all that a command does.
 pub(super) struct Speaker {
     pub(super) folder: HomeFolder,
+    /// Whether no home was named.
+    is_folder_assumed: bool,
     /// The name that was asked for.
     pub(super) name: Option<String>,
     links: OnceCell<Client>,
@@ -55,13 +50,32 @@ pub(super) struct Speaker {
 
 impl From<Who> for Speaker {
     fn from(Who { home, name }: Who) -> Self {
-        Self::new(HomeFolder { home }, name)
+        let is_folder_assumed = home.is_none();
+        let home = home.unwrap_or_else(|| DEFAULT_HOME.into());
+        Self { is_folder_assumed, ..Self::new(HomeFolder { home }, name) }
     }
 }
 
 impl Speaker {
     pub(super) fn new(folder: HomeFolder, name: Option<String>) -> Self {
-        Self { folder, name, links: OnceCell::new(), sender: OnceLock::new(), named: Mutex::default() }
+        Self {
+            folder,
+            is_folder_assumed: false,
+            name,
+            links: OnceCell::new(),
+            sender: OnceLock::new(),
+            named: Mutex::default(),
+        }
+    }
+
+    /// The home, for a command that may make keys: none is left where there is no cluster, or where
+    /// another one may have been meant.
+    pub(super) fn folder_for_keys(&self) -> Result<&HomeFolder, Failure> {
+        self.folder.committee()?;
+        if self.is_folder_assumed {
+            self.folder.check_it_is_the_only_one()?;
+        }
+        Ok(&self.folder)
     }
 
     /// What asks and takes no nonces.
@@ -274,28 +288,6 @@ impl Speaker {
         }
         Err(unknown.unwrap_or_else(misfit))
     }
-
-    /// Whom a text names: `@` and the longest name that somebody has.
-    pub(super) async fn named_in(&self, text: &str) -> Result<Vec<PublicKey>, Failure> {
-        let mut found = Vec::new();
-        let is_in_word = |at: usize| text[..at].ends_with(char::is_alphanumeric);
-        let marks = text.match_indices('@').filter(|(at, _)| !is_in_word(*at)).take(MAX_NOTIFIED);
-        for (at, mark) in marks {
-            for name in names_at(&text[at + mark.len()..]) {
-                match self.key_of(name).await {
-                    Err(nobody) if nobody.is_rejection() => {}
-                    // With another one's tag it is nobody's, also without the tag.
-                    found_or_not => {
-                        found.extend(found_or_not.ok());
-                        break;
-                    }
-                }
-            }
-        }
-        found.sort_unstable();
-        found.dedup();
-        Ok(found)
-    }
 }
 
 /// Stops an invitation link that was typed for a name: it would stand in a block, for everybody.
@@ -306,16 +298,4 @@ pub(super) fn check_name(typed: &str) -> Result<(), Failure> {
         ));
     }
     Ok(())
-}
-
-/// The names with which a text may begin, the longest first.
-fn names_at(text: &str) -> impl Iterator<Item = &str> {
-    let line = text.lines().next().unwrap_or_default();
-    let ends = line.match_indices(' ').map(|(end, _)| end).chain([line.len()]).take(NAME_WORDS + TAG_WORDS);
-    let names = ends.map(|end| line[..end].trim_end_matches(|one: char| one.is_ascii_punctuation()));
-    let names = names.enumerate().filter(|(at, name)| *at < NAME_WORDS || split_tag(name).is_some());
-    let names = names.map(|(_, name)| name).filter(|name| is_name(name) && !Invitation::is_part(name));
-    let mut names: Vec<&str> = names.collect();
-    names.dedup();
-    names.into_iter().rev()
 }

@@ -1,6 +1,6 @@
 //! Messages in words.
 
-use outvote_chat::import::{LogTime, agreed_heading, log_heading, read_stamp};
+use outvote_chat::import::{LogTime, REMARKS_MARK, agreed_heading, log_heading, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_command::output::note;
@@ -96,7 +96,12 @@ impl Transcript {
         let number = if self.is_numbered { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
         let indent = head.chars().count();
-        let text = head + &escape_lines(text, indent);
+        let mut text = head + &escape_lines(text, indent);
+        let remarks = message.remarks();
+        if !self.is_numbered && !remarks.is_empty() {
+            // Behind the text they would be imported as its author's words.
+            text.push_str(&format!("\n{REMARKS_MARK}{}", escape(&remarks)));
+        }
         if self.heading.as_ref() == Some(&heading) {
             return text;
         }
@@ -106,7 +111,9 @@ impl Transcript {
     /// What was said, for people with what it answers.
     fn words(&mut self, message: &MessageItem) -> String {
         if !self.is_numbered {
-            return message.in_words();
+            let alone =
+                MessageItem { reply: None, is_edited: false, reactions: Vec::new(), ..message.clone() };
+            return alone.in_words();
         }
         let answered = message.reply.and_then(|index| self.quotes.get(&index));
         let words = match answered {

@@ -1,5 +1,6 @@
 //! What had waited for an agreement since an earlier command, and what came of it, in words.
 
+use crate::show::receipt_command;
 use outvote::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
@@ -37,11 +38,13 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
     };
     match outcome {
         Some(Outcome::Committed(committed)) => match committed.answer().map(ChatAnswer::parse) {
-            Some(Ok(ChatAnswer::Posted { index, sequence, position, .. })) => format!(
-                "{what} had waited and is agreed now: message {index} (block {sequence}; its receipt: \
-                 `outvote receipt get {sequence} {position}`)"
-            ),
-            _ => format!("{what} had waited and is agreed now"),
+            Some(Ok(ChatAnswer::Posted { room, index, .. })) => {
+                format!(
+                    "{what} had waited and is sent now: message {index} (its receipt: {})",
+                    receipt_command(&room, index)
+                )
+            }
+            _ => format!("{what} had waited and is sent now"),
         },
         Some(Outcome::Rejected(why)) => {
             format!("{what} had waited and was rejected ({}): {}", why.code, escape(&why.reason))

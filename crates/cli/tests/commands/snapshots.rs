@@ -66,6 +66,17 @@ fn a_rotten_disk_costs_one_signature(old: &Demo) {
     assert!(doubled.code == 2 && doubled.err.contains("two of these homes are of replica 1"), "{doubled:?}");
 }
 
+/// The first of these messages is from before the chat moved, and `new.json` proves the fourth.
+fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Value) {
+    let verify = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
+    let (number, told) = (&messages[3]["sequence"], demo.stage.run(&verify).out);
+    assert_eq!(&demo.stage.json(&verify)["number"], number);
+    assert!(told.contains(&format!("holds: block {number} (block ")), "{told}");
+    let old = demo.done(&["chat", "show", "lobby", &messages[0]["index"].to_string()]).out;
+    assert!(old.contains("before the chat moved") && !old.contains('`'), "{old}");
+    demo.done(&["chat", "show", "lobby", &messages[3]["index"].to_string(), "--receipt", "shown.json"]);
+}
+
 #[test]
 fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let mut demo = Demo::start(&[]);
@@ -106,6 +117,7 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let old = [after[0]["sequence"].to_string(), after[0]["position"].to_string()];
     let gone = demo.run(&["receipt", "get", &old[0], &old[1]]);
     assert!(gone.code == 1 && gone.err.contains("a committee before this one"), "{gone:?}");
+    a_message_has_one_number_and_no_advice_that_fails(&demo, &after);
     assert_eq!(earlier[0].stage.json(&verify)["valid"], true);
     a_rotten_disk_costs_one_signature(&earlier[0]);
     // A demo that is started again goes on, also with the same words.

@@ -140,7 +140,8 @@ impl Drop for Draft {
 fn take(place: &Path, mode: u32) -> io::Result<Option<File>> {
     let is_file = fs::symlink_metadata(place).is_ok_and(|there| there.is_file());
     if is_file
-        && let Ok(left) = File::open(place)
+        // NFS locks a file exclusively only if it is open for writing.
+        && let Ok(left) = OpenOptions::new().write(true).open(place).or_else(|_| File::open(place))
         && left.try_lock().is_ok()
         && is_at(&left, place)
     {

@@ -1,6 +1,7 @@
 //! Messages as `--output json` prints them, and as `chat export` and the page write them.
 
 use outvote_chat::import::{LogTime, LoggedFile, Message, read_stamp};
+use outvote_chat::view::file_name;
 use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, is_name};
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
@@ -9,8 +10,8 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Characters of a file's name, and of its media type, that are taken at most.
-const WORD_CHARACTERS: usize = 120;
+/// Characters of a media type that are taken at most.
+const MEDIA_CHARACTERS: usize = 120;
 
 /// One value of such a file: of `chat history`, or of `chat tail`.
 #[derive(Deserialize)]
@@ -84,8 +85,8 @@ impl Exported {
 
     fn attachment(&self, file: &ExportedFile) -> Option<Attachment> {
         let ExportedFile { size, width, height, .. } = *file;
-        let beginning = |text: &str| text.chars().take(WORD_CHARACTERS).collect();
-        let (name, media, text) = (beginning(&file.name), beginning(&file.media), self.text.clone());
+        let media = file.media.chars().take(MEDIA_CHARACTERS).collect();
+        let (name, text) = (file_name(&file.name, ""), self.text.clone());
         let file = Digest::from_hex(&file.file)?;
         Some(Attachment { file, size, name, media, width, height, text, reply: None, said: None })
     }

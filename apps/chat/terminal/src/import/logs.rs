@@ -1,7 +1,8 @@
 //! The files of an import: logs, and what `chat history` and `chat tail` print, as text or JSON.
 
 use super::exported::Export;
-use outvote_chat::import::{ImportError, LogDay, LogLines, Message, decoded};
+use clap::ValueEnum;
+use outvote_chat::import::{ClockTurn, ImportError, LogDay, LogLines, Message, decoded};
 use outvote_chat::terminal::escape;
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
@@ -20,11 +21,25 @@ const MESSAGES: &str = "messages.json";
 /// The folder beside it with the files that were sent.
 const FILES: &str = "files";
 
+/// The clock of logs whose times say neither AM nor PM.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Clock {
+    /// It has 12 hours, and the first line is from before noon.
+    Am,
+    /// It has 12 hours, and the first line is from after noon.
+    Pm,
+    /// It has 24 hours.
+    #[value(name = "24")]
+    TwentyFour,
+}
+
 /// What the files hold.
 #[derive(Default)]
 pub(super) struct Logs {
     /// The messages of each file.
     pub(super) messages: Vec<Vec<Message>>,
+    /// Which of the files have a 12-hour clock.
+    pub(super) twelve_hours: Vec<usize>,
     /// Lines that no person said.
     pub(super) events: u64,
     /// Lines that could not be read.
@@ -39,6 +54,7 @@ impl Logs {
         paths: &[PathBuf],
         date: Option<LogDay>,
         encoding: Option<&str>,
+        clock: Option<Clock>,
     ) -> Result<Self, Failure> {
         let mut logs = Self::default();
         let mut shown = 0;
@@ -75,7 +91,7 @@ impl Logs {
             let (messages, problems) = if is_json {
                 logs.read_export(reader, &name, &path.with_file_name(FILES))?
             } else {
-                logs.read_log(LogLines::new(reader, &name, day))?
+                logs.read_log(LogLines::new(reader, &name, day), clock)?
             };
             if messages.is_empty() && logs.unread > unread {
                 return Err(Failure::failed(format!(
@@ -101,8 +117,10 @@ impl Logs {
     /// The messages of a log, and the first lines that could not be read.
     fn read_log<R: BufRead>(
         &mut self,
-        mut lines: LogLines<R>,
+        lines: LogLines<R>,
+        clock: Option<Clock>,
     ) -> Result<(Vec<Message>, Vec<String>), Failure> {
+        let mut lines = if clock == Some(Clock::Pm) { lines.beginning_after_noon() } else { lines };
         let (mut messages, mut problems) = (Vec::new(), Vec::new());
         for item in lines.by_ref() {
             match item {
@@ -117,6 +135,10 @@ impl Logs {
             }
         }
         self.events += lines.events();
+        if has_twelve_hours(&lines, clock) {
+            lines.twelve_hours().apply(&mut messages);
+            self.twelve_hours.push(self.messages.len());
+        }
         if let Some(line) = lines.first_guessed() {
             let example =
                 messages.iter().find(|message| message.line >= line).map_or("", |message| &*message.text);
@@ -155,5 +177,34 @@ impl Logs {
             }
         }
         Ok((messages, Vec::new()))
+    }
+}
+
+/// Whether a log that was read has a 12-hour clock. Says what had to be guessed.
+fn has_twelve_hours<R: BufRead>(lines: &LogLines<R>, clock: Option<Clock>) -> bool {
+    let (file, dial) = (lines.file(), lines.twelve_hours());
+    match (clock, dial.turn()) {
+        (Some(Clock::TwentyFour), _) | (None, None) => false,
+        (Some(_), _) if dial.is_possible() => true,
+        (Some(_), _) => {
+            note(&format!(
+                "{file}: its times tell the half of the day themselves, so --clock is not used for it"
+            ));
+            false
+        }
+        (None, Some(ClockTurn { line, is_evident: true })) => {
+            note(&format!(
+                "{file}: its clock has 12 hours, and goes round at line {line}. The first line is taken to be from before \
+                 noon: say --clock pm if it is from after noon, or --clock 24 if the clock has 24 hours"
+            ));
+            true
+        }
+        (None, Some(ClockTurn { line, .. })) => {
+            note(&format!(
+                "{file}: the time falls back at line {line}, so the day is not known from there on. If its clock has 12 hours, \
+                 say --clock am or --clock pm: the half of the day of its first line"
+            ));
+            false
+        }
     }
 }

@@ -72,6 +72,9 @@ pub(super) struct Import {
     /// The encoding of old logs, such as koi8-r; UTF-8, UTF-16 and Latin-1 are recognised.
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
+    /// The clock of logs whose times say neither AM nor PM; a 12-hour one is mostly recognised.
+    #[arg(long)]
+    clock: Option<logs::Clock>,
     /// Messages that travel in one signed envelope.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u16).range(1..=1024))]
     envelope: u16,
@@ -93,11 +96,11 @@ impl Import {
 
     async fn import(mut self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
         let started = Instant::now();
-        let folder = &speaker.folder;
+        let folder = speaker.folder_for_keys()?;
         let committee = folder.committee()?.committee;
         self.check()?;
         self.room = speaker.room(&self.room).await?;
-        let logs = Logs::read(&self.files, self.date, self.encoding.as_deref())?;
+        let logs = Logs::read(&self.files, self.date, self.encoding.as_deref(), self.clock)?;
         let imports = folder.path().join("client/import");
         // Two imports at once would both make keys.
         let _lock = if self.dry_run { None } else { Some(lock(&imports)?) };
@@ -186,11 +189,12 @@ impl Import {
         let Found { mut posted, is_closed } = found.unwrap_or_default();
         // One person, however the nick was typed.
         let named = |message: Message| Message { nick: composed(&message.nick), ..message };
-        let new: Vec<Vec<Message>> = logs
-            .messages
-            .into_iter()
-            .map(|messages| posted.new_of(messages).into_iter().map(named).collect())
-            .collect();
+        let new_of = |(file, messages)| {
+            let is_on_dial = logs.twelve_hours.contains(&file);
+            let new = if is_on_dial { posted.new_of_twelve_hours(messages) } else { posted.new_of(messages) };
+            new.into_iter().map(named).collect()
+        };
+        let new: Vec<Vec<Message>> = logs.messages.into_iter().enumerate().map(new_of).collect();
 
         let importer = identities.key_if_any(speaker.name.as_deref())?;
         let first = new.iter().flatten().next().map(|message| message.nick.clone());

@@ -2,6 +2,7 @@
 
 use super::state::State;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
+use std::time::Instant;
 
 /// What is to be done outside the screen.
 pub(super) enum Wish {
@@ -33,17 +34,18 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
             return None;
         }
         Event::FocusGained => {
-            state.has_focus = true;
+            state.has_focus = Some(true);
             state.note_read();
             return None;
         }
         Event::FocusLost => {
-            state.has_focus = false;
+            state.has_focus = Some(false);
             return None;
         }
         _ => return None,
     };
     state.notice = None;
+    state.typed_at = Some(Instant::now());
     let with_control = key.modifiers.contains(KeyModifiers::CONTROL);
     match key.code {
         KeyCode::Esc => return Some(Wish::Leave),

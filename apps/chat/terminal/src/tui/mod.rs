@@ -86,7 +86,7 @@ impl Tui {
             line(link)?;
         }
         if state.outbox.messages().iter().any(Outgoing::is_open) {
-            note(&format!("what you sent last is not agreed on yet. {}", sender.promise()));
+            note(&format!("what you wrote last is not sent yet. {}", sender.promise()));
         }
         speaker.keep_read_marks(&state.rooms.marks())?;
         ended

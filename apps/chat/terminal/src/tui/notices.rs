@@ -6,6 +6,7 @@ use crate::notify::{Level, Levels};
 use crate::speaker::Speaker;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
+use outvote_command::home_folder::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};
 use ratatui::crossterm::execute;
 use ratatui::crossterm::style::Print;
@@ -43,14 +44,19 @@ impl Notices {
             self.title = title;
         }
         let news = std::mem::take(&mut state.news);
-        if news.is_empty() || state.has_focus {
+        if news.is_empty() || state.is_watched() {
             return;
         }
         let levels = speaker.levels().unwrap_or_default();
         for one in news.iter().filter(|one| is_wanted(one, &levels)) {
             // Nothing that strangers wrote ends it early, or begins it: some terminals take a
             // number there for a command.
-            let _ = execute!(stdout(), Print(format!("\u{1b}]9;Outvote: {}\u{7}", in_words(one))));
+            let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", in_words(one));
+            if is_set("TMUX") {
+                // It hands on only what is wrapped so, and only with `allow-passthrough on`.
+                notification = format!("\u{1b}Ptmux;\u{1b}{notification}\u{1b}\\");
+            }
+            let _ = execute!(stdout(), Print(notification));
             if self.rings {
                 let _ = execute!(stdout(), Print("\u{7}"));
             }
@@ -65,7 +71,7 @@ impl Drop for Notices {
 }
 
 fn is_wanted(news: &News, levels: &Levels) -> bool {
-    match Level::of(levels, &news.room, news.is_direct) {
+    match levels.get(&news.room).copied().unwrap_or(news.usual) {
         Level::Always => true,
         Level::Mentions => news.is_to_me,
         Level::Never => false,

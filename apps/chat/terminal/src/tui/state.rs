@@ -2,15 +2,19 @@
 
 use super::input::Input;
 use super::work::Update;
+use crate::notify::Level;
 use crate::rooms;
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
 use outvote_types::PublicKey;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 /// Entries of a room that are kept at most while its end is shown.
 const KNOWN_MAX: usize = 20_000;
+/// For so long after a key, its typist is taken to look at the screen.
+const WATCHED_AFTER_KEY: Duration = Duration::from_secs(5);
 
 /// What there is to say besides the messages, until the next key.
 #[derive(Debug)]
@@ -26,6 +30,8 @@ pub(super) struct News {
     pub(super) room: String,
     pub(super) title: String,
     pub(super) is_direct: bool,
+    /// Of which messages the reader is told there, unless they wished otherwise.
+    pub(super) usual: Level,
     /// Whether it names the reader.
     pub(super) is_to_me: bool,
     pub(super) entry: EntryView,
@@ -46,8 +52,10 @@ pub(super) struct State {
     pub(super) input: Input,
     /// What was begun in other rooms.
     drafts: BTreeMap<String, Input>,
-    /// Whether somebody looks at this terminal, as far as it tells.
-    pub(super) has_focus: bool,
+    /// Whether somebody looks at this terminal. Some never tell, such as tmux as it comes.
+    pub(super) has_focus: Option<bool>,
+    /// When the last key was pressed.
+    pub(super) typed_at: Option<Instant>,
     pub(super) people: People,
     /// The index behind the last entry that was heard of, for each room.
     heard: BTreeMap<String, u64>,
@@ -82,7 +90,8 @@ impl State {
             status: Value::Null,
             input: Input::default(),
             drafts: BTreeMap::new(),
-            has_focus: true,
+            has_focus: None,
+            typed_at: None,
             people: People::default(),
             heard: BTreeMap::new(),
             news: Vec::new(),
@@ -156,7 +165,7 @@ impl State {
     }
 
     fn known(&self, room: &str) -> Option<&RoomSummary> {
-        self.rooms.rooms().into_iter().find(|known| known.room == room)
+        self.rooms.room(room)
     }
 
     /// Notes a message that came since its room was heard of last, unless it is the reader's own.
@@ -166,12 +175,15 @@ impl State {
             return;
         }
         *heard = entry.index + 1;
-        if entry.is_message() && !entry.hidden && entry.key != self.key {
+        // An edit is news to those whom it names.
+        if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
+        {
             let (title, is_direct) = (rooms::title(room, &self.people), room.direct.is_some());
             self.news.push(News {
                 room: room.room.clone(),
                 title,
                 is_direct,
+                usual: Level::usual(room),
                 is_to_me,
                 entry: entry.clone(),
             });
@@ -198,9 +210,14 @@ impl State {
         self.rooms.rooms().iter().map(|room| room.unread).fold(0, u32::saturating_add)
     }
 
+    /// Whether somebody sees what comes. Where the terminal does not tell, keys are the only sign.
+    pub(super) fn is_watched(&self) -> bool {
+        self.has_focus.unwrap_or_else(|| self.typed_at.is_some_and(|at| at.elapsed() < WATCHED_AFTER_KEY))
+    }
+
     /// What is in sight is read.
     pub(super) fn note_read(&mut self) {
-        if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus) {
+        if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus != Some(false)) {
             self.rooms.read(room);
         }
     }

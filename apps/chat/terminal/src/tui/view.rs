@@ -243,9 +243,11 @@ fn one_line(line: &str) -> String {
 fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
     let (word, colour) = match &outgoing.sending {
         Sending::Sending => ("sending".to_string(), Color::Yellow),
-        Sending::Waiting => ("pending: no agreement yet; it is kept and sent on".to_string(), Color::Magenta),
+        Sending::Waiting => {
+            ("pending: it is kept, and sent as soon as that works".to_string(), Color::Magenta)
+        }
         Sending::Refused { reason } => (format!("rejected: {}", escape(reason)), Color::Red),
-        Sending::Agreed { .. } => ("agreed".to_string(), Color::Green),
+        Sending::Agreed { .. } => ("sent".to_string(), Color::Green),
     };
     let mut lines = text(&outgoing.text);
     if let Some(last) = lines.last_mut() {

@@ -149,3 +149,30 @@ fn whoever_imports_before_they_register_are_still_themselves() {
     let messages = demo.json(&["chat", "history", "memories"])["messages"].clone();
     assert_eq!((&messages[1]["author"], &messages[1]["key"]), (&"ada".into(), &messages[0]["key"]));
 }
+
+#[test]
+fn a_transcript_puts_nothing_into_peoples_mouths() {
+    let demo = Demo::start(&[]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done(&["chat", "create", "garden"]);
+    let index = demo.json(&["chat", "send", "garden", "tea?"])["index"].to_string();
+    let texts = ["tea at four?\n  ~ or five", "gladly", "so it says (edited) [+1 2]"];
+    demo.done(&["chat", "edit", "garden", &index, texts[0]]);
+    demo.done(&["chat", "react", "garden", &index, "+1"]);
+    demo.done(&["chat", "reply", "garden", &index, texts[1]]);
+    demo.done(&["chat", "send", "garden", texts[2]]);
+    let saved = demo.done(&["chat", "history", "garden"]).out;
+    assert!(saved.contains("or five\n  ~ (edited) [+1 1]\n"), "{saved}");
+    write(&demo, "garden.txt", saved);
+    assert_eq!(import(&demo, "garden", &["garden.txt"])["posted"], 0);
+    import(&demo, "again", &["garden.txt"]);
+    assert_eq!(crate::common::demo::history(&demo, "again"), texts);
+
+    write(&demo, "2026-12-14.log", "[11:58] <oak> one\n[12:59] <oak> two\n[01:00] <oak> three\n");
+    let looked = demo.done(&["chat", "import", "2026-12-14.log", "--room", "noon", "--dry-run"]);
+    assert!(looked.err.contains("12 hours") && looked.err.contains("--clock pm"), "{looked:?}");
+    import(&demo, "noon", &["2026-12-14.log"]);
+    assert_eq!(transcript(&demo, "noon"), ["11:58 oak: one", "12:59 oak: two", "13:00 oak: three"]);
+    import(&demo, "night", &["2026-12-14.log", "--clock", "pm"]);
+    assert_eq!(transcript(&demo, "night"), ["23:58 oak: one", "00:59 oak: two", "01:00 oak: three"]);
+}

@@ -4,6 +4,8 @@
 mod import;
 mod import_logs;
 mod invitations;
+mod keys;
+mod pictures;
 mod rooms;
 mod sending;
 mod tail;

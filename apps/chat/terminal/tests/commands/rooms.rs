@@ -62,7 +62,7 @@ fn receipts_that_come_later(demo: &Demo) {
         let last = demo.json(&["chat", "history", "lobby", "--limit", "1"])["messages"][0].clone();
         (last["text"] == "six").then_some(last)
     });
-    let get = format!("receipt get {} {} ", last["sequence"], last["position"]);
+    let get = format!("chat show lobby {} --receipt FILE", last["index"]);
     assert!(sent.err.contains(&get), "{sent:?}");
 
     demo.done(&["chat", "mute", "lobby", "ben"]);

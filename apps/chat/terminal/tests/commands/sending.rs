@@ -67,7 +67,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
         // 2: nothing waits.
         matches!(sent.code, 0 | 2).then_some(())
     });
-    assert!(told.contains("\"one\" in lobby had waited and is agreed now"), "{told}");
+    assert!(told.contains("\"one\" in lobby had waited and is sent now"), "{told}");
     demo.done(&["chat", "send", "lobby", "last"]);
     until_is(&["one", "two", "three", "last"], || history(&demo, "lobby"));
     assert_eq!(waiting(&demo), 0);

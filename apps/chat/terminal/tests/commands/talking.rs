@@ -93,7 +93,7 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     let nobody = demo.run(&["chat", "report", "@ben", "0", "--as", "ada"]);
     assert!(nobody.code == 2 && nobody.err.contains("nobody else looks after"), "{nobody:?}");
 
-    demo.done(&["chat", "mute", "plans", "eve", "--for", "2h", "--as", "ben"]);
+    demo.done(&["chat", "stop-writing", "plans", "eve", "--for", "2h", "--as", "ben"]);
     let muted = demo.run(&["chat", "send", "plans", "buy", "--as", "eve"]);
     assert!(muted.code == 3 && muted.err.contains("until"), "{muted:?}");
     let members = demo.done(&["chat", "members", "plans"]).out;
@@ -114,8 +114,8 @@ fn all_about(demo: &Demo, number: &str) {
     for line in lines {
         assert!(shown.lines().any(|shown| shown == line), "{line:?}: {shown}");
     }
-    let place = shown.split('`').nth(1).unwrap().split_whitespace().collect::<Vec<_>>();
-    let receipt = [&place[1..5], &["-o", "clocks.json"]].concat();
+    let command = shown.split('`').nth(1).unwrap().split_whitespace().collect::<Vec<_>>();
+    let receipt = [&command[1..6], &["clocks.json"]].concat();
     demo.done(&receipt);
     let proof = ["receipt", "verify", "clocks.json", "--committee", "demo/committee.toml"];
     assert_eq!(demo.stage.json(&proof)["message"]["text"], "@ben buy watches");
@@ -167,7 +167,7 @@ fn nothing_is_said_about_nothing(demo: &Demo, deleted: &str) {
             assert!(refused.code == 3 && refused.err.contains(words), "{said:?}: {refused:?}");
         }
     }
-    let long = demo.run(&["chat", "react", "plans", deleted, "far too long for a sign under a message"]);
+    let long = demo.run(&["chat", "react", "plans", deleted, &"long".repeat(17)]);
     assert!(long.code == 2 && long.err.contains("a short word"), "{long:?}");
     let nobody = demo.run(&["chat", "send", "@noel", "hm"]);
     assert!(nobody.code == 3 && nobody.err.contains("nobody is registered as \"noel\""), "{nobody:?}");
@@ -214,4 +214,30 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
         let report = demo.json(&["chat", "import", again, "--room", "attic"]);
         assert_eq!(report["posted"], 0, "{again}: {report}");
     }
+}
+
+#[test]
+fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
+    let demo = demo_of(&["Olga", "\u{7530}\u{4e2d}", "ada"]);
+    demo.done(&["chat", "create", "hut", "--invite-only"]);
+    for name in ["Olga", "\u{7530}\u{4e2d}"] {
+        demo.done(&["chat", "invite", "hut", name]);
+    }
+    let last = || messages(&demo, "hut", "ada").pop().unwrap();
+    let named = || last()["notify"].as_array().unwrap().len();
+    for (text, count) in [
+        ("\u{ff20}\u{7530}\u{4e2d}\u{3055}\u{3093}", 1),
+        ("ada@olga.org", 0),
+        ("hello @olga, the ladder?", 1),
+    ] {
+        assert!(demo.done(&["chat", "send", "hut", text]).out.starts_with("sent: message "));
+        assert_eq!(named(), count, "{text}");
+    }
+    let index = last()["index"].to_string();
+    demo.done(&["chat", "edit", "hut", &index, "@olga and @\u{7530}\u{4e2d}, the ladder?"]);
+    assert_eq!(named(), 2);
+    // Replicas give `receipt get` nothing of a closed room.
+    demo.done(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
+    let proof = ["receipt", "verify", "ladder.json", "--committee", "demo/committee.toml"];
+    assert_eq!(demo.stage.json(&proof)["message"]["text"], "hello @olga, the ladder?");
 }

@@ -49,7 +49,7 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     terminal.type_in("hello from the terminax\u{7f}l");
     terminal.until_shown("hello from the terminal");
     terminal.type_in("\r");
-    terminal.until_screen("the message, agreed", |shown| {
+    terminal.until_screen("the message, sent", |shown| {
         row(shown, "ada hello from the terminal").is_some() && !shown.contains("[sending]")
     });
     until_is(&["was here before", "hello from the terminal"], || history(&demo, "lobby"));
@@ -84,15 +84,15 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     sizes(&terminal);
     terminal.resize(30, 120);
     terminal.type_in("still alive\r");
-    terminal.until_screen("the message, agreed", |shown| {
+    terminal.until_screen("the message, sent", |shown| {
         row(shown, "ada still alive").is_some() && !shown.contains("[sending]")
     });
     is_last(&demo, "still alive");
 
     // One's own message stays in sight on its way from the input to its place. A look at the room
     // in that very moment is quicker.
-    until("a message is shown as agreed", PATIENCE, || {
-        let is_seen = terminal.has_received(b"[agreed]");
+    until("a message is shown as sent", PATIENCE, || {
+        let is_seen = terminal.has_received(b"[sent]");
         if !is_seen {
             terminal.type_in("and more\r");
         }
@@ -108,7 +108,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
     assert_eq!(terminal.ended(), Some(0));
     // Where replicas stood still just then it is kept, and that is said.
     until("it is said", PATIENCE, || {
-        if terminal.has_received(b"not agreed on yet") {
+        if terminal.has_received(b"not sent yet") {
             demo.all_is_sent();
         }
         history(demo, "lobby").last().is_some_and(|text| text == "good night").then_some(())
@@ -126,7 +126,7 @@ fn whoever_ends_it_from_outside_gets_the_terminal_back_and_other_commands_use_th
     demo.done(&["chat", "send", "lobby", "one\n\ttwo\tthree", "--as", "ada"]);
     terminal.until_shown("      two     three");
     terminal.type_in("and here\r");
-    terminal.until_screen("the message, agreed", |shown| row(shown, "ada and here").is_some());
+    terminal.until_screen("the message, sent", |shown| row(shown, "ada and here").is_some());
     terminal.signal("TERM");
     assert_eq!(terminal.ended(), Some(0));
     until("the terminal is as it was", PATIENCE, || {
@@ -169,7 +169,7 @@ fn pasted(demo: &Demo, terminal: &Terminal) {
     terminal.until_shown("second line\u{258f}");
     assert_eq!(history(demo, "lobby").len(), before);
     terminal.type_in("\r");
-    terminal.until_screen("the message, agreed", |shown| {
+    terminal.until_screen("the message, sent", |shown| {
         let is_whole = row(shown, "ada first line").is_some() && row(shown, "      second line").is_some();
         is_whole && !shown.contains("[sending]")
     });
@@ -247,6 +247,7 @@ fn begun_here(terminal: &Terminal) {
 
 /// Whoever looks at another window hears of what is said to them.
 fn told_elsewhere(demo: &Demo, terminal: &Terminal) {
+    demo.done(&["chat", "notify", "lobby", "mentions", "--as", "ada"]);
     terminal.type_in("\u{1b}[O");
     says(demo, "lobby", "anybody?");
     until("ada is told", PATIENCE, || {
@@ -332,4 +333,32 @@ fn a_refused_message_says_why_and_a_terminal_without_a_size_gets_one_later() {
     assert_eq!(stranger.ended(), Some(2), "no such identity");
     assert!(!stranger.is_taken());
     until("it says so", PATIENCE, || stranger.shown().contains("chat register eve").then_some(()));
+}
+
+/// tmux, as it comes, never says whether its pane has the focus.
+#[test]
+fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
+    let demo = demo_with_a_lobby();
+    demo.done(&["chat", "join", "kitchen", "--as", "ada"]);
+    assert_eq!(demo.json(&["chat", "notify", "kitchen", "--as", "ada"])["level"], "always");
+    demo.done(&["chat", "create", "shed", "--as", "ben"]);
+    assert_eq!(
+        demo.json(&["chat", "notify", "shed", "--as", "ada"])["level"],
+        "mentions",
+        "she is not in it"
+    );
+    says(&demo, "kitchen", "@ada soup");
+    let arguments = ["chat", "tui", "--home", "demo", "--as", "ada", "--room", "kitchen", "--bell"];
+    let terminal =
+        Terminal::start_with(demo.stage.folder.path(), Some((20, 120)), &arguments, &[("TMUX", "here")]);
+    terminal.until_screen("the rooms", |shown| shown.contains("ada soup") && shown.contains("shed"));
+    says(&demo, "shed", "rake");
+    says(&demo, "kitchen", "where are you?");
+    let rung = b"\x1bPtmux;\x1b\x1b]9;Outvote: ben in kitchen: where are you?\x07\x1b\\\x07";
+    until("it rings", PATIENCE, || terminal.has_received(rung).then_some(()));
+
+    let index = demo.json(&["chat", "send", "kitchen", "salt?", "--as", "ben"])["index"].to_string();
+    demo.done(&["chat", "edit", "kitchen", &index, "salt, @ADA?", "--as", "ben"]);
+    until("an edit tells", PATIENCE, || terminal.has_received(b"now reads) salt, @ADA?\x07").then_some(()));
+    assert!(!terminal.has_received(b"in shed: rake"));
 }

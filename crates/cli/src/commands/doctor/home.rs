@@ -111,7 +111,8 @@ fn membership(name: &str, home: &Home, consensus: PublicKey, link: PublicKey, fi
 fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
     let file = path.join("data/LOCK");
     let Ok(lock) = File::open(&file) else { return };
-    let is_used = lock.try_lock().is_err();
+    // On NFS a file that is open for reading takes a shared lock only.
+    let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
     let holder = fs::read_to_string(&file).unwrap_or_default();
     findings.push(Finding::well(
         format!("{name}: process"),

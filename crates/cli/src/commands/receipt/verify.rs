@@ -2,10 +2,11 @@
 
 use crate::failure::Failure;
 use crate::files;
+use crate::home_folder::origin_in;
 use crate::output::Output;
 use crate::proof_file;
 use clap::Args;
-use outvote::{Committee, Conclusion, ProvenOperation, Receipt, ReceiptError, load_committee};
+use outvote::{Committee, Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence, load_committee};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
 use outvote_crypto::shell::shell_word;
@@ -32,8 +33,10 @@ impl Verify {
             Ok((_, verdict)) => {
                 let worth = worth(file.committee.mode);
                 let mut report = in_json(&verdict);
+                let number = origin_in(&self.committee).number_of(verdict.sequence);
+                report["number"] = number.0.into();
                 (report["mode"], report["worth"]) = (file.committee.mode.name().into(), worth.into());
-                output.print(&report, |_| in_words(&verdict, worth, &self.file))
+                output.print(&report, |_| in_words(&verdict, number, worth, &self.file))
             }
             Err(reason) => {
                 if output == Output::Json {
@@ -112,12 +115,14 @@ fn message_of(verdict: &ProvenOperation) -> Option<Value> {
     Some(json!({"room": room, "index": index, "text": text}))
 }
 
-fn in_words(verdict: &ProvenOperation, worth: &str, file: &Path) -> String {
+/// `number` is what all other commands call the block: they count on through snapshots.
+fn in_words(verdict: &ProvenOperation, number: Sequence, worth: &str, file: &Path) -> String {
     let conclusion = verdict.conclusion();
     let did = if conclusion == Conclusion::Applied { "executed" } else { "has" };
+    let own = format!("block {} of this committee", verdict.sequence.0);
+    let block = if number == verdict.sequence { own } else { format!("block {} ({own})", number.0) };
     let mut text = format!(
-        "the receipt holds: block {} of this committee {did} operation {} of request {} of session {}\nauthor {}\n{}\n{worth}\n",
-        verdict.sequence.0,
+        "the receipt holds: {block} {did} operation {} of request {} of session {}\nauthor {}\n{}\n{worth}\n",
         verdict.index,
         verdict.nonce.0,
         verdict.session.to_hex(),

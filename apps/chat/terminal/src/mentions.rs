@@ -1,0 +1,63 @@
+//! Whom a text names behind an `@`.
+
+use crate::members;
+use crate::speaker::Speaker;
+use outvote_chat::view::{after_mention_marks, name_at, split_tag};
+use outvote_chat::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
+use outvote_types::PublicKey;
+
+/// Words of a name that is looked up at most.
+const NAME_WORDS: usize = 3;
+/// Words of the tag behind it: a dot and digits.
+const TAG_WORDS: usize = 2;
+
+/// Whom a text names in a room: anybody by the exact name, and its members also in other capitals
+/// or without a blank behind the name. The longest name counts.
+pub(super) async fn named_in(speaker: &Speaker, room: &str, text: &str) -> Vec<PublicKey> {
+    let marked: Vec<&str> = after_mention_marks(text).take(MAX_NOTIFIED).collect();
+    if marked.is_empty() {
+        return Vec::new();
+    }
+    // Where they cannot be read, exact names still count.
+    let (members, _) = members::people(speaker, room).await.unwrap_or_default();
+    let mut found = Vec::new();
+    for rest in marked {
+        let named = [member_at(rest, &members), exactly_at(speaker, rest).await];
+        // Of two that are equally long, this takes the last.
+        found.extend(named.into_iter().flatten().max_by_key(|(length, _)| *length).and_then(|(_, key)| key));
+    }
+    found.sort_unstable();
+    found.dedup();
+    found
+}
+
+/// The characters of a name in a text, and whose it is. With another one's tag it is nobody's.
+type Named = (usize, Option<PublicKey>);
+
+fn member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
+    let name = name_at(&composed(rest), members.iter().map(|member| &*member.name))?;
+    let member = members.iter().find(|member| member.name == name)?;
+    Some((name.chars().count(), Some(member.key)))
+}
+
+async fn exactly_at(speaker: &Speaker, rest: &str) -> Option<Named> {
+    for name in names_at(rest) {
+        match speaker.key_of(name).await {
+            Err(nobody) if nobody.is_rejection() => {}
+            found => return Some((name.chars().count(), found.ok())),
+        }
+    }
+    None
+}
+
+/// The names with which a text may begin, the longest first.
+fn names_at(text: &str) -> impl Iterator<Item = &str> {
+    let line = text.lines().next().unwrap_or_default();
+    let ends = line.match_indices(' ').map(|(end, _)| end).chain([line.len()]).take(NAME_WORDS + TAG_WORDS);
+    let names = ends.map(|end| line[..end].trim_end_matches(|one: char| one.is_ascii_punctuation()));
+    let names = names.enumerate().filter(|(at, name)| *at < NAME_WORDS || split_tag(name).is_some());
+    let names = names.map(|(_, name)| name).filter(|name| is_name(name) && !Invitation::is_part(name));
+    let mut names: Vec<&str> = names.collect();
+    names.dedup();
+    names.into_iter().rev()
+}

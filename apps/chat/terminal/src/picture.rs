@@ -1,0 +1,163 @@
+//! Pictures without what cameras and editors write into them: the place, the time, the owner.
+//!
+//! The pixels are not touched. Of a JPEG, PNG or WebP only the parts stay that draw it, and which
+//! way is up.
+
+const JPEG: &[u8] = b"\xff\xd8";
+const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
+/// Stands before the notes in a JPEG, and sometimes in a WebP.
+const EXIF: &[u8] = b"Exif\0\0";
+const ORIENTATION: u16 = 0x0112;
+const UPRIGHT: u8 = 1;
+/// From this orientation on, width and height change places.
+const ON_ITS_SIDE: u8 = 5;
+
+/// The chunks of a PNG that say how it is drawn, beside those that begin with a capital.
+const PNG_KEPT: [&[u8]; 14] = [
+    b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI", b"sBIT", b"bKGD", b"pHYs",
+    b"acTL", b"fcTL", b"fdAT",
+];
+const WEBP_KEPT: [&[u8]; 7] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP"];
+/// Where the flags of an extended WebP stand, and those that announce its notes.
+const WEBP_FLAGS_AT: usize = 20;
+const WEBP_HAS_EXIF: u8 = 0x08;
+const WEBP_HAS_XMP: u8 = 0x04;
+/// What announces notes, or a place, in other pictures and in films.
+const NOTES: [&[u8]; 5] = [b"Exif", b"eXIf", b"GPSLatitude", b"\xa9xyz", b"location.ISO6709"];
+
+/// A picture without notes.
+pub(super) struct Picture {
+    pub(super) bytes: Vec<u8>,
+    /// Whether it is shown turned by a quarter.
+    pub(super) is_on_its_side: bool,
+}
+
+/// None if this is no JPEG, PNG or WebP, or a damaged one.
+pub(super) fn without_notes(bytes: &[u8]) -> Option<Picture> {
+    let (bytes, orientation) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
+    Some(Picture { bytes, is_on_its_side: orientation >= ON_ITS_SIDE })
+}
+
+/// Whether this is another kind of picture, or a film, with notes in it.
+pub(super) fn may_tell_a_place(bytes: &[u8]) -> bool {
+    // A TIFF consists of such notes, and so do the raw files of cameras.
+    let is_tiff = bytes.starts_with(b"II*\0") || bytes.starts_with(b"MM\0*");
+    let is_taken = imagesize::image_type(bytes).is_ok() || bytes.get(4..8) == Some(b"ftyp");
+    is_tiff || is_taken && NOTES.iter().any(|mark| bytes.windows(mark.len()).any(|part| part == *mark))
+}
+
+fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
+    let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(JPEG)?, JPEG.to_vec(), UPRIGHT);
+    loop {
+        let (marker, length) = match *rest {
+            // Phones put further pictures and films behind the end.
+            [0xff, 0xd9, ..] | [] => return Some(([&kept[..], b"\xff\xd9"].concat(), orientation)),
+            [0xff, 0xff, ..] => {
+                rest = &rest[1..];
+                continue;
+            }
+            [0xff, marker, high, low, ..] => (marker, usize::from(u16::from_be_bytes([high, low]))),
+            _ => return None,
+        };
+        let (segment, behind) = rest.split_at_checked(2 + length)?;
+        let data = segment.get(4..)?;
+        rest = behind;
+        match marker {
+            0xe1 if data.starts_with(EXIF) && orientation == UPRIGHT => {
+                orientation = orientation_in(data).unwrap_or(UPRIGHT);
+                if let Some(notes) = notes_with(orientation) {
+                    let length = u16::try_from(2 + EXIF.len() + notes.len()).ok()?;
+                    kept.extend([&[0xff, marker], &length.to_be_bytes(), EXIF, &notes].concat());
+                }
+            }
+            // Of the applications' segments, these say what the colours mean.
+            0xe0 if data.starts_with(b"JFIF\0") => kept.extend(segment),
+            0xe2 if data.starts_with(b"ICC_PROFILE\0") => kept.extend(segment),
+            0xee if data.starts_with(b"Adobe") => kept.extend(segment),
+            0xe0..=0xef | 0xfe => {}
+            // The pixels follow a scan's head, up to the next marker that is no restart.
+            0xda => {
+                let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
+                let pixels;
+                (pixels, rest) = rest.split_at(rest.windows(2).position(is_marker).unwrap_or(rest.len()));
+                kept.extend([segment, pixels].concat());
+            }
+            _ => kept.extend(segment),
+        }
+    }
+}
+
+fn png(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
+    let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(PNG)?, PNG.to_vec(), UPRIGHT);
+    loop {
+        // Length, kind, data, checksum.
+        let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
+        let chunk;
+        (chunk, rest) = rest.split_at_checked(length.checked_add(12)?)?;
+        let kind = &chunk[4..8];
+        if kind == b"eXIf" {
+            orientation = orientation_in(&chunk[8..8 + length]).unwrap_or(UPRIGHT);
+            if let Some(notes) = notes_with(orientation) {
+                let (length, checked) = (u32::try_from(notes.len()).ok()?, [kind, &notes].concat());
+                kept.extend(
+                    [&length.to_be_bytes(), &checked[..], &crc32fast::hash(&checked).to_be_bytes()].concat(),
+                );
+            }
+        } else if kind[0].is_ascii_uppercase() || PNG_KEPT.contains(&kind) {
+            kept.extend(chunk);
+        }
+        if kind == b"IEND" {
+            return Some((kept, orientation));
+        }
+    }
+}
+
+fn webp(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
+    // Kind, length, data, and a byte that makes an odd length even.
+    let length_of = |chunk: &[u8]| usize::try_from(u32::from_le_bytes(*chunk.get(4..)?.first_chunk()?)).ok();
+    let all = bytes.get(8..)?.get(..length_of(bytes)?).filter(|_| bytes.starts_with(b"RIFF"))?;
+    let (mut rest, mut kept, mut orientation) = (all.strip_prefix(b"WEBP")?, bytes[..12].to_vec(), UPRIGHT);
+    while !rest.is_empty() {
+        let chunk;
+        (chunk, rest) =
+            rest.split_at_checked(length_of(rest)?.checked_next_multiple_of(2)?.checked_add(8)?)?;
+        if chunk.starts_with(b"EXIF") {
+            orientation = orientation_in(&chunk[8..]).unwrap_or(UPRIGHT);
+            if let Some(notes) = notes_with(orientation) {
+                kept.extend([b"EXIF", &u32::try_from(notes.len()).ok()?.to_le_bytes(), &notes[..]].concat());
+            }
+        } else if WEBP_KEPT.contains(&&chunk[..4]) {
+            kept.extend(chunk);
+        }
+    }
+    if kept.get(12..16) == Some(b"VP8X") {
+        *kept.get_mut(WEBP_FLAGS_AT)? &=
+            !(WEBP_HAS_XMP | if orientation == UPRIGHT { WEBP_HAS_EXIF } else { 0 });
+    }
+    let length = u32::try_from(kept.len() - 8).ok()?;
+    kept[4..8].copy_from_slice(&length.to_le_bytes());
+    Some((kept, orientation))
+}
+
+/// Which way is up, from 1 to 8, by notes in the form of a TIFF.
+fn orientation_in(notes: &[u8]) -> Option<u8> {
+    let notes = notes.strip_prefix(EXIF).unwrap_or(notes);
+    let number = |at: usize, length: usize| {
+        let (bytes, add) =
+            (notes.get(at..)?.get(..length)?.iter(), |sum: usize, byte: &u8| sum << 8 | usize::from(*byte));
+        Some(if notes.starts_with(b"II") { bytes.rev().fold(0, add) } else { bytes.fold(0, add) })
+    };
+    // A count, and fields of twelve bytes: tag, type, count, value.
+    let first = number(4, 4)?;
+    let mut fields = (0..number(first, 2)?).map(|field| first + 2 + 12 * field);
+    let at = fields.find(|at| number(*at, 2) == Some(ORIENTATION.into()))?;
+    u8::try_from(number(at + 8, 2)?).ok().filter(|orientation| (1..=8).contains(orientation))
+}
+
+/// Notes that say which way is up and nothing else. An upright picture needs none.
+fn notes_with(orientation: u8) -> Option<Vec<u8>> {
+    // Big-endian, one field at byte 8 with one short number, and no further list of fields.
+    let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
+    let field = [&ORIENTATION.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();
+    (orientation != UPRIGHT).then(|| [head, &field, &[0; 4]].concat())
+}

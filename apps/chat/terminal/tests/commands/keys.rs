@@ -1,0 +1,67 @@
+//! Where people's keys land, and how they are found again.
+
+use crate::common::demo::{Demo, PATIENCE};
+use crate::common::{Stage, until};
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::Stdio;
+
+fn files_in(folder: &Path) -> Vec<String> {
+    let names = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    names.collect()
+}
+
+#[test]
+fn a_command_without_a_home_names_the_one_that_is_there_and_makes_no_key_in_another() {
+    let stage = Stage::new();
+    stage.testnet("net");
+    fs::rename(stage.path("net/replica-0"), stage.path("ada")).unwrap();
+    let lost = stage.run(&["chat", "register", "ada"]);
+    assert!(lost.code == 2 && lost.err.contains("say `--home ada`, or set OUTVOTE_HOME"), "{lost:?}");
+
+    stage.testnet("outvote-demo");
+    fs::write(stage.path("old.log"), "[10:00] <oak> one\n").unwrap();
+    for command in [&["chat", "register", "ada"][..], &["chat", "import", "old.log", "--room", "old"]] {
+        let unsure = stage.run(command);
+        assert!(
+            unsure.code == 2 && unsure.err.contains("`--home ada` or `--home outvote-demo`"),
+            "{unsure:?}"
+        );
+    }
+    assert_eq!(files_in(&stage.path("outvote-demo/client")), ["identities"]);
+    assert_eq!(files_in(&stage.path("outvote-demo/client/identities")), [""; 0]);
+}
+
+#[test]
+fn keys_need_no_disk_that_tells_capitals_apart_or_locks_what_is_only_read() {
+    let demo = Demo::start(&[]);
+    let first = demo.json(&["chat", "register", "Ada"]);
+    let stranger = demo.run(&["chat", "send", "lobby", "hm", "--as", "ada"]);
+    assert!(stranger.code == 2 && stranger.err.contains("known here: Ada"), "{stranger:?}");
+    let second = demo.json(&["chat", "register", "ada"]);
+    let [one, other] = [&first, &second].map(|told| told["file"].as_str().unwrap());
+    assert!(!one.eq_ignore_ascii_case(other), "{one} {other}");
+    assert_eq!(demo.json(&["chat", "register", "Ada"])["key"], first["key"]);
+    assert_eq!(demo.json(&["chat", "register", "ada"])["key"], second["key"]);
+
+    // NFS refuses an exclusive lock on a file that is not open for writing. The command is kept
+    // waiting for its lock, so that its file can be looked at.
+    let key = demo.stage.path(one).canonicalize().unwrap();
+    let held = File::open(&key).unwrap();
+    held.lock().unwrap();
+    let mut sending = demo.command(&["chat", "create", "hut", "--as", "Ada"]);
+    let mut sending = sending.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    let id = sending.id().to_string();
+    let flags = until("the command waits for its lock", PATIENCE, || {
+        let locks = fs::read_to_string("/proc/locks").unwrap();
+        locks.lines().find(|lock| lock.contains("->") && lock.split_whitespace().any(|word| word == id))?;
+        let mut open = fs::read_dir(format!("/proc/{id}/fd")).ok()?.flatten();
+        let file = open.find(|file| fs::read_link(file.path()).is_ok_and(|path| path == key))?;
+        let about =
+            fs::read_to_string(Path::new(&format!("/proc/{id}/fdinfo")).join(file.file_name())).ok()?;
+        u32::from_str_radix(about.lines().find_map(|line| line.strip_prefix("flags:"))?.trim(), 8).ok()
+    });
+    drop(held);
+    sending.wait().unwrap();
+    assert_ne!(flags & 0b11, 0, "it is open for writing");
+}

@@ -1,0 +1,61 @@
+//! Pictures lose the place where they were taken, and stay upright.
+
+use crate::common::demo::Demo;
+use crate::common::terminal::Terminal;
+use serde_json::Value;
+use std::fs;
+
+/// 6 by 4 pixels each, to be shown turned by a quarter, with a place in their Exif and XMP notes.
+const PHOTOS: [(&str, &[u8]); 3] = [
+    ("jpg", include_bytes!("../pictures/photo.jpg")),
+    ("png", include_bytes!("../pictures/photo.png")),
+    ("webp", include_bytes!("../pictures/photo.webp")),
+];
+/// The field that says "turn it by a quarter".
+const TURNED: &[u8] = b"\x01\x12\0\x03\0\0\0\x01\0\x06";
+
+fn has(bytes: &[u8], part: &[u8]) -> bool {
+    bytes.windows(part.len()).any(|window| window == part)
+}
+
+/// Sends a file, and gives what its message says of it and what others get.
+fn sent(demo: &Demo, option: &str, name: &str, bytes: &[u8]) -> (Value, Vec<u8>) {
+    fs::write(demo.stage.path(name), bytes).unwrap();
+    let index = demo.json(&["chat", "send", "lobby", option, name])["index"].to_string();
+    let saved = demo.json(&["chat", "fetch", "lobby", &index]);
+    let bytes = fs::read(demo.stage.path(saved["path"].as_str().unwrap())).unwrap();
+    (demo.json(&["chat", "show", "lobby", &index])["file"].clone(), bytes)
+}
+
+#[test]
+fn a_photo_loses_its_place_and_keeps_which_way_is_up() {
+    let demo = Demo::start(&[]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done_at_last(&["chat", "join", "lobby"]);
+    for (ending, photo) in PHOTOS {
+        assert!(has(photo, b"Vienna") && has(photo, b"GPSLatitude"), "{ending}");
+        let with_film = [photo, b"a film from Vienna"].concat();
+        let (about, got) = sent(&demo, "--file", "photo.gif", &with_film);
+        assert!(!has(&got, b"Vienna") && !has(&got, b"GPS") && has(&got, TURNED), "{ending}");
+        assert_eq!(
+            (&about["name"], &about["width"], &about["height"]),
+            (&format!("photo.{ending}").into(), &4.into(), &6.into())
+        );
+        assert_eq!(sent(&demo, "--file", "again", &got).1, got, "what is left is a whole {ending}");
+    }
+    assert_eq!(sent(&demo, "--original", "photo.jpg", PHOTOS[0].1).1, PHOTOS[0].1);
+    let long = format!("{}.pdf", "minutes ".repeat(20));
+    assert!(sent(&demo, "--file", &long, b"minutes").0["name"].as_str().unwrap().ends_with(".pdf"));
+
+    // What cannot be taken out is said: to a person before anything is sent.
+    let heic = [&b"\0\0\0\x18ftypheic"[..], &[0; 40], b"Exif\0\0"].concat();
+    for (name, bytes) in [("IMG_1.HEIC", &heic[..]), ("cut.jpg", &PHOTOS[0].1[..60])] {
+        fs::write(demo.stage.path(name), bytes).unwrap();
+        let arguments = ["chat", "send", "lobby", "--file", name, "--home", "demo"];
+        let mut terminal = Terminal::start(demo.stage.folder.path(), Some((10, 400)), &arguments);
+        terminal.until_shown("--original");
+        assert_eq!(terminal.ended(), Some(2));
+    }
+    let script = demo.done(&["chat", "send", "lobby", "--file", "IMG_1.HEIC"]);
+    assert!(script.err.contains("may tell the place"), "{script:?}");
+}
