@@ -59,11 +59,12 @@ impl Invitation {
         runs.any(|run| run.len() >= TELLING && !run.iter().all(u8::is_ascii_hexdigit) && is_strewn(run))
     }
 
-    /// Reads a link, or what stands behind its `#`, also as mail programs and messengers pass it on.
-    /// `None` if it is not whole.
+    /// Reads a link, or what stands behind its `#`, also as mail programs and messengers pass it
+    /// on. `None` if it is not whole.
     #[must_use]
     pub fn parse(link: &str) -> Option<Self> {
-        // A service that checks links writes the address into its own, and another one may do so too.
+        // A service that checks links writes the address into its own, and another one may do so
+        // too.
         let plain = (0..ENCODED_MAX).fold(link.to_ascii_lowercase(), |link, _| percent_decoded(&link));
         let letters = plain.split('#').find_map(letters_of)?;
         let value = |letter: u8| u8::try_from(LETTERS.iter().position(|one| *one == letter)?).ok();

@@ -1,5 +1,5 @@
-//! Sending under an identity for a person who waits: an outbox beside the key, and words for when it
-//! takes long.
+//! Sending under an identity for a person who waits: an outbox beside the key, and words for when
+//! it takes long.
 
 use crate::connection::{connect, out_of_reach};
 use crate::failure::Failure;

@@ -59,7 +59,7 @@ test('reactions stand in the order of those that count', () => {
     entry(3, 'c', react(0, 'x')),
     entry(4, 'a', react(0, 'x', false)),
     entry(5, 'd', react(0, '')),
-    entry(6, 'd', react(0, 'z'.repeat(33))),
+    entry(6, 'd', react(0, 'z'.repeat(65))),
     entry(7, 'd', react(9, 'x')),
   ]);
   assert.deepEqual(one?.reactions, [

@@ -1,7 +1,7 @@
 //! Logs whose clock has twelve hours, and does not say which half of the day it is.
 //!
-//! Only the whole of a log shows that: no hour is above 12, and 12:59 is followed by 01:00, or 11:59
-//! by 00:00. So each log is dated both ways while it is read.
+//! Only the whole of a log shows that: no hour is above 12, and 12:59 is followed by 01:00, or
+//! 11:59 by 00:00. So each log is dated both ways while it is read.
 
 use super::days::{BACK_MAX, Days, HALF_A_DAY};
 use super::lines::Message;

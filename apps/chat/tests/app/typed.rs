@@ -31,7 +31,8 @@ fn a_file_keeps_an_ending_that_fits_it() {
     }
 }
 
-/// In these vectors CODE stands for an invitation, HEAD for its first 60 letters, and TAIL for the rest.
+/// In these vectors CODE stands for an invitation, HEAD for its first 60 letters, and TAIL for the
+/// rest.
 #[test]
 fn an_invitation_is_read_as_mail_programs_pass_it_on() {
     let invitations: Value = serde_json::from_str(include_str!("../../vectors/invitations.json")).unwrap();

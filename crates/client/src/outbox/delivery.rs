@@ -40,7 +40,8 @@ impl<'a> Delivery<'a> {
         Ok(Self { outbox, client, standing })
     }
 
-    /// Sends all that waits up to the request `own` and gives its outcome. Without one it sends all.
+    /// Sends all that waits up to the request `own` and gives its outcome. Without one it sends
+    /// all.
     pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<Finished>, OutboxError> {
         loop {
             let (next, mut waiting) = self.numbered().await?;

@@ -28,7 +28,8 @@ use tokio::sync::OnceCell;
 /// Requests that wait at most.
 const WAITING_MAX: usize = 1_000;
 
-/// Requests that survive a crash: they are executed in the order in which they were kept, each once.
+/// Requests that survive a crash: they are executed in the order in which they were kept, each
+/// once.
 ///
 /// A request is in a file, with its nonce, before any of it is sent. However the program ends, the
 /// next one sends the same bytes again, and replicas execute a nonce once.

@@ -4,6 +4,7 @@
  * mirror of the terminal's `Timeline`, with the same test vectors.
  */
 
+import { bareEmoji } from '../emoji.ts';
 import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type LineAddress, type Text } from './content.ts';
 import type { Entry } from './entries.ts';
 
@@ -185,9 +186,6 @@ function contentOfHidden(kind: string): Content {
   return isMessage ? { kind: 'text', text: '', reply: null, saidUs: null } : { kind: 'unknown', isNote: true };
 }
 
-/** A sign without the selectors that ask for colour or for none: keyboards differ in them. */
-export const plainSign = (symbol: string) => symbol.replace(/\ufe0e|\ufe0f/g, '');
-
 /**
  * Per person and sign the last one counts. Signs and people stand in the order of those that do,
  * and a sign in its fullest form.
@@ -197,21 +195,21 @@ function reactions(effects: readonly Known[]): Reaction[] {
   for (const { entry, content } of effects) {
     if (
       content.kind === 'reaction' &&
-      plainSign(content.symbol) !== '' &&
+      bareEmoji(content.symbol) !== '' &&
       // A unit of a string takes three bytes at most.
       (3 * content.symbol.length <= MOST_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES)
     ) {
-      const name = `${entry.key} ${plainSign(content.symbol)}`;
+      const name = `${entry.key} ${bareEmoji(content.symbol)}`;
       last.delete(name);
       last.set(name, { symbol: content.symbol, key: entry.key, isOn: content.isOn });
     }
   }
   const signs = new Map<string, { symbol: string; keys: string[] }>();
   for (const { symbol, key } of [...last.values()].filter(({ isOn }) => isOn)) {
-    const sign = signs.get(plainSign(symbol)) ?? { symbol, keys: [] };
+    const sign = signs.get(bareEmoji(symbol)) ?? { symbol, keys: [] };
     sign.keys.push(key);
     sign.symbol = symbol.length > sign.symbol.length ? symbol : sign.symbol;
-    signs.set(plainSign(symbol), sign);
+    signs.set(bareEmoji(symbol), sign);
   }
   return [...signs.values()];
 }
