@@ -79,7 +79,8 @@ fn is_wanted(news: &News, levels: &Levels) -> bool {
 }
 
 fn in_words(News { title, is_direct, entry, .. }: &News) -> String {
+    let Some(entry) = entry else { return format!("an edit in {title} names you") };
     let said: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
-    let place = if *is_direct { String::new() } else { format!(" in {title}") };
-    format!("{}{place}: {}", escape_name(&entry.author), escape(&said))
+    let room = if *is_direct { String::new() } else { format!(" in {title}") };
+    format!("{}{room}: {}", escape_name(&entry.author), escape(&said))
 }

@@ -34,7 +34,8 @@ pub(super) struct News {
     pub(super) usual: Level,
     /// Whether it names the reader.
     pub(super) is_to_me: bool,
-    pub(super) entry: EntryView,
+    /// None for an edit in a room that is not shown: the list of rooms only counts those.
+    pub(super) entry: Option<EntryView>,
 }
 
 /// Everything that is shown.
@@ -178,27 +179,34 @@ impl State {
         // An edit is news to those whom it names.
         if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
         {
-            let (title, is_direct) = (rooms::title(room, &self.people), room.direct.is_some());
-            self.news.push(News {
-                room: room.room.clone(),
-                title,
-                is_direct,
-                usual: Level::usual(room),
-                is_to_me,
-                entry: entry.clone(),
-            });
+            self.push_news(room, Some(entry), is_to_me);
         }
+    }
+
+    fn push_news(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
+        let (title, is_direct) = (rooms::title(room, &self.people), room.direct.is_some());
+        let (usual, entry) = (Level::usual(room), entry.cloned());
+        self.news.push(News { room: room.room.clone(), title, is_direct, usual, is_to_me, entry });
     }
 
     /// Notes what is new in the rooms as they are listed now.
     fn compare(&mut self, rooms: &[RoomSummary]) {
         for room in rooms {
+            let heard = self.heard.get(&room.room).copied();
+            if heard.is_some() && self.room.as_ref() == Some(&room.room) {
+                // Each entry of the room that is shown comes by itself.
+                continue;
+            }
             // In a room that is new here only what was said to the reader is news.
-            let is_known = self.heard.contains_key(&room.room) || self.is_listed && room.direct.is_some();
-            if let Some(latest) = room.latest.as_ref().filter(|_| is_known) {
-                let mentions = self.known(&room.room).map_or(0, |known| known.mentions);
-                let is_to_me = latest.notify.contains(&self.key) || room.mentions > mentions;
-                self.note_news(room, latest, is_to_me);
+            if let Some(heard) = heard.or((self.is_listed && room.direct.is_some()).then_some(0)) {
+                let is_named = room.mentions > self.known(&room.room).map_or(0, |known| known.mentions);
+                match &room.latest {
+                    Some(latest) if latest.index >= heard => {
+                        self.note_news(room, latest, is_named || latest.notify.contains(&self.key));
+                    }
+                    _ if is_named && room.next_index > heard => self.push_news(room, None, true),
+                    _ => {}
+                }
             }
             let heard = self.heard.entry(room.room.clone()).or_default();
             *heard = (*heard).max(room.next_index);

@@ -347,12 +347,14 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
         "mentions",
         "she is not in it"
     );
+    demo.done(&["chat", "join", "shed", "--as", "ada"]);
+    demo.done(&["chat", "notify", "shed", "mentions", "--as", "ada"]);
     says(&demo, "kitchen", "@ada soup");
     let arguments = ["chat", "tui", "--home", "demo", "--as", "ada", "--room", "kitchen", "--bell"];
     let terminal =
         Terminal::start_with(demo.stage.folder.path(), Some((20, 120)), &arguments, &[("TMUX", "here")]);
     terminal.until_screen("the rooms", |shown| shown.contains("ada soup") && shown.contains("shed"));
-    says(&demo, "shed", "rake");
+    let rake = demo.json(&["chat", "send", "shed", "rake", "--as", "ben"])["index"].to_string();
     says(&demo, "kitchen", "where are you?");
     let rung = b"\x1bPtmux;\x1b\x1b]9;Outvote: ben in kitchen: where are you?\x07\x1b\\\x07";
     until("it rings", PATIENCE, || terminal.has_received(rung).then_some(()));
@@ -360,5 +362,10 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     let index = demo.json(&["chat", "send", "kitchen", "salt?", "--as", "ben"])["index"].to_string();
     demo.done(&["chat", "edit", "kitchen", &index, "salt, @ADA?", "--as", "ben"]);
     until("an edit tells", PATIENCE, || terminal.has_received(b"now reads) salt, @ADA?\x07").then_some(()));
+    terminal.until_shown("shed (1)");
     assert!(!terminal.has_received(b"in shed: rake"));
+    demo.done(&["chat", "edit", "shed", &rake, "rake, @ada", "--as", "ben"]);
+    until("also in another room", PATIENCE, || {
+        terminal.has_received(b"an edit in shed names you").then_some(())
+    });
 }
