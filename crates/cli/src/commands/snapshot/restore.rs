@@ -9,8 +9,8 @@ use outvote::Home;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Puts the state with which its cluster began into the home of a new member, or of a replica that has
-/// lost it. A replica needs no help once the others have taken a checkpoint.
+/// Puts the state with which its cluster began into the home of a new member, or of a replica that
+/// has lost it. A replica needs no help once the others have taken a checkpoint.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot restore chat.snapshot --home new/replica-2")]
 pub(crate) struct Restore {

@@ -20,8 +20,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Saves names, rooms, history and who sent what of a stopped cluster, for `committee create`, `demo`
-/// and `testnet` with `--from`. Keys of replicas and people are not in it.
+/// Saves names, rooms, history and who sent what of a stopped cluster, for `committee create`,
+/// `demo` and `testnet` with `--from`. Keys of replicas and people are not in it.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot\n\
     \x20        outvote demo --home new --from chat.snapshot --mode federated")]
@@ -34,7 +34,8 @@ pub(crate) struct Save {
     /// on, so keep them as you keep keys.
     #[arg(short = 'o', long)]
     file: PathBuf,
-    /// Files with what other members' `outvote snapshot sign` printed. Then --home is your own alone.
+    /// Files with what other members' `outvote snapshot sign` printed. Then --home is your own
+    /// alone.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     signed: Vec<PathBuf>,
 }
