@@ -26,6 +26,17 @@ function watch(): void {
   }).observe({ type: 'longtask' });
 }
 
+type Traced = { name: string; pid: number; tid: number; tdur?: number; args?: { name?: string } };
+
+/** Processor time of the page's longest task: on a busy machine the clock counts others' too. */
+function longestBusyMs(trace: Buffer): number {
+  const { traceEvents } = JSON.parse(trace.toString()) as { traceEvents: Traced[] };
+  const threadOf = ({ pid, tid }: Traced) => `${pid} ${tid}`;
+  const main = new Set(traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(threadOf));
+  const tasks = traceEvents.filter((event) => event.name === 'RunTask' && main.has(threadOf(event)));
+  return tasks.reduce((most, { tdur = 0 }) => Math.max(most, tdur), 0) / 1_000;
+}
+
 async function fill(demo: Demo, page: Page, word: string, count: number): Promise<void> {
   const file = `${demo.home}.${word}.log`;
   await writeFile(file, Array.from({ length: count }, (_, at) => `[12:00] <guest${at % 5}> ${word} ${at}\n`).join(''));
@@ -56,9 +67,12 @@ try {
   const [least, median, most] = [0, ROUNDS >> 1, ROUNDS - 1].map((at) => Math.round(times.sort((a, b) => a - b)[at] ?? 0));
   console.log(`From loading the page to the lines of a room: ${median} ms (median of ${ROUNDS}, ${least} to ${most})`);
   await page.evaluate(() => Object.assign(window, { longestMs: 0 }));
+  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline', '__metadata'] });
   await fill(demo, page, 'late', MANY);
+  const busyMs = longestBusyMs(await browser.stopTracing());
   const longestMs = await page.evaluate(() => (window as unknown as Watched).longestMs);
   console.log(`Longest task while ${MANY} lines are imported: ${longestMs === 0 ? 'below 50' : Math.round(longestMs)} ms`);
+  console.log(`Most processor time in one task: ${Math.round(busyMs)} ms`);
 } finally {
   await browser.close();
   await demo.stop();
