@@ -6,6 +6,7 @@
   import { closeScale, fitted, moved, type Point, WHOLE } from '../lib/pictures/zoom.ts';
   import { saveBytes } from '../lib/save.ts';
   import { clock, dayName } from '../lib/times.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -24,7 +25,11 @@
   type Picture = MessageItem & { file: File };
   let pictures = $derived(
     room.items.filter(
-      (item): item is Picture => item.kind === 'message' && isPicture(item.file?.media ?? '') && item.file?.width !== 0,
+      (item): item is Picture =>
+        item.kind === 'message' &&
+        isPicture(item.file?.media ?? '') &&
+        item.file?.width !== 0 &&
+        (item.index === first || !blocked.has(item.key)),
     ),
   );
   let index = $derived(first);
