@@ -34,16 +34,16 @@ impl ReplyPolicy {
     /// The replica may have changed its mind on whom to answer. C4: that counts from its very next
     /// action on.
     pub(crate) fn update_from(&self, replica: &Replica) {
-        // First: a thread that finds that this replica no longer gives its word then also finds
-        // that it answers no question.
+        // R9: before a COMMIT leaves that rests on it, and before the flags by which it counts.
+        if self.locked() != replica.locked() {
+            self.locked.store(replica.locked().0, Ordering::SeqCst);
+        }
+        // Next: a thread that finds that this replica no longer gives its word then also finds that
+        // it answers no question.
         if self.is_diverged() != replica.is_diverged() {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
         self.let_reply(replica.may_reply());
-        // R9: before a COMMIT leaves that rests on it.
-        if self.locked() != replica.locked() {
-            self.locked.store(replica.locked().0, Ordering::SeqCst);
-        }
     }
 
     /// No final block that this replica has voted COMMIT for lies beyond this one.

@@ -15,6 +15,9 @@ pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> St
         let own = report.replicas.get(replica.index()).unwrap_or(&unknown);
         let heard = report.replicas.iter().filter(|entry| entry.reachable);
         let accused: BTreeSet<u16> = report.evidence.iter().map(|evidence| evidence.accused).collect();
+        // R10 rests on this, and the report may be a moment old. Before the lock is read: clients
+        // are served while the log is read back, and until then the lock is at block 0.
+        let may_vote = policy.may_reply() || (policy.is_diverged() && own.may_vote == Some(true));
         StatusStatement {
             replica,
             challenge,
@@ -23,8 +26,7 @@ pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> St
             locked: policy.locked(),
             committed: Sequence(own.committed).max(executed),
             view: View(own.view),
-            // The report may be a moment old, and questions for the latest rest on this.
-            may_vote: policy.may_reply() || (policy.is_diverged() && !own.observer),
+            may_vote,
             sitting_out: own.sitting_out,
             repairing: own.repairing,
             disk_stuck: own.disk_stuck,
