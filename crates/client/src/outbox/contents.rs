@@ -60,7 +60,11 @@ impl Contents {
         // counts, also where it is lower: a cluster that was put back from copies would otherwise
         // wait for ever for what is missing.
         let is_recent = self.settled_s.saturating_add(SETTLING_S) >= standing.asked_s;
-        let next = if is_recent { standing.next.max(self.next) } else { standing.next };
+        if !is_recent {
+            // For good: the next outcome is recent, and must not bring the higher nonce back.
+            self.next = self.next.min(standing.next);
+        }
+        let next = standing.next.max(self.next);
         let mut free: Vec<u64> = (next..next.saturating_add(NONCE_WINDOW))
             .filter(|nonce| self.waiting.iter().all(|request| request.nonce != Some(*nonce)))
             .rev()
@@ -110,7 +114,7 @@ impl Contents {
         Self {
             session: after.session.clone(),
             entries: self.entries.max(after.entries),
-            next: self.next.max(after.next),
+            next: if self.next == before.next { after.next } else { self.next.max(after.next) },
             settled_s: self.settled_s.max(after.settled_s),
             waiting: kept.chain(added).cloned().collect(),
         }

@@ -80,3 +80,17 @@ fn a_cluster_that_was_put_back_from_copies_is_believed_after_a_minute() {
     assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 60 }), 10);
     assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 61 }), 4);
 }
+
+#[test]
+fn a_cluster_that_was_put_back_from_copies_gets_one_nonce_after_the_other() {
+    let mut contents = Contents::default();
+    keep(&mut contents, &Standing { next: 99, asked_s: NOW_S });
+    settle(&mut contents, 99, true);
+    let (on_disk, standing) = (contents.clone(), Standing { next: 4, asked_s: NOW_S + 61 });
+    for nonce in 4..7 {
+        assert_eq!(keep(&mut contents, &standing), Some(nonce));
+        assert!(contents.settle(contents.entries, Some(nonce), true, standing.asked_s));
+    }
+    // The same where none of this could be written.
+    assert_eq!(keep(&mut on_disk.with_changes(&on_disk, &contents), &standing), Some(7));
+}
