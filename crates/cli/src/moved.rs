@@ -37,6 +37,12 @@ impl Moved {
             "this replica's state went into a snapshot. If the chat went on elsewhere from there, starting \
              this cluster again grows a second history",
         );
+        if mark == Self::Signed {
+            note(
+                "what you signed stays valid, and a snapshot made with it lacks all that is written from now \
+                 on: tell the member who asked to throw it away",
+            );
+        }
         if !is_forced && !confirm("Start it all the same?").unwrap_or(mark == Self::Saved) {
             return Err(Failure::usage("not started: start the new cluster's home, or add --anyway"));
         }

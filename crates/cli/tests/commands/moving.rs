@@ -51,6 +51,7 @@ fn three_friends_sign_at_home_and_the_chat_goes_on_with_its_names() {
     for name in ["ada", "ben", "cy"] {
         let refused = stage.start_and_fail(name);
         assert!(refused.code == 2 && refused.err.contains("second history"), "{refused:?}");
+        assert!(refused.err.contains("what you signed stays valid"), "{refused:?}");
     }
 
     let new = Stage::new();
