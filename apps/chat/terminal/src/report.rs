@@ -39,10 +39,12 @@ impl Report {
         let mut timeline = Timeline::default();
         timeline.take(shown::message(&reader, &room, index).await?);
         let Some(message) = shown::messages(&timeline, &room, 1).pop() else { return Err(misfit()) };
-        let staff = staff(speaker, &room).await?;
+        let mut staff = staff(speaker, &room).await?;
+        // A report never reaches the person whom it is about.
+        staff.retain(|person| person.key != message.key);
         if staff.is_empty() {
             return Err(Failure::usage(format!(
-                "nobody else looks after {}: there is no owner and no moderator but you",
+                "nobody else looks after {}: it has no owner and no moderator but you or the message's author",
                 escape_name(&typed)
             )));
         }

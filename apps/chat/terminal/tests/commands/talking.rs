@@ -92,6 +92,11 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     assert!(text.contains("by eve: \"@ben buy watches\"\nsells things"), "{text}");
     let nobody = demo.run(&["chat", "report", "@ben", "0", "--as", "ada"]);
     assert!(nobody.code == 2 && nobody.err.contains("nobody else looks after"), "{nobody:?}");
+    // The moderator hears of no report about himself.
+    demo.done(&["chat", "send", "plans", "buy rings", "--as", "ben"]);
+    let his = messages(&demo, "plans", "ada").pop().unwrap()["index"].to_string();
+    let told = demo.done(&["chat", "report", "plans", &his, "--as", "eve"]);
+    assert!(told.out.starts_with("ada can see your report"), "{told:?}");
 
     demo.done(&["chat", "stop-writing", "plans", "eve", "--for", "2h", "--as", "ben"]);
     let muted = demo.run(&["chat", "send", "plans", "buy", "--as", "eve"]);
