@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import type { Ticket } from '../lib/chat/tickets.ts';
+  import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
   import { escapeName } from '../lib/escape.ts';
   import { dayName, deadline, lastDay } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
@@ -39,12 +39,12 @@
     isChanging = links.trouble !== '';
   }
 
-  function titleOf({ label, by, came }: Ticket): string {
+  function titleOf({ label, by, came }: IssuedInvitation): string {
     const guests = came.map(({ name }) => escapeName(name)).join(', ');
     return escapeName(label) || guests || (by === chat.me ? 'Your link' : `By ${chat.people.shown(by) || 'another one'}`);
   }
 
-  function stateOf({ came, uses, untilUs, isOpen }: Ticket): string {
+  function stateOf({ came, uses, untilUs, isOpen }: IssuedInvitation): string {
     const last = came.at(-1)?.timeUs ?? 0;
     return `${came.length} of ${plural(uses, 'person', 'people')} came, ${isOpen ? `until ${lastDay(untilUs)}` : dayName(last).replace('Today', 'today')}`;
   }
@@ -104,16 +104,16 @@
     <div>
       <h3 class="t13">Links in use</h3>
       <ul class="rows">
-        {#each links.inUse as ticket (ticket.key)}
-          <li title={ticket.came.map(({ name }) => escapeName(name)).join(', ')}>
+        {#each links.inUse as invitation (invitation.key)}
+          <li title={invitation.came.map(({ name }) => escapeName(name)).join(', ')}>
             <div class="grow">
-              <bdi>{titleOf(ticket)}</bdi>
-              <div class="dim">{stateOf(ticket)}</div>
+              <bdi>{titleOf(invitation)}</bdi>
+              <div class="dim">{stateOf(invitation)}</div>
             </div>
-            {#if ticket.isOpen}<button
+            {#if invitation.isOpen}<button
                 class="btn small"
-                aria-label="Withdraw {titleOf(ticket)}"
-                onclick={() => links.withdraw(ticket.key)}
+                aria-label="Withdraw {titleOf(invitation)}"
+                onclick={() => links.withdraw(invitation.key)}
               >
                 Withdraw
               </button>{/if}

@@ -5,7 +5,7 @@
 
 import { isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
 import type { Look } from '../lib/chat/rooms.ts';
-import { readRedeemed, whyOver } from '../lib/chat/tickets.ts';
+import { readRedeemed, whyOver } from '../lib/chat/issued-invitations.ts';
 import { keeps } from '../lib/handover.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';

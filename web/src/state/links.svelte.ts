@@ -2,7 +2,7 @@
 
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { ticketOf, writeInvitation } from '../lib/chat/invitation.ts';
-import type { Ticket } from '../lib/chat/tickets.ts';
+import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
 import { home } from '../lib/home.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
 import { act } from './actions.ts';
@@ -21,13 +21,13 @@ export function inDays(days: number): number {
 export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: '' });
 
 /** Links that were made here, or withdrawn: `null`. A replica that is late does not know it yet. */
-const lately = new Map<string, { room: string; made: Ticket | null }>();
+const lately = new Map<string, { room: string; made: IssuedInvitation | null }>();
 
 export class Links {
   readonly #room: string;
   readonly #chat: Chat;
   readonly #own: OwnLinks;
-  #all = $state.raw<readonly Ticket[]>([]);
+  #all = $state.raw<readonly IssuedInvitation[]>([]);
   shown = $state.raw<Shown | null>(null);
   trouble = $state('');
 
@@ -37,13 +37,13 @@ export class Links {
   }
 
   /** Those that somebody may have, the latest last. */
-  get inUse(): Ticket[] {
+  get inUse(): IssuedInvitation[] {
     const { shown } = this;
     return this.#all.filter((one) => one.key !== shown?.key || shown.isGiven || one.came.length > 0).reverse();
   }
 
   async refresh(): Promise<void> {
-    const listed = await this.#chat.source.tickets(this.#room).catch(() => this.#all);
+    const listed = await this.#chat.source.invitations(this.#room).catch(() => this.#all);
     const made = [...lately.values()].flatMap((one) => (one.room === this.#room ? (one.made ?? []) : [])).reverse();
     const missing = made.filter(({ key }) => listed.every((one) => one.key !== key));
     made.filter((one) => !missing.includes(one)).forEach(({ key }) => lately.delete(key));

@@ -102,7 +102,7 @@ test('people, rules and invitations are read', () => {
       tickets: [{ key, label, by, uses, until_us: untilUs }],
     },
   ] = answer('tickets');
-  assert.deepEqual(read.readTickets(tickets), [
+  assert.deepEqual(read.readIssuedInvitations(tickets), [
     { key, label, by: by.key, uses, untilUs, isOpen: true, isUsedUp: false, came: [] },
   ]);
   assert.deepEqual(read.readInvitation(answer('ticket')[0]), { state: 'open', room: '', by: '' });

@@ -41,7 +41,7 @@ function links() {
   const chat = {
     committee: { cluster },
     key: { publicKey },
-    source: { tickets: () => Promise.resolve([]) },
+    source: { invitations: () => Promise.resolve([]) },
     sender: { send },
     rooms: { refresh: plain },
   };

@@ -8,7 +8,7 @@ use clap::{Args, value_parser};
 use outvote::KeyPair;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Invitation, MAX_GUESTS, Opens, TicketState, TicketView,
+    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, MAX_GUESTS, Opens,
 };
 use outvote_command::failure::Failure;
 use outvote_command::time_words::{now_us, span};
@@ -126,12 +126,14 @@ impl Invitations {
     }
 }
 
-fn line(invitation: &TicketView) -> String {
+fn line(invitation: &InvitationView) -> String {
     let label: &str = if invitation.label.is_empty() { "Link" } else { &invitation.label };
     let names: Vec<_> = invitation.came.iter().map(|guest| escape_name(&guest.name)).collect();
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
     let state = match invitation.state {
-        TicketState::Open => format!("works for {} more", span(invitation.until_us.saturating_sub(now_us()))),
+        InvitationState::Open => {
+            format!("works for {} more", span(invitation.until_us.saturating_sub(now_us())))
+        }
         over => over.in_words().into(),
     };
     let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));

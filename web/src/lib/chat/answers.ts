@@ -9,7 +9,7 @@ import { contentOfText } from './content.ts';
 import type { Entry } from './entries.ts';
 import { type Access, type Role, ROLES } from './operations.ts';
 import type { Look, Named, Person, RoomInfo } from './rooms.ts';
-import type { Ticket } from './tickets.ts';
+import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** Items of a list and bytes of a text at most: no answer is longer. */
 const MOST = 1 << 20;
@@ -158,7 +158,7 @@ export function readFile(answer: Uint8Array): { size: number; data: Uint8Array; 
   });
 }
 
-function ticket(reader: Reader): Ticket {
+function issuedInvitation(reader: Reader): IssuedInvitation {
   const head = { key: key(reader), label: text(reader), by: named(reader).key };
   reader.u64(); // When it was made.
   const state = oneOf(STATES, reader);
@@ -167,8 +167,8 @@ function ticket(reader: Reader): Ticket {
 }
 
 /** The latest first. */
-export function readTickets(answer: Uint8Array): Ticket[] {
-  return read(answer, { 141: (reader) => reader.list(MOST, ticket) });
+export function readIssuedInvitations(answer: Uint8Array): IssuedInvitation[] {
+  return read(answer, { 141: (reader) => reader.list(MOST, issuedInvitation) });
 }
 
 export function readInvitation(answer: Uint8Array): Invitation {

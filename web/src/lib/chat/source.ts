@@ -15,7 +15,7 @@ import * as answers from './answers.ts';
 import { isPart } from './invitation.ts';
 import { encodeQuestion, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
 import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './rooms.ts';
-import type { Ticket } from './tickets.ts';
+import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The newest rules that this page knows. */
 export const NEWEST_RULES = 4;
@@ -210,8 +210,8 @@ export class Source {
   }
 
   /** Invitation links to a room, as far as they are the reader's business. */
-  async tickets(room: string): Promise<Ticket[]> {
-    return answers.readTickets(await this.ask({ kind: 'tickets', room }));
+  async invitations(room: string): Promise<IssuedInvitation[]> {
+    return answers.readIssuedInvitations(await this.ask({ kind: 'tickets', room }));
   }
 
   /** How an invitation stands. What it opens, and who made it, is told to its own key alone. */

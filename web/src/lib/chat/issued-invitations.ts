@@ -2,7 +2,7 @@
 
 import { Reader } from '../borsh.ts';
 
-export type Ticket = {
+export type IssuedInvitation = {
   key: string;
   /** What its maker calls it, maybe nothing. */
   label: string;
