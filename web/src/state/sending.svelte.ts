@@ -4,7 +4,8 @@ import { toHex } from '../lib/bytes.ts';
 import { type Content, decodeContent } from '../lib/chat/content.ts';
 import { isPart } from '../lib/chat/invitation.ts';
 import { decodeWritten, encodeOperation, type Operation } from '../lib/chat/operations.ts';
-import { field, type Replicas } from '../lib/replicas.ts';
+import { count, field } from '../lib/json.ts';
+import type { Replicas } from '../lib/replicas.ts';
 import type { OwnKey } from '../lib/keys.ts';
 import { backedNonce, Outbox } from '../lib/outbox.ts';
 import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts';
@@ -194,7 +195,7 @@ export class Sender {
   /** Where the session stands, once enough replicas say so, or all that have a page. */
   async #statedNonce(): Promise<number | null> {
     const answers = await this.#replicas.getAll(`/api/v1/sessions/${toHex(this.#key.publicKey)}`);
-    const stated = answers.map(({ json }) => Number(field(json, 'next_nonce') ?? 1)).filter(Number.isSafeInteger);
+    const stated = answers.flatMap(({ json }) => count(field(json, 'next_nonce') ?? 1n) ?? []);
     return backedNonce(stated, Math.min(this.#committee.f, this.#replicas.origins.length - 1));
   }
 

@@ -38,6 +38,8 @@ async function browser(seed: number) {
   };
   /** How many replicas answer. */
   const up = { count: 4 };
+  /** What the first replica says where a session stands, as JSON. */
+  const first = { nonce: '2' };
   const heard = new Map<TestCluster, Set<string>>([
     [before, new Set()],
     [after, new Set()],
@@ -60,7 +62,8 @@ async function browser(seed: number) {
             return Promise.resolve(new Response(committed(key.publicKey, body)));
           }
         }
-        return Promise.resolve(new Response('{"next_nonce":2,"outcome":"pending"}'));
+        const nonce = new URL(url).port === '4000' ? first.nonce : '2';
+        return Promise.resolve(new Response(`{"next_nonce":${nonce},"outcome":"pending"}`));
       },
     );
     const from = cluster === after ? toHex(before.committee.cluster) : null;
@@ -72,7 +75,7 @@ async function browser(seed: number) {
   const old = tab(before);
   ['a', 'b', 'c'].forEach((text) => old.send(says(text)));
   await until(() => sent(before).length === 3);
-  return { key, up, agreed, tab, sent, old };
+  return { key, up, first, agreed, tab, sent, old };
 }
 
 /** That this request was agreed on, and its proof. */
@@ -188,6 +191,16 @@ test('a visitor whose browser forgot its numbers asks for the next one before it
   const { tab, sent } = await browser(27);
   const one = tab(unmoved);
   void one.resume();
+  one.send(says('b'));
+  await until(() => sent(unmoved).length === 1);
+  assert.deepEqual(sent(unmoved), numbered('b'));
+});
+
+test('a replica whose next number is no number keeps nobody from writing', async () => {
+  const { first, tab, sent } = await browser(28);
+  first.nonce = '{}';
+  const one = tab(unmoved);
+  await one.resume();
   one.send(says('b'));
   await until(() => sent(unmoved).length === 1);
   assert.deepEqual(sent(unmoved), numbered('b'));
