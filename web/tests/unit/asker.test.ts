@@ -111,3 +111,15 @@ test('an answer without end is read no further than any is long, and few signatu
   assert.ok(sent < MOST_ANSWER_BYTES + (1 << 18), `${sent} bytes`);
   assert.ok(verify.mock.callCount() < 30, `${verify.mock.callCount()} signatures`);
 });
+
+test('a member whose older program does not know a question is not convicted by its refusal, nor are others by it', async () => {
+  const unknown = { refused: { code: 'bad-operation', message: 'this is no question' } };
+  for (const [handedOn, proven] of [
+    [signAnswer(cluster, question, unknown, 7, [3]), honest],
+    [signAnswer(cluster, question, truth, 7, [3]), signAnswer(cluster, question, unknown, 7, [1, 2])],
+  ]) {
+    const { asker, caught } = page(handedOn, proven);
+    await asker.ask(question).catch(() => undefined);
+    assert.deepEqual(caught, ['0: it sent an answer that the machines have not signed']);
+  }
+});

@@ -10,6 +10,8 @@ import type { Answer } from './format.ts';
 import { Kind, signingBytes } from './signing.ts';
 
 const MOST_ANSWER_BYTES = 1 << 20;
+/** The first byte of a refusal. */
+const REFUSED = 1;
 
 /** A member's word that the answer is so after this block. */
 export type Signer = { replica: number; sequence: number };
@@ -52,17 +54,21 @@ export function provenBlock({ signers }: SignedAnswer, { weak }: Committee): num
   return signers.map(({ sequence }) => sequence).sort((a, b) => b - a)[weak - 1] ?? null;
 }
 
-/** Who signed `other` for a block for which more members than can lie signed `proven`. */
+/**
+ * Who signed `other` for a block for which more members than can lie signed `proven`. A refusal
+ * convicts nobody: an older program honestly refuses a question that a newer one answers.
+ */
 export function convicted(other: SignedAnswer, proven: SignedAnswer, { weak }: Committee): Signer[] {
   const isOutvoted = ({ sequence }: Signer) => proven.signers.filter((one) => one.sequence === sequence).length >= weak;
-  return areEqual(other.id, proven.id) ? [] : other.signers.filter(isOutvoted);
+  const isRefused = [other, proven].some(({ bytes }) => bytes[0] === REFUSED);
+  return isRefused || areEqual(other.id, proven.id) ? [] : other.signers.filter(isOutvoted);
 }
 
 /** What the application said, from the bytes that were signed. */
 export function readAnswer(bytes: Uint8Array): Answer {
   const reader = new Reader(bytes);
   const number = reader.u8();
-  if (number > 1) {
+  if (number > REFUSED) {
     throw new BorshError('there is no such answer');
   }
   return number === 0
