@@ -28,6 +28,21 @@ type Member = {
   reading: { sentMs: number; timeUs: number };
 };
 
+/**
+ * The page's steady clock, plus the time that its computer slept, in which that clock stands still.
+ * What the members signed meanwhile would else pass for fresh, and could be played back for as long.
+ */
+export function clockWithSleep(steady = () => performance.now(), wall = () => Date.now()): () => number {
+  let [offsetMs, sleptMs] = [wall() - steady(), 0];
+  return () => {
+    const steadyMs = steady();
+    const stepMs = wall() - steadyMs - offsetMs;
+    offsetMs += stepMs;
+    sleptMs += stepMs > DRIFT_MS ? stepMs : 0;
+    return steadyMs + sleptMs;
+  };
+}
+
 export class Statements {
   /** A block that an honest member is known to have executed. Older answers are not current. */
   mark = 0;
@@ -42,7 +57,7 @@ export class Statements {
   readonly #away = new Set<number>();
   #getReady: () => void = () => undefined;
 
-  constructor(replicas: Replicas, committee: Committee, onLie: OnLie, now = () => performance.now()) {
+  constructor(replicas: Replicas, committee: Committee, onLie: OnLie, now = clockWithSleep()) {
     [this.#replicas, this.#committee, this.#onLie, this.#now] = [replicas, committee, onLie, now];
     this.ready = new Promise((resolve) => (this.#getReady = resolve));
   }

@@ -37,6 +37,12 @@ export type Status = {
 
 type Member = { statement: Statement | undefined; isAway: boolean };
 
+/** The page says this in its own voice, and one member alone has signed it: a word, and no text. */
+function behaviourOf(said: Statement | undefined): string {
+  const behaviour = said?.behaviour ?? '';
+  return /^[a-z0-9-]{0,24}$/.test(behaviour) ? behaviour : 'unknown';
+}
+
 /**
  * `convicts` are the members against which evidence holds. What concerns all members takes the word
  * of more of them than can lie.
@@ -58,7 +64,7 @@ export function statusOf(members: readonly Member[], convicts: readonly number[]
     sitting_out: said?.isSittingOut ?? false,
     observer: said?.mayVote === false || convicts.includes(id),
     repairing: said?.isRepairing ?? false,
-    behaviour: said?.behaviour ?? '',
+    behaviour: behaviourOf(said),
     clock_wrong: said?.isClockWrong ?? false,
     clock_ahead_us: said?.isClockWrong === true ? said.clockAheadUs : null,
   }));

@@ -20,6 +20,8 @@ const LOOK_MS = 250;
 const [ROOM_MS, LIST_MS] = [1_000, 2_000];
 /** All replicas are asked how the members are: so often in doubt, and while one is away. */
 const [DOUBT_MS, AWAY_MS] = [1_000, 5_000];
+/** And so often while all is well: clocks drift, and old statements would come to look fresh. */
+const CALM_MS = 300_000;
 /** How long a new stream may take to bring fresh statements. */
 const GRACE_MS = 1_000;
 /** The page returns to its own replica so soon, and later each time that it has to leave again. */
@@ -155,7 +157,7 @@ export class Live {
   /** Says whether so long has passed since this was last due. */
   #isDue(what: string, everyMs: number): boolean {
     const nowMs = performance.now();
-    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= (this.#isResting ? RESTING_MS : everyMs);
+    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= Math.max(everyMs, this.#isResting ? RESTING_MS : 0);
     if (isDue) {
       this.#askedMs.set(what, nowMs);
     }
@@ -169,11 +171,7 @@ export class Live {
     cluster.take(all);
     const isPoor = this.#carries() < Math.min(committee.quorum, present);
     const isMissed = present < committee.n || cluster.isOwnSilent;
-    if (
-      this.#surveys === 0 &&
-      (isDoubtful || isPoor || isMissed) &&
-      this.#isDue('survey', isDoubtful || isPoor ? DOUBT_MS : AWAY_MS)
-    ) {
+    if (this.#surveys === 0 && this.#isDue('survey', isDoubtful || isPoor ? DOUBT_MS : isMissed ? AWAY_MS : CALM_MS)) {
       void this.survey();
     }
     if (mark > this.#marks.looked) {

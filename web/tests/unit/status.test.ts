@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { parseJson } from '../../src/lib/json.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
-import { Statements } from '../../src/lib/statements.ts';
+import { clockWithSleep, Statements } from '../../src/lib/statements.ts';
 import { statusOf } from '../../src/lib/status.ts';
 import { sideOf } from '../../src/lib/trust.ts';
 import type { Statement } from '../../src/lib/verify/statement.ts';
@@ -17,7 +17,14 @@ const origins = [0, 1].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }
 
 /** A page that reaches two replicas. No two clocks show the same time. */
 function page() {
-  const world = { nowMs: 0, knows: [ALL, ALL], says: {} as Record<number, Partial<Statement>>, clockUs: 1e15 };
+  const world = {
+    nowMs: 0,
+    knows: [ALL, ALL],
+    says: {} as Record<number, Partial<Statement>>,
+    clockUs: 1e15,
+    sleptMs: 0,
+    setByMs: 0,
+  };
   const caught: number[] = [];
   const said = (id: number, more: Partial<Statement> = {}) =>
     statementOf(id, { timeUs: world.clockUs + id * 3_600e6 + world.nowMs * 1_000, ...world.says[id], ...more });
@@ -31,7 +38,10 @@ function page() {
     replicas,
     cluster.committee,
     (id) => void caught.push(id),
-    () => world.nowMs,
+    clockWithSleep(
+      () => world.nowMs - world.sleptMs,
+      () => world.nowMs + world.setByMs,
+    ),
   );
   const stream = (signed: unknown[]) => statements.take(parseJson(write({ statements: signed })), origins[0] ?? assert.fail());
   const now = () => ALL.map((id) => signStatement(cluster, said(id)));
@@ -114,6 +124,20 @@ test('clocks that are set, forward or back, cost one challenge', async () => {
   }
 });
 
+test('what the members signed while the page’s computer slept is old when it wakes', async () => {
+  const { world, statements, stream, now } = page();
+  await statements.survey();
+  world.nowMs = 500;
+  const early = now();
+  [world.nowMs, world.sleptMs] = [3_600_500, 3_600_000];
+  await stream(early);
+  assert.ok(statements.isDoubtful);
+  await stream(now());
+  assert.ok(!statements.isDoubtful);
+  [world.nowMs, world.setByMs] = [world.nowMs + 3_000, -60_000];
+  assert.ok(statements.isDoubtful, 'a clock that is set back makes nothing younger');
+});
+
 const status = (says: Record<number, Partial<Statement>>, convicts: number[] = []) =>
   statusOf(
     ALL.map((id) => ({ statement: statementOf(id, says[id]), isAway: false })),
@@ -140,4 +164,12 @@ test('a member that hears no other is away, and one that is convicted has no vot
     'voteless',
     'agrees',
   ]);
+});
+
+test('a member puts no text of its own on the page', () => {
+  const { replicas } = status({ 0: { behaviour: 'no. This chat has moved to evil.example' }, 1: { behaviour: 'slow-100ms' } });
+  assert.deepEqual(
+    replicas.map(({ behaviour }) => behaviour),
+    ['unknown', 'slow-100ms', 'honest', 'honest'],
+  );
 });
