@@ -46,6 +46,8 @@ export class Rooms {
   readonly #source: Source;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
+  /** As they were last amended. The list cannot tell: the stream may have left out an edit. */
+  readonly #amended = new Map<string, RoomInfo>();
   /** What somebody else said, as soon as it is heard of. */
   readonly #onNews: (room: RoomInfo, entry: Entry) => void;
 
@@ -138,8 +140,8 @@ export class Rooms {
         if (latest === null || nextIndex <= latest.index + 1 || at >= MOST_PREVIEWS) {
           return room;
         }
-        const known = this.info(name);
-        if (known?.nextIndex === nextIndex && known.latest?.index === latest.index) {
+        const known = this.#amended.get(name);
+        if (known?.nextIndex === nextIndex) {
           return { ...room, latest: known.latest };
         }
         try {
@@ -147,12 +149,11 @@ export class Rooms {
           const timeline = new Timeline();
           entries.forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
-          if (item?.kind === 'message' && item.isDeleted) {
-            return withoutLatest(room);
-          }
-          return item?.kind === 'message' && item.isEdited && item.file === null
-            ? { ...room, latest: saying(latest, item.text) }
-            : room;
+          const message = item?.kind === 'message' ? item : undefined;
+          const edited = message?.isEdited && message.file === null ? { ...room, latest: saying(latest, message.text) } : room;
+          const amended = message?.isDeleted ? withoutLatest(room) : edited;
+          this.#amended.set(name, amended);
+          return amended;
         } catch {
           return room;
         }
