@@ -86,3 +86,13 @@ test('a folder with more entries than two bytes count says how many it has', () 
   const wide = Number(bytes.readBigUInt64LE(bytes.length - 22 - 12));
   assert.deepEqual([bytes.readUInt32LE(wide), bytes.readBigUInt64LE(wide + 32)], [0x06064b50, 70_000n]);
 });
+
+test('the work for a text grows with its length, and not with its square or the number of people', (context) => {
+  const people = new Set(Array.from({ length: 200 }, (_, at) => `name${at}`));
+  const tests = context.mock.method(RegExp.prototype, 'test');
+  for (const text of ['http://('.repeat(100), '@'.repeat(800)]) {
+    tests.mock.resetCalls();
+    blocks(text, people);
+    assert.ok(tests.mock.callCount() < 30 * text.length, `${tests.mock.callCount()} tests for ${text.slice(0, 8)}`);
+  }
+});

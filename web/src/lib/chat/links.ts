@@ -15,6 +15,10 @@ const PUNCTUATION = /[\p{Ps}\p{Pe}\p{Pi}\p{Pf}\p{Terminal_Punctuation}…—～]
 /** What an address may end with. Other signs there belong to the sentence, or are marks. */
 const LAST = /[\p{L}\p{M}\p{N}/#$%&+=@_-]/u;
 const CLOSING: Record<string, string> = { '(': ')', '[': ']', '{': '}' };
+/** Without a bound, each address behind an open bracket would be read to the end of the text. */
+const MOST_OPEN = 4;
+/** Matches at the end of words in which a `_` was opened. It reads from there backwards. */
+const OPENED_MARK = /(?<=(?:^|\s)_+[^_\n]*)/y;
 
 /** How long the address is with which `rest` begins. Brackets belong to it in pairs. */
 function lengthOf(rest: string): number {
@@ -28,8 +32,8 @@ function lengthOf(rest: string): number {
     if (isNextWord || STOP.test(sign) || (sign > '~' && PUNCTUATION.test(sign)) || (isClosing && open.pop() !== sign)) {
       break;
     }
-    if (CLOSING[sign] !== undefined) {
-      open.push(CLOSING[sign]);
+    if (CLOSING[sign] !== undefined && open.push(CLOSING[sign]) > MOST_OPEN) {
+      break;
     }
     length += sign.length;
     whole = open.length === 0 && (isClosing || LAST.test(sign)) ? length : whole;
@@ -57,7 +61,8 @@ export function splitLinks(text: string): string[] {
     const before = text.slice(done, index);
     const found = text.slice(index, index + lengthOf(text.slice(index)));
     // Addresses do end with "_". It is a mark where one was opened before.
-    const link = /(?:^|\s)_[^_\n]*$/.test(before.replace(/_+/g, '_')) ? found.replace(/(?<!_)_+$/, '') : found;
+    OPENED_MARK.lastIndex = before.length;
+    const link = found.endsWith('_') && OPENED_MARK.test(before) ? found.replace(/(?<!_)_+$/, '') : found;
     scanned = index + found.length;
     if (parsed(link) !== null) {
       pieces.push(before, link);

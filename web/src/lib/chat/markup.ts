@@ -37,7 +37,7 @@ export function blocks(text: string, names: ReadonlySet<string>, shown = text.le
   let done = 0;
   for (const { start, end, from, code, indent } of fences(text).filter(({ start }) => start < shown)) {
     // The line breaks beside a block of code are its own.
-    addParagraph(text.slice(done, start).replace(/\n?[ \t]*$/, ''));
+    addParagraph(text.slice(done, start).replace(/\n?(?<![ \t])[ \t]*$/, ''));
     const lines = code
       .slice(0, Math.max(0, shown - from))
       .replace(/\r?\n$/, '')
