@@ -30,7 +30,7 @@ type Member = {
 
 /**
  * The page's steady clock, plus the time that its computer slept, in which that clock stands still.
- * What the members signed meanwhile would else pass for fresh, and could be played back for as long.
+ * What the members signed meanwhile would else pass for fresh.
  */
 export function clockWithSleep(steady = () => performance.now(), wall = () => Date.now()): () => number {
   let [offsetMs, sleptMs] = [wall() - steady(), 0];
