@@ -203,6 +203,7 @@ test('payloads in what a replica says of itself run nothing', async ({ page }) =
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await expect(page.locator('main')).toContainText('<svg onload=hit(1)>');
-  await expect((await openMachines(page)).locator('[data-facts="0"]')).toContainText('<script>');
+  // Of a member's free text nothing is shown at all.
+  await expect((await openMachines(page)).locator('[data-facts="0"]')).toHaveText(/^view \d+, up to date, unknown\s*$/);
   expect(await found(page)).toEqual(NOTHING);
 });
