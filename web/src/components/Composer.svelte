@@ -210,7 +210,7 @@
   {#if writing.reply !== null || writing.editing !== null}
     <div class="tray">
       <div class={['grow quote', { cut: writing.editing === null }]}>
-        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the first text by clicking “edited”.{:else if reply?.kind === 'message'}<b>
+        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the first text by pressing “edited”.{:else if reply?.kind === 'message'}<b>
             <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
           </b>
           {reply.isDeleted ? 'A deleted message' : (reply.text || reply.file?.name)?.slice(0, 160)}{:else}An earlier message{/if}

@@ -24,7 +24,9 @@
     if (info?.access === 'public') {
       return 'You can join again.';
     }
-    return info?.members === 1 ? 'You are the last one here: nobody could invite you back.' : 'Only a new invitation leads back.';
+    return info?.members === 1
+      ? 'You are the last one here: nobody could invite you back.'
+      : 'To come back, you need an invitation.';
   });
 
   async function submit(event: SubmitEvent) {

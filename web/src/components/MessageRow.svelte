@@ -55,7 +55,9 @@
       number,
       number,
     ];
-    return isSameAuthor && to - from < JOINED_US && dayOf(from) === dayOf(to);
+    // Right above a picture, "Deleted by" would be read as its caption.
+    const isMisread = isSameAuthor && earlier.isDeleted && later.file !== null;
+    return isSameAuthor && !isMisread && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
   const called = (key: string, said: string) => chat.people.shown(key, said);

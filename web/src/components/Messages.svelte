@@ -321,7 +321,7 @@
 <div class="sr" role="log" aria-label="Newest messages">
   {#each items.slice(-3) as item (item.index)}
     {#if item.kind === 'message' && !item.isDeleted && !blocked.has(item.key)}<p>
-        {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300)}
+        {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300) || (item.file === null ? '' : 'an attachment')}
       </p>{/if}
   {/each}
 </div>

@@ -48,7 +48,7 @@
   {#if demo.restart !== null}
     <Restart />
   {:else if shown?.trust.words === 'Offline'}
-    <Icon name="off" small />Offline. What you write is kept, and sent once.
+    <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
     <span class="desk">No machine can prove now what is new. Lines may be missing.</span>
     <span class="phone">New lines may be missing.</span>

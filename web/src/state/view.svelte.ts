@@ -36,6 +36,8 @@ export class View {
   target = $state.raw<LineAddress | null>(null);
   /** On a phone: whether the list of rooms is seen, and not a room. */
   isAtList = $state(true);
+  /** Whether the page itself has asked for the step back that is to come. */
+  #isClosing = false;
 
   open(panel: Panel, scene: string | null = null, line: LineAddress | null = null): void {
     [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
@@ -45,6 +47,7 @@ export class View {
 
   close(): void {
     if (this.panel !== null && entry()?.isOpening === true) {
+      this.#isClosing = true;
       history.back();
     } else {
       // Another room was opened beside it: Back leads to the room before.
@@ -65,9 +68,18 @@ export class View {
     this.dialog = null;
   }
 
-  /** The browser went back or forth. */
+  /** The browser went back or forth. What lay over the place that was left does not come along. */
   follow(): void {
     this.panel = entry()?.panel ?? null;
+    if (this.#isClosing) {
+      // The step comes a moment after it was asked for: what was opened since then stays.
+      this.#isClosing = false;
+      return;
+    }
+    this.isAskingMachines = false;
+    if (this.dialog !== null) {
+      this.dismiss();
+    }
   }
 }
 

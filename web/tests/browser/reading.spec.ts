@@ -296,8 +296,17 @@ test('on a phone there is the list, the room, and the way back; Enter breaks the
   await page.keyboard.press('Escape');
   await title(page).click();
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('Details');
+  // Back takes away what lies over the details, too.
+  await page.getByRole('button', { name: 'Leave the room' }).click();
+  await expect(page.getByRole('dialog')).toBeVisible();
   await page.goBack();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
   await expect(title(page)).toBeVisible();
+  // A name too long for the empty field does not make it higher.
+  await composer(page).evaluate((field) => field.setAttribute('placeholder', 'Message Tuesday Bouldering Crew and Friends'));
+  await composer(page).fill('a');
+  await composer(page).fill('');
+  await expect(composer(page)).toHaveCSS('height', '40px');
   const back = page.getByRole('button', { name: 'Back to the rooms' });
   await expect(back).toHaveText('');
   await gateways.say('lobby', 'news');
