@@ -63,6 +63,6 @@
     Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest machine never does that, so
     the two together prove the lie to anybody.
   </p>
-  <p>All others keep this proof. {liar} votes no more.</p>
+  <p>All others keep this proof. {liar} never leads again.</p>
   <div class="ends"><button class="btn main" onclick={save}>Save the evidence</button></div>
 </Dialog>

@@ -13,7 +13,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     name: 'equivocate',
     does: 'tell two stories',
     about: 'Another line to some. Costs its vote for good',
-    shows: 'It needs something to lie about: write a line.',
+    shows: 'Write a line for it to lie about. Once caught, it stays a liar until the chat starts over.',
   },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
   {

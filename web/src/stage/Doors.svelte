@@ -13,7 +13,7 @@
   const { manual, program, excerpt, writes, latency } = STAGE_DOCUMENTS;
   const NEEDS = [
     ['One machine may lie, or be taken over', 'Yes: four machines'],
-    ['Friends run them, and you trust each one', 'Three, and one round'],
+    ['Friends run them, and you trust each one', 'Three machines, in the “federated” mode'],
     ['All are yours, and you need a store', 'No: take etcd, or a database with a copy'],
   ];
   let copied = $state<boolean | null>(null);
@@ -57,6 +57,7 @@
   <div>
     {@render bars('Writes a second, when all are busy', writes)}
     {@render bars('How long one write takes, all on one computer', latency)}
+    <p>Whether four beat etcd depends on the load.</p>
     <p>{@render onward('How this was measured', 'performance.md')}</p>
   </div>
 </details>

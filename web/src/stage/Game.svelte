@@ -1,6 +1,6 @@
 <script lang="ts">
   import { DINNER } from '../lib/stage/film.ts';
-  import { type Game, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
+  import { ENOUGH_TRIES, type Game, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
   import Arena from './Arena.svelte';
   import Ballot from './Ballot.svelte';
   import Frame from './Frame.svelte';
@@ -8,8 +8,6 @@
 
   let { title, game = $bindable(), onnext }: { title: string; game: Game; onnext: () => void } = $props();
 
-  /** After so many tries the second liar is urged. */
-  const ENOUGH_TRIES = 3;
   let outcome = $derived(outcomeOf(game));
   let tries = $derived(game.tried.length);
   let isAlone = $derived(outcome.liars.length === 1);

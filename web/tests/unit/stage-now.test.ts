@@ -39,6 +39,13 @@ test('the footer offers only what is still possible', () => {
   assert.deepEqual(shown(facts({ 0: MUTE }, {}, 7)).slice(2), ['Stop the leader', 'Let one lie', 'Start machine 0 again']);
 });
 
+test('who has written since the leader died is not asked to write again', () => {
+  const [died] = DIED;
+  assert.ok(died);
+  const after = (us: number) => noticeOf(facts({ 0: MUTE }, { news: DIED, own: { ...died, atUs: died.atUs + us } })).why;
+  assert.deepEqual([-1, 1].map(after), ['Write something: three are enough.', 'Your line arrived: three are enough.']);
+});
+
 test('a machine that was told to lie looks honest until it has lied', () => {
   const told = facts({ 2: { behaviour: 'equivocate' } });
   assert.deepEqual(shown(told), ['All four agree', 'Machine 2 will lie from now on.', 'Let it be honest']);

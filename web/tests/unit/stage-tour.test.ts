@@ -57,6 +57,7 @@ test('one liar splits nobody in any of the eight ways', () => {
     assert.equal(new Set(Object.values(verdicts).map((said) => said.slice(-4))).size, 1);
   }
   assert.equal(outcomeOf(game).what, 'All 8 ways tried: you cannot split them.');
+  assert.match(outcomeOf([1, 2, 1].reduce(turnCard, ONE_LIAR)).why, /^Two answers need six votes/);
   const { what, why, tally } = outcomeOf(turnCard(ONE_LIAR, 3));
   assert.equal(what, '“At 9” is one vote short. They all keep “at 7”.');
   assert.match(why, /^Machine 3 learns it from the others/);

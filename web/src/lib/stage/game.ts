@@ -27,6 +27,8 @@ export type Outcome = Picture & {
 const MACHINES = [0, 1, 2, 3];
 export const QUORUM = quorumOf(MACHINES.length);
 export const WAYS = 8;
+/** After so many tries the game says why none can work, and urges the second liar. */
+export const ENOUGH_TRIES = 3;
 const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
 
 export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasMet: false, tried: [] };
@@ -61,15 +63,15 @@ function wordsForOne(tries: number, kept: Answer, misled: number | undefined): [
       'Can you make two of them keep different answers?',
     ];
   }
+  const count = 'Two answers need six votes. You have two, and three honest machines have one each: five.';
   if (tries === WAYS) {
-    return [
-      'All 8 ways tried: you cannot split them.',
-      'Two answers need six votes. You have two, and three honest machines have one each: five.',
-    ];
+    return ['All 8 ways tried: you cannot split them.', count];
   }
-  return misled === undefined
-    ? [all, order]
-    : [`“At ${kept === 'a' ? 9 : 7}” is one vote short. ${all}`, `Machine ${misled} learns it from the others. ${order}`];
+  const [what, why] =
+    misled === undefined
+      ? [all, order]
+      : [`“At ${kept === 'a' ? 9 : 7}” is one vote short. ${all}`, `Machine ${misled} learns it from the others. ${order}`];
+  return [what, tries < ENOUGH_TRIES ? why : count];
 }
 
 export function outcomeOf({ told, hasMet, tried }: Game): Outcome {

@@ -45,7 +45,7 @@ function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Ste
     ),
     step(
       kept,
-      `Leave out its votes: the others still count ${number(quorumOf(kept.seats.length))}.`,
+      `Even without its votes, the others count ${number(quorumOf(kept.seats.length))}.`,
       `So each keeps ${it}. ${witness} both stories, signed by machine ${machine}${both.length === 0 ? '' : ', and shows them'}.`,
       { notes: { [machine]: 'Signed both.' }, isStruck: true, more: 'signatures' },
     ),

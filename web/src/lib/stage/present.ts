@@ -75,7 +75,7 @@ export function aboutMachine({ state, behind, since }: Machine, { lines, machine
   }[state];
 }
 
-function ofTrouble({ machines, news }: Facts): Notice | null {
+function ofTrouble({ machines, news, own }: Facts): Notice | null {
   const quorum = quorumOf(machines.length);
   const [liar, gone, leader] = [machines.find(isLiar), machines.filter(isGone), machines.find(({ leads }) => leads)];
   const told = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
@@ -90,7 +90,7 @@ function ofTrouble({ machines, news }: Facts): Notice | null {
     const isProven = liar.state === 'proven';
     const story = news.find(({ kind, machine }) => machine === liar.id && kind !== 'dies' && (kind === 'made') !== isProven);
     const what = `Machine ${liar.id} ${isProven ? 'told two stories' : 'made up an answer'}, and was outvoted.`;
-    return { what, why: 'Your chat has none of it.', actions: replay(story, 'See it in slow motion') };
+    return { what, why: 'Your chat has only what people wrote.', actions: replay(story, 'See it in slow motion') };
   }
   if (told) {
     const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === told.behaviour) ?? {};
@@ -105,10 +105,11 @@ function ofTrouble({ machines, news }: Facts): Notice | null {
   }
   const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && gone.some(({ id }) => id === machine));
   const away = gone.length === 1 ? `Machine ${gone[0]?.id} is away.` : `Machines ${list(gone.map(({ id }) => id))} are away.`;
+  const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
     what: change && leader ? `Machine ${leader.id} leads now.` : away,
-    why: `Write something: ${number(quorum)} are enough.`,
-    actions: [...replay(change, 'See again how it took over'), WRITE],
+    why: `${hasWritten ? 'Your line arrived' : 'Write something'}: ${number(quorum)} are enough.`,
+    actions: [...replay(change, 'See again how it took over'), ...(hasWritten ? [] : [WRITE])],
   };
 }
 

@@ -35,7 +35,7 @@ function theyAgree(recordings: Recordings): Step[] {
     {
       ...heard,
       what: 'Round one: what did you hear?',
-      why: 'Each tells all the others. Three equal ones mean: under this leader, no other answer can get three.',
+      why: 'Each tells all: “2\u00a0at\u00a07” is machine 2’s vote. Three equal ones mean: under this leader, no other answer can get three.',
     },
     {
       ...counting,
@@ -71,7 +71,7 @@ function oneLies(recordings: Recordings): Step[] {
       ...shown,
       notes: proven(shown),
       isStruck: true,
-      what: 'Leave out its votes: the others still count three.',
+      what: 'Even without its votes, the others count three.',
       why: 'So each keeps “at 7”. “At 9” has one vote, and it takes three.',
     },
   ];
