@@ -11,6 +11,18 @@ fn gate(tree: &Tree, step: &str) -> (bool, String) {
     (is_good, String::from_utf8(out).expect("text"))
 }
 
+/// This book of the protocol, and a chat's whose 20 rules are all cited: 41 checks that pass.
+fn write_books(root: &std::path::Path, protocol: &str) {
+    let chat: String = (1..=20).map(|number| format!("- **G{number}** A rule.\n")).collect();
+    let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();
+    fs::write(root.join("docs/protocol-rules.md"), protocol).expect("the protocol's book");
+    fs::write(root.join("docs/chat.md"), chat).expect("the chat's book");
+    for part in ["apps/chat/src", "apps/chat/tests"] {
+        fs::create_dir_all(root.join(part)).expect("folders");
+        fs::write(root.join(part).join("a.rs"), &citing).expect("citations");
+    }
+}
+
 #[test]
 fn a_failure_fails_the_gate_and_is_counted_in_the_last_line() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -29,12 +41,12 @@ fn rules_cited_by_code_and_tests_pass_the_gate() {
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
     let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
+    write_books(folder.path(), &book);
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
     fs::write(folder.path().join("crates/a/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(is_good, "{text}");
-    assert_eq!(text.lines().last(), Some("182 passed, 0 failed, 0 skipped"));
+    assert_eq!(text.lines().last(), Some("223 passed, 0 failed, 0 skipped"));
 }
 
 #[test]
@@ -45,12 +57,12 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
     }
     let book: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
     let citing: String = (1..=88).map(|number| format!("// V{number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
+    write_books(folder.path(), &book);
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("correct replica or client cites V89, V90\n"), "{text}");
-    assert_eq!(text.lines().last(), Some("90 passed, 92 failed, 0 skipped"));
+    assert_eq!(text.lines().last(), Some("131 passed, 92 failed, 0 skipped"));
 }
 
 #[test]
@@ -62,13 +74,13 @@ fn the_simulator_and_the_liars_prove_no_rule() {
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
     let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    fs::write(folder.path().join("docs/protocol-rules.md"), book).expect("the book");
+    write_books(folder.path(), &book);
     fs::write(folder.path().join("crates/sim/src/a.rs"), format!("{citing}// V91\n")).expect("code");
     fs::write(folder.path().join("crates/sim/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("a.rs:91 cites V91"), "{text}");
-    assert_eq!(text.lines().last(), Some("91 passed, 91 failed, 0 skipped"));
+    assert_eq!(text.lines().last(), Some("132 passed, 91 failed, 0 skipped"));
 }
 
 #[test]
