@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { defineConfig } from '@playwright/test';
 
 /** Where the gate reads what became of each test. */
@@ -8,6 +8,10 @@ const executablePath = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/
 
 export default defineConfig({
   testDir: 'tests/browser',
+  // A project has workers of its own. So each file gets a fresh chat, in which no name is taken.
+  projects: readdirSync('tests/browser')
+    .filter((name) => name.endsWith('.spec.ts'))
+    .map((name) => ({ testMatch: `**/${name}` })),
   // Most of a test is waiting, for two cores as well.
   workers: 3,
   fullyParallel: false,

@@ -105,7 +105,8 @@ export class Proxies {
   async #serve(replica: number, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '/', this.#demo.url(replica));
     const route = routeOf(url);
-    if (url.pathname !== '/' && !url.pathname.includes('.')) {
+    const isOwnFile = url.pathname === '/' || url.pathname.includes('.');
+    if (!isOwnFile) {
       this.routes.add(route);
     }
     response.setHeader('access-control-allow-origin', this.url(0));
@@ -135,7 +136,7 @@ export class Proxies {
     if (route === 'cluster') {
       text = text.replace(/http:\/\/127\.0\.0\.1:\d+/g, (own) => this.url(ALL.findIndex((id) => this.#demo.url(id) === own)));
     }
-    const [changed] = answer.ok ? await this.filter({ replica, route, url, text }) : [text];
+    const [changed] = answer.ok && !isOwnFile ? await this.filter({ replica, route, url, text }) : [text];
     if (changed !== undefined) {
       response.writeHead(answer.status).end(changed);
     }
