@@ -120,7 +120,7 @@ export class Rooms {
       if (before.size > 0 && room.latest !== null && room.latest.index > (known?.latest?.index ?? -1)) {
         this.#tell(room, room.latest);
       }
-      if (known !== undefined && room.mentions > known.mentions && room.nextIndex > known.nextIndex) {
+      if (known !== undefined && this.#mayHideMention(room, known.nextIndex)) {
         void this.#tellMention(room, known.nextIndex);
       }
     }
@@ -228,7 +228,15 @@ export class Rooms {
     };
   }
 
-  /** The list shows the latest message alone. One before it, or an edit, may name the visitor. */
+  /**
+   * The list shows the latest message alone. One before it, or an edit, may name the visitor. The
+   * count of mentions leaves out what an open room has shown already, maybe to nobody.
+   */
+  #mayHideMention({ name, nextIndex, latest, mentions }: RoomInfo, from: number): boolean {
+    const unlisted = nextIndex - from - (latest !== null && latest.index >= from ? 1 : 0);
+    return unlisted > 0 && (mentions > 0 || this.reading.next(name) > from);
+  }
+
   async #tellMention(room: RoomInfo, from: number): Promise<void> {
     const range = { after: Math.max(from, room.nextIndex - MOST_BEHIND) - 1, before: room.nextIndex, limit: MOST_BEHIND };
     const page = await this.#source.entries(room.name, range).catch(() => null);

@@ -162,6 +162,12 @@ async function beside(browser: Browser, url: string): Promise<Page> {
       },
     );
     Object.assign(window, { Notification: refusing });
+    // The system takes a notification away after some seconds, and a busy machine needs longer.
+    const { prototype } = ServiceWorkerRegistration;
+    const show = prototype.showNotification;
+    prototype.showNotification = function (title, options) {
+      return show.call(this, title, { ...options, requireInteraction: true });
+    };
   });
   await openPage(page, url);
   return page;
@@ -210,6 +216,9 @@ test('notifications are offered after a message, come through a service worker, 
   await page.route(/\/answers\?/, (route) => route.abort());
   await post(friend, 'the key, @Tove');
   await post(friend, 'never mind');
+  // The open room shows both before the list hears of them, which then counts no mention.
+  await page.route(/\/answers\?question=09[0-9a-f]{88}0b/, (route) => route.continue());
+  await expect(lines(page, 'never mind')).toBeVisible();
   await page.unrouteAll();
   await expect.poll(standing).toEqual(['Hut, Jonas: the key, @Tove', 'Hut, Jonas: where are you?']);
 });
