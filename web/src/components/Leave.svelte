@@ -1,8 +1,10 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { heirsOf } from '../lib/chat/moderation.ts';
+  import type { Person } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
   import { leave } from '../state/actions.ts';
+  import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Members } from '../state/members.svelte.ts';
   import { titleByName } from '../state/titles.ts';
@@ -18,7 +20,10 @@
   let trouble = $state('');
   let isBusy = $state(false);
   let info = $derived(chat.rooms.info(room));
-  let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me) : []);
+  /** Why the visitor may not want to hand the room to this person; `''` if nothing says so. */
+  const doubtOf = ({ key, mutedUntilUs }: Person) =>
+    blocked.has(key) ? 'you blocked them' : mutedUntilUs > Date.now() * 1_000 ? 'stopped from writing' : '';
+  let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
   let heir = $derived((heirs.find(({ key }) => key === picked) ?? heirs[0])?.key);
   let after = $derived.by(() => {
     if (info?.access === 'public') {
@@ -43,10 +48,12 @@
       <fieldset>
         <legend>Who looks after it then?</legend>
         <div class="rows long">
-          {#each heirs as { key, name } (key)}
+          {#each heirs as person (person.key)}
+            {@const { key, name } = person}
             <div class="whole">
               <label class="act">
                 <Face {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+                {#if doubtOf(person) !== ''}<span class="t13 dim">{doubtOf(person)}</span>{/if}
                 <input type="radio" name="heir" checked={key === heir} onchange={() => (picked = key)} />
               </label>
             </div>

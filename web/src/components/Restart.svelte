@@ -17,7 +17,7 @@
         &nbsp;in {demo.restart.inS} s
       </span>.
     </b>
-    {trouble === '' ? 'All lines, rooms and names go, for everybody.' : `${escapeName(trouble)}.`}
+    {trouble === '' ? 'All lines and rooms go, for everybody.' : `${escapeName(trouble)}.`}
   </span>
   <button class="link" onclick={async () => (trouble = await keepChat(chat))}>Keep them</button>
 {:else}

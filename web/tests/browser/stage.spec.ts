@@ -136,7 +136,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
     return route.continue({ postData: { ...wish, wait_s: waits.shift() } });
   });
   await press(page, 'Start over');
-  await expect(other.locator('.slot')).toContainText(/Mira starts over\sin \d+ s\. All lines, rooms and names go/);
+  await expect(other.locator('.slot')).toContainText(/Mira starts over\sin \d+ s\. All lines and rooms go/);
   await other.setViewportSize(PHONE);
   await expectAccessible(other);
   await button(other, 'Keep them').click();

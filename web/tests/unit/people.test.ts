@@ -31,8 +31,12 @@ test('a report reaches neither the one it is about nor its sender', () => {
 test('only the last owner needs an heir, and moderators stand first', () => {
   const person = (key: string, role: Role, bannedUntilUs = 0) => ({ key, name: key, role, mutedUntilUs: 0, bannedUntilUs });
   const people = [person('kim', 'member'), person('mira', 'owner'), person('tove', 'moderator'), person('ben', 'member', 9)];
-  const heirs = (...[among, leaver]: Parameters<typeof heirsOf>) => heirsOf(among, leaver).map(({ key }) => key);
+  const heirs = (...given: Parameters<typeof heirsOf>) => heirsOf(...given).map(({ key }) => key);
   assert.deepEqual(heirs(people, 'mira'), ['tove', 'kim']);
+  assert.deepEqual(
+    heirs(people, 'mira', ({ key }) => key === 'tove'),
+    ['kim', 'tove'],
+  );
   assert.deepEqual(heirs(people, 'tove'), []);
   assert.deepEqual(heirs([...people, person('jonas', 'owner')], 'mira'), []);
 });

@@ -24,13 +24,22 @@ export function inOrder(people: readonly Person[]): Person[] {
   return [...people].sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name));
 }
 
-/** Who could own the room after this person, moderators first; nobody where none is needed. */
-export function heirsOf(people: readonly Person[], leaver: string): Person[] {
+/**
+ * Who could own the room after this person; nobody where none is needed. Moderators come first, and
+ * distrusted people last: the first one is chosen already.
+ */
+export function heirsOf(
+  people: readonly Person[],
+  leaver: string,
+  isDistrusted: (person: Person) => boolean = () => false,
+): Person[] {
   const owners = people.filter(({ role }) => role === 'owner');
   if (owners.length !== 1 || owners[0]?.key !== leaver) {
     return [];
   }
-  return inOrder(people).filter(({ key, bannedUntilUs }) => key !== leaver && bannedUntilUs === 0);
+  return inOrder(people)
+    .filter(({ key, bannedUntilUs }) => key !== leaver && bannedUntilUs === 0)
+    .sort((a, b) => Number(isDistrusted(a)) - Number(isDistrusted(b)));
 }
 
 /** How a sentence about a restriction ends, as " until 21:00"; nothing for one without an end. */
