@@ -107,14 +107,14 @@ async function show(page: Page, batch: string[]): Promise<string[]> {
     log?.scrollTo({ top: log.scrollHeight });
     const frame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
     await frame();
-    for (let still = 0; log !== null && still < 3;) {
+    // The top of the list is not the room's beginning while earlier entries are on their way.
+    while (log !== null && !texts.has(0)) {
       for (const row of log.querySelectorAll<HTMLElement>('li[data-index]')) {
         texts.set(
           Number(row.dataset['index']),
           [...row.querySelectorAll('.words')].map((element) => element.textContent ?? ''),
         );
       }
-      still = log.scrollTop === 0 ? still + 1 : 0;
       log.scrollTop -= log.clientHeight / 2;
       await frame();
     }
