@@ -22,6 +22,7 @@ mod names;
 mod operation;
 mod question;
 mod refusal;
+mod signed_operation;
 mod title;
 mod views;
 
@@ -66,5 +67,6 @@ pub use operation::{
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
 pub use rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
+pub use signed_operation::SignedOperation;
 pub use title::{MAX_SIGN_BYTES, RoomTitle, Title};
 pub use views::{BannedPerson, EntryView, MessageView, PersonInRoom, PersonName, RoomSummary};

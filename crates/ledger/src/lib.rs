@@ -34,8 +34,8 @@ pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
 pub use snapshot_file::{SnapshotError, SnapshotReader, found_state, write_snapshot};
 pub use state::{
-    Backend, BackendError, BackendSnapshot, CheckpointState, HashMemo, MAX_APPLICATION_KEY_BYTES, Members,
-    SUMS_PER_DISK_ROW, StateReader, StateWriter, Value, Writes,
+    Authorship, Backend, BackendError, BackendSnapshot, CheckpointState, HashMemo, MAX_APPLICATION_KEY_BYTES,
+    Members, SUMS_PER_DISK_ROW, StateReader, StateWriter, Value, Writes,
 };
 pub use steps::{Found, Input, Ledger, LedgerConfig, Output};
 pub use transfer::{Transfer, TransferOutput};

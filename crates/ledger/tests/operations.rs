@@ -6,8 +6,8 @@ mod common;
 
 use common::{Bench, Words, client, code, config, request};
 use outvote_ledger::{
-    Alarm, Answer, Application, Context, ExecutionError, Executor, ExecutorConfig, MemoryBackend, Sandbox,
-    StateReader, StateWriter,
+    Alarm, Answer, Application, Authorship, Context, ExecutionError, Executor, ExecutorConfig, MemoryBackend,
+    Sandbox, StateReader, StateWriter,
 };
 use outvote_types::ResultKind::{Applied, Refused};
 use outvote_types::{Author, Digest, Signature};
@@ -91,6 +91,31 @@ fn an_ordered_question_sees_the_operations_before_it() {
     let result = bench.run(vec![request(1, 1, &["get a", "put a 1", "get a", "put a 2"])]);
     assert_eq!(common::kinds(&result), [Refused, Applied, Applied, Applied]);
     assert_eq!(result.results[2].answer, Answer::done(b"1".to_vec()));
+}
+
+/// Answers with the author's own signature.
+struct Notary;
+
+impl Application for Notary {
+    fn apply(&self, _: &Context, _: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        Answer::done(format!("{:?}", state.authorship()).into_bytes())
+    }
+    fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
+        Answer::done(Vec::new())
+    }
+}
+
+#[test]
+fn an_application_is_told_the_signature_that_an_operation_carries() {
+    // M10
+    let (mut sandbox, signature) = (Sandbox::new(Notary), Signature([9; 64]));
+    let nonce = outvote_types::Nonce(7);
+    let told = |what: Option<Authorship>| Answer::done(format!("{what:?}").into_bytes());
+    let mut operation = request(1, 1, &["sign"]).body.operations[0].clone();
+    assert_eq!(sandbox.apply_signed(client(1), nonce, &operation), told(None));
+    operation.author = Some(Author { key: client(5), signature }.into());
+    let expected = told(Some(Authorship { nonce, index: 0, signature }));
+    assert_eq!(sandbox.apply_signed(client(1), nonce, &operation), expected);
 }
 
 /// Writes and answers how often it was called: not deterministic at all.

@@ -10,7 +10,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
 /// The newest rules that this program knows.
-pub const NEWEST_RULES: u16 = 4;
+pub const NEWEST_RULES: u16 = 5;
 
 /// The rules that hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

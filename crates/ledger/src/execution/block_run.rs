@@ -6,7 +6,7 @@ use crate::execution::application::{Application, Context};
 use crate::execution::session::{HeldRequest, Session, SessionError, Sessions, Turn};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
-use crate::state::{BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo};
+use crate::state::{Authorship, BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
     Answer, Blob, Digest, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
@@ -168,7 +168,9 @@ impl BlockRun<'_> {
         self.room.begin();
         for (operation, index) in body.operations.iter().zip(0u32..) {
             let position = u32::try_from(self.results.len()).unwrap_or(u32::MAX);
-            let (answer, is_concealed) = self.apply(&self.context(body, operation, position), operation)?;
+            let context = self.context(body, operation, position);
+            let authorship = Authorship::of(operation, body.nonce, index);
+            let (answer, is_concealed) = self.apply(Call { context: &context, operation, authorship })?;
             let kind = match answer {
                 Answer::Done(_) => ResultKind::Applied,
                 Answer::Refused { .. } => ResultKind::Refused,
@@ -241,12 +243,12 @@ impl BlockRun<'_> {
     }
 
     /// The answer, and whether the operation is kept from strangers.
-    fn apply(&mut self, context: &Context, operation: &Operation) -> Result<(Answer, bool), ExecutionError> {
-        let (application, room) = (self.application, self.room);
+    fn apply(&mut self, call: Call<'_>) -> Result<(Answer, bool), ExecutionError> {
+        let (application, room, context) = (self.application, self.room, call.context);
         let done = if self.execute_twice {
-            attempt_twice(application, self.store, context, operation, self.undo, room)?
+            attempt_twice(application, self.store, call, self.undo, room)?
         } else {
-            attempt(application, self.store, context, operation, self.undo, room)?
+            attempt(application, self.store, call, self.undo, room)?
         };
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
@@ -262,6 +264,14 @@ impl BlockRun<'_> {
 
 fn author(body: &RequestBody, operation: &Operation) -> PublicKey {
     operation.author.as_ref().map_or(body.session, |author| author.key)
+}
+
+/// An operation, with all that the application is told of it.
+#[derive(Clone, Copy)]
+pub(crate) struct Call<'a> {
+    pub(crate) context: &'a Context,
+    pub(crate) operation: &'a Operation,
+    pub(crate) authorship: Option<Authorship>,
 }
 
 /// One run of one operation.
@@ -280,11 +290,11 @@ pub(crate) struct Attempt {
 pub(crate) fn attempt(
     application: &dyn Application,
     store: &mut Store,
-    context: &Context,
-    operation: &Operation,
+    call: Call<'_>,
     undo: &mut Undo,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
+    let Call { context, operation, authorship } = call;
     let (faults, entries, is_concealed) = (FaultCell::default(), Cell::new(0), Cell::new(false));
     // A panic leaves the store whole: it is undone below like any other refusal.
     let outcome = catch_unwind(AssertUnwindSafe(|| {
@@ -297,7 +307,7 @@ pub(crate) fn attempt(
         application.apply(
             context,
             &operation.payload,
-            &mut StateWriter::new(store, undo, &faults, &is_concealed),
+            &mut StateWriter::new(store, undo, &faults, &is_concealed, authorship),
         )
     }));
     let mut done = judge(outcome, faults)?;
@@ -316,15 +326,14 @@ pub(crate) fn attempt(
 pub(crate) fn attempt_twice(
     application: &dyn Application,
     store: &mut Store,
-    context: &Context,
-    operation: &Operation,
+    call: Call<'_>,
     undo: &mut Undo,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
-    let first = attempt(application, store, context, operation, undo, room)?;
+    let first = attempt(application, store, call, undo, room)?;
     let effect = store.effect(undo);
     store.roll_back(undo);
-    let mut again = attempt(application, store, context, operation, undo, room)?;
+    let mut again = attempt(application, store, call, undo, room)?;
     if again.answer != first.answer {
         again.differs = Some("the answer");
     } else if store.effect(undo) != effect {

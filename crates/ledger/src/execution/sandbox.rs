@@ -2,10 +2,10 @@
 
 use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::application::{Application, Context};
-use crate::execution::block_run::{ask, attempt_twice};
+use crate::execution::block_run::{Call, ask, attempt_twice};
 use crate::memory::MemoryBackend;
-use crate::state::{HashMemo, Members, Store, Undo};
-use outvote_types::{Answer, Blob, Operation, PublicKey, Sequence, WallTime};
+use crate::state::{Authorship, HashMemo, Members, Store, Undo};
+use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTime};
 
 /// Applies operations of one application one by one, as the executor would, each in a block of its
 /// own; and each of them twice, to find out where the application is not deterministic.
@@ -86,12 +86,32 @@ impl<A: Application> Sandbox<A> {
         let Some(payload) = Blob::new(operation.to_vec()) else {
             panic!("the operation is longer than the protocol allows");
         };
+        self.run(session, author, &Operation { author: None, query: false, payload }, None)
+    }
+
+    /// The same for the first operation of a request, with its author's own signature if it has
+    /// one: see [`StateWriter::authorship`](crate::StateWriter::authorship). It is not checked.
+    ///
+    /// # Panics
+    /// As [`Sandbox::apply`].
+    pub fn apply_signed(&mut self, session: PublicKey, nonce: Nonce, operation: &Operation) -> Answer {
+        let author = operation.author.as_ref().map_or(session, |author| author.key);
+        self.run(session, author, operation, Authorship::of(operation, nonce, 0))
+    }
+
+    fn run(
+        &mut self,
+        session: PublicKey,
+        author: PublicKey,
+        operation: &Operation,
+        authorship: Option<Authorship>,
+    ) -> Answer {
         let context = Context { author, session, ..self.context };
         self.context.time = WallTime(context.time.0 + 1);
         self.context.sequence = context.sequence.next();
-        let operation = Operation { author: None, query: false, payload };
+        let call = Call { context: &context, operation, authorship };
         let (undo, room) = (&mut Undo::default(), AnswerBudget::of_block(1));
-        match attempt_twice(&self.application, &mut self.store, &context, &operation, undo, room) {
+        match attempt_twice(&self.application, &mut self.store, call, undo, room) {
             Ok(done) => {
                 if let Some(message) = done.panic {
                     panic!("the application panicked: {message}");

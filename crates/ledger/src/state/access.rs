@@ -1,5 +1,6 @@
 //! The application's view of the state: an ordered key-value space.
 
+use crate::state::authorship::Authorship;
 use crate::state::backend::{BackendError, Value};
 use crate::state::layout::{self, MAX_APPLICATION_KEY_BYTES};
 use crate::state::members::Members;
@@ -140,6 +141,7 @@ pub struct StateWriter<'a> {
     undo: &'a mut Undo,
     faults: &'a FaultCell,
     is_concealed: &'a Cell<bool>,
+    authorship: Option<Authorship>,
     written_bytes: usize,
 }
 
@@ -149,8 +151,16 @@ impl<'a> StateWriter<'a> {
         undo: &'a mut Undo,
         faults: &'a FaultCell,
         is_concealed: &'a Cell<bool>,
+        authorship: Option<Authorship>,
     ) -> Self {
-        Self { store, undo, faults, is_concealed, written_bytes: 0 }
+        Self { store, undo, faults, is_concealed, authorship, written_bytes: 0 }
+    }
+
+    /// The author's own signature, if the operation carries one. Keep it where readers must be able
+    /// to check for themselves who did something.
+    #[must_use]
+    pub const fn authorship(&self) -> Option<Authorship> {
+        self.authorship
     }
 
     /// Keeps what this operation says from strangers: replicas hand its bytes to whoever submitted

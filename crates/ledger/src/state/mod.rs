@@ -5,6 +5,7 @@
 //! here knows blocks, requests or peers.
 
 mod access;
+mod authorship;
 pub mod backend;
 mod bucket_set;
 pub mod checkpoint;
@@ -25,6 +26,7 @@ mod store;
 mod undo;
 
 pub use access::{MAX_OPERATION_WRITE_BYTES, MAX_RANGE_BYTES, StateReader, StateWriter};
+pub use authorship::Authorship;
 pub use backend::{Backend, BackendError, BackendSnapshot, SUMS_PER_DISK_ROW, Value, Writes};
 pub use checkpoint::{CheckpointState, MAX_CHUNK_BYTES, MAX_SNAPSHOTS};
 pub use hash_memo::HashMemo;

@@ -18,7 +18,7 @@ import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './room
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The newest rules that this page knows. */
-export const NEWEST_RULES = 4;
+export const NEWEST_RULES = 5;
 /** A signature serves for so long: a room that is read often is not signed for each time. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /** Rooms whose read place is told: the question stands in an address, which has an end. */
