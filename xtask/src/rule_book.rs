@@ -5,7 +5,7 @@ use crate::rust_source;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The letters that begin a rule's number, with what they are about.
-const LETTERS: &str = "QMNVTDCERPXWBG";
+const LETTERS: &str = "QMNVTDCERPXWBGH";
 
 /// The protocol's rules.
 pub(crate) const PROTOCOL_BOOK: &str = "docs/protocol-rules.md";

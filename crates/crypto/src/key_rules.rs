@@ -45,6 +45,11 @@ pub fn is_usable_key(key: &PublicKey) -> bool {
     canonical_point(key).is_some()
 }
 
+/// M6: a member's key generates the prime-order group and nothing else.
+pub(crate) fn is_member_key(key: &PublicKey) -> bool {
+    canonical_point(key).is_some_and(|point| point.is_torsion_free())
+}
+
 /// Everything that must hold before a committee's signatures mean anything.
 ///
 /// # Errors
@@ -62,8 +67,7 @@ pub fn check_committee(committee: &Committee) -> Result<Quorum, CommitteeError> 
     }
     for (member, id) in committee.members.iter().zip((0..).map(ReplicaId)) {
         for (which, key) in [("consensus", &member.consensus_key), ("link", &member.link_key)] {
-            // M6: a member's key generates the prime-order group and nothing else.
-            if !canonical_point(key).is_some_and(|point| point.is_torsion_free()) {
+            if !is_member_key(key) {
                 return Err(CommitteeError::UnusableKey { member: id, which });
             }
         }

@@ -47,7 +47,7 @@ impl Keyring {
     /// Its term.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
-        self.committee.epoch
+        self.committee.epoch()
     }
 
     /// The domain of what replicas sign.

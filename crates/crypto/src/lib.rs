@@ -15,14 +15,17 @@ pub mod verify;
 
 pub mod scheme;
 
+pub mod border;
 pub mod cache;
 pub mod checker;
 pub mod client_checks;
 pub mod handover;
 pub mod keyring;
+pub mod lineage;
 pub mod requests;
 pub mod sign;
 
+pub use border::{check_approval, check_border, check_change, check_consent, check_control};
 pub use checker::{Checker, Pending, Rejected, Vouched};
 pub use client_checks::{
     check_certificate, check_checkpoint, check_header, check_outcome, check_reply, check_request,
@@ -33,6 +36,7 @@ pub use key::KeyPair;
 pub use key_file::{KeyFile, KeyRole};
 pub use key_rules::{check_committee, is_usable_key};
 pub use keyring::Keyring;
+pub use lineage::Lineage;
 pub use requests::{PendingRequests, RequestChecker};
 pub use scheme::{Check, Ed25519, Scheme, Sign, Verify};
 pub use sign::{sign_author, sign_body, sign_request};

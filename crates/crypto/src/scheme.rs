@@ -40,6 +40,11 @@ pub trait Scheme: Send + Sync {
     fn is_usable_key(&self, key: &PublicKey) -> bool {
         !key_rules::is_misfit(key)
     }
+
+    /// Whether a key may be a member's.
+    fn is_member_key(&self, key: &PublicKey) -> bool {
+        key_rules::is_member_key(key)
+    }
 }
 
 /// What can sign: a key pair, or a scheme with its own key.
@@ -70,6 +75,10 @@ impl<S: Scheme + ?Sized> Sign for S {
 
 /// What can judge signatures: a scheme, or a bare [`Verifier`] that needs no key of its own.
 pub trait Verify {
+    /// Whether a key may be a member's.
+    fn is_member_key(&self, key: &PublicKey) -> bool {
+        key_rules::is_member_key(key)
+    }
     /// Judges each signature; one verdict each, in order.
     fn verify(&self, checks: &[Check]) -> Vec<bool>;
     /// The same verdict on one signature alone, for which no memory need be found.
@@ -94,6 +103,9 @@ impl Verify for Verifier {
 }
 
 impl<S: Scheme + ?Sized> Verify for S {
+    fn is_member_key(&self, key: &PublicKey) -> bool {
+        Scheme::is_member_key(self, key)
+    }
     fn verify(&self, checks: &[Check]) -> Vec<bool> {
         Scheme::verify(self, checks)
     }

@@ -142,7 +142,7 @@ fn the_largest_numbers_in_every_place_overflow_nothing() {
                 other[at..at + 8].copy_from_slice(&number.to_le_bytes());
                 let Ok(message) = decode::<Message>(&other) else { continue };
                 if let Message::Evidence(evidence) = &message {
-                    let _ = evidence.charge(quorum, samples::committee().epoch);
+                    let _ = evidence.charge(quorum, samples::committee().epoch());
                 }
                 let _ = checker.check(message);
             }

@@ -61,7 +61,7 @@ impl Replica {
         let genesis = config.committee.genesis_id();
         let promise = found.promise.unwrap_or(Promise {
             counter: 0,
-            epoch: config.committee.epoch,
+            epoch: config.committee.epoch(),
             view: View(0),
             lease: Sequence(0),
             high_rank: Rank::default(),

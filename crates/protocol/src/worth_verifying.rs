@@ -46,7 +46,7 @@ impl Replica {
             Message::Checkpoint(vote) => vote.body.sequence > self.checkpoints.stable_sequence(),
             Message::Stable(certificate) => certificate.sequence > self.checkpoints.stable_sequence(),
             Message::Evidence(evidence) => evidence
-                .charge(self.quorum, self.config.committee.epoch)
+                .charge(self.quorum, self.config.committee.epoch())
                 .is_some_and(|charge| !self.charges.is_known(charge.accused, charge.rule)),
             Message::Relay(_) => self.takes_relays(),
             Message::Fetch(fetch) => fetch.body.signer() == from,

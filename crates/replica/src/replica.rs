@@ -90,7 +90,7 @@ impl Replica {
             fetches: StateFetches::default(),
             me,
             quorum,
-            epoch: committee.epoch,
+            epoch: committee.epoch(),
             counters: Counters::default(),
             scratch: Vec::new(),
             work: VecDeque::from(outputs),

@@ -4,7 +4,7 @@ use crate::committee_fields::Fields;
 use crate::{committee_parameters, handovers};
 use outvote_crypto::{CommitteeError, check_committee};
 use outvote_types::{
-    BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId,
+    BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId, Term,
 };
 use std::fmt::Write as _;
 use toml::de::{DeTable, DeValue};
@@ -160,7 +160,7 @@ impl CommitteeFile {
         let count = members.len();
         let (keys, addresses) = members.into_iter().map(|entry| (entry.member, entry.address)).unzip();
         let members = BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?;
-        let committee = Committee { genesis_salt, epoch: Epoch(0), mode, demo, parameters, members };
+        let committee = Committee { genesis_salt, epoch: Term::FIRST, mode, demo, parameters, members };
         check(&committee, &[])?;
         let http = vec![String::new(); count];
         Ok(Self { committee, addresses, http })
@@ -187,12 +187,16 @@ impl CommitteeFile {
         let (keys, addresses) = entries.into_iter().map(|entry| (entry.member, entry.address)).unzip();
         let committee = Committee {
             genesis_salt: top.digest("genesis_salt")?.1.0,
-            epoch: Epoch(top.number("epoch")?),
+            epoch: Term::new(Epoch(top.number("epoch")?), top.digest("cluster")?.1),
             mode,
             demo: top.flag("demo")?,
             parameters: committee_parameters::read(&top)?,
             members: BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?,
         };
+        // H12: a name that a later committee claims proves nothing.
+        if committee.epoch != Term::FIRST {
+            return Err(top.bad("epoch", "must be 0: a later committee is believed only with its proofs"));
+        }
         let (line, written) = top.digest("cluster")?;
         // First: the size may suit the other mode alone.
         if written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
@@ -246,7 +250,7 @@ impl CommitteeFile {
         let mode = committee.mode.name();
         // Writing to a string cannot fail.
         let _ = writeln!(text, "cluster = \"{}\"", committee.cluster_id());
-        let _ = writeln!(text, "mode = \"{mode}\"\ndemo = {}\nepoch = {}", committee.demo, committee.epoch);
+        let _ = writeln!(text, "mode = \"{mode}\"\ndemo = {}\nepoch = {}", committee.demo, committee.epoch());
         let _ = writeln!(text, "genesis_salt = \"{}\"", Digest(committee.genesis_salt));
         // The salt says this, too. But a program that cannot read it there would follow other rules
         // than its peers, and such a program refuses a key that it does not know.

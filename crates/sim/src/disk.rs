@@ -75,7 +75,7 @@ impl Disk {
     pub fn first(committee: &Committee) -> Self {
         Self::with(vec![Record::Promise(Promise {
             counter: 1,
-            epoch: committee.epoch,
+            epoch: committee.epoch(),
             view: View(0),
             lease: Sequence(0),
             high_rank: Rank::default(),

@@ -112,7 +112,7 @@ pub struct Header {
     pub payload_root: Digest,
     /// For audits: the digest of the NEWVIEW body that opened the view, in the view's first block.
     pub new_view_digest: Option<Digest>,
-    /// A change of the committee; not allowed yet, so always `None` (N8).
+    /// A change of the committee, as [`crate::Control`] writes it; such a block has no batches.
     pub control: Option<Blob<MAX_CONTROL_BYTES>>,
 }
 
@@ -137,6 +137,12 @@ impl Header {
         let own = borsh::object_length(self).map_or(u64::MAX, |bytes| bytes as u64);
         let batches = self.batches.iter().map(|batch| u64::from(batch.bytes)).sum::<u64>();
         own.saturating_add(BLOCK_FRAME_BYTES).saturating_add(batches)
+    }
+
+    /// Whether it carries a change of the committee. No rule allows another `control`.
+    #[must_use]
+    pub const fn is_change(&self) -> bool {
+        self.control.is_some()
     }
 
     /// Requests in all its batches.

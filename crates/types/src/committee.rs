@@ -8,10 +8,11 @@ use crate::limits::MAX_REPLICAS;
 use crate::quorum::{Quorum, QuorumError};
 use crate::signing::{Domain, PublicKey};
 use alloc::vec::Vec;
+use borsh::io::{Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
+use core::fmt;
 
-/// Which kind of trust the members have in each other. Chosen at genesis and part of every
-/// signature's domain.
+/// Which kind of trust the members have in each other. Part of every signature's domain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -58,6 +59,52 @@ pub struct Member {
     pub link_key: PublicKey,
 }
 
+impl Member {
+    /// Both of its keys.
+    #[must_use]
+    pub const fn keys(&self) -> [PublicKey; 2] {
+        [self.consensus_key, self.link_key]
+    }
+}
+
+/// A committee's epoch and, from epoch 1 on, the name of its cluster. The name stands here since
+/// programs build a [`Committee`] field by field, so that it can get no further one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Term(pub u64, Digest);
+
+impl Term {
+    /// Of a cluster's first committee.
+    pub const FIRST: Self = Self(0, Digest::ZERO);
+
+    /// This epoch of the cluster with this name. The first committee holds no name: it makes it.
+    #[must_use]
+    pub const fn new(epoch: Epoch, cluster: Digest) -> Self {
+        if epoch.0 == 0 { Self::FIRST } else { Self(epoch.0, cluster) }
+    }
+
+    const fn cluster(&self) -> Option<Digest> {
+        if self.0 == 0 { None } else { Some(self.1) }
+    }
+}
+
+impl PartialEq<Epoch> for Term {
+    fn eq(&self, epoch: &Epoch) -> bool {
+        self.0 == epoch.0
+    }
+}
+
+impl PartialEq<Term> for Epoch {
+    fn eq(&self, term: &Term) -> bool {
+        self.0 == term.0
+    }
+}
+
+impl fmt::Display for Term {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.0)
+    }
+}
+
 /// The numbers that must be the same on every replica, and are therefore part of the committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Parameters {
@@ -99,12 +146,13 @@ impl Parameters {
 
 /// A committee: what the configuration digest covers. Addresses are not in it, since they may
 /// change.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committee {
-    /// Random bytes drawn at genesis, so that two clusters of the same keys differ.
+    /// Random bytes drawn at genesis, so that two clusters of the same keys differ. In a later epoch
+    /// a digest of all that led to it.
     pub genesis_salt: [u8; 32],
     /// The committee's term.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// The kind of trust.
     pub mode: Mode,
     /// Whether this is a demonstration cluster, whose replicas may be told to lie.
@@ -113,6 +161,24 @@ pub struct Committee {
     pub parameters: Parameters,
     /// The members, in the order in which they lead.
     pub members: BoundedVec<Member, MAX_REPLICAS>,
+}
+
+impl BorshSerialize for Committee {
+    fn serialize<W: Write>(&self, writer: &mut W) -> IoResult<()> {
+        let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
+        (genesis_salt, epoch.0, mode, demo, parameters, members).serialize(writer)?;
+        // H11: from epoch 1 on it ends with the cluster's name.
+        epoch.cluster().map_or(Ok(()), |cluster| cluster.serialize(writer))
+    }
+}
+
+impl BorshDeserialize for Committee {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> IoResult<Self> {
+        let (genesis_salt, epoch, mode, demo, parameters, members) =
+            <(_, Epoch, _, _, _, _)>::deserialize_reader(reader)?;
+        let cluster = if epoch == Epoch(0) { Digest::ZERO } else { Digest::deserialize_reader(reader)? };
+        Ok(Self { genesis_salt, epoch: Term::new(epoch, cluster), mode, demo, parameters, members })
+    }
 }
 
 /// How many parts the configuration digest covers.
@@ -125,10 +191,22 @@ impl Committee {
         Digest::of_parts(&[b"outvote/committee", &encode(self)])
     }
 
-    /// The cluster's name: the configuration digest of its first committee, which this must be.
+    /// The cluster's name: the configuration digest of its first committee. Of a later one it is a
+    /// claim, until the proofs from the first one on are checked (H12).
     #[must_use]
     pub fn cluster_id(&self) -> Digest {
-        self.config_digest()
+        self.epoch.cluster().unwrap_or_else(|| self.config_digest())
+    }
+
+    /// Its epoch.
+    #[must_use]
+    pub const fn epoch(&self) -> Epoch {
+        Epoch(self.epoch.0)
+    }
+
+    /// Both keys of each member.
+    pub fn keys(&self) -> impl Iterator<Item = PublicKey> + '_ {
+        self.members.iter().flat_map(Member::keys)
     }
 
     /// What the configuration digest covers, each part under its key in the committee file and by a
@@ -139,7 +217,7 @@ impl Committee {
         let Parameters { checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms } = parameters;
         [
             ("genesis_salt", Digest::of(genesis_salt)),
-            ("epoch", Digest::of(&encode(epoch))),
+            ("epoch", Digest::of(&encode(&epoch.0))),
             ("mode", Digest::of(&encode(mode))),
             ("demo", Digest::of(&encode(demo))),
             ("checkpoint_interval", Digest::of(&encode(checkpoint_interval))),
@@ -161,7 +239,7 @@ impl Committee {
     /// The domain of what this committee's replicas sign.
     #[must_use]
     pub fn domain(&self) -> Domain {
-        Domain::replicas(&self.cluster_id(), self.epoch, &self.config_digest())
+        Domain::replicas(&self.cluster_id(), self.epoch(), &self.config_digest())
     }
 
     /// The member with this index.
@@ -170,10 +248,10 @@ impl Committee {
         self.members.get(id.index())
     }
 
-    /// The identity of the block before the first one.
+    /// The identity of the block before the cluster's first one; the same in all epochs.
     #[must_use]
     pub fn genesis_id(&self) -> Digest {
-        Digest::of_parts(&[b"outvote/genesis", &self.config_digest().0])
+        Digest::of_parts(&[b"outvote/genesis", &self.cluster_id().0])
     }
 
     /// Who leads `view`, if the committee is not empty.

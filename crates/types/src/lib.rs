@@ -6,7 +6,7 @@
 //! Reading order: [`id`], [`digest`], [`quorum`], [`signing`], then the messages in the order in
 //! which a replica meets them: [`request`], [`block`], [`vote`], [`view_change`], [`checkpoint`],
 //! [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`], [`message`],
-//! [`client`], [`status_statement`], [`handover`].
+//! [`client`], [`status_statement`], [`change`], [`border`], [`handover`].
 #![no_std]
 
 extern crate alloc;
@@ -28,6 +28,8 @@ mod rules_mark;
 
 pub mod approval;
 pub mod block;
+pub mod border;
+pub mod change;
 pub mod checkpoint;
 pub mod client;
 pub mod evidence;
@@ -44,11 +46,13 @@ pub mod vote;
 
 pub use approval::Approval;
 pub use block::{Batch, BatchRef, Block, Header, SignedHeader};
+pub use border::{Base, BorderError, BorderProof};
 pub use bounded::{Blob, BoundedVec};
+pub use change::{Change, ChangeApproval, ChangeError, Control};
 pub use checkpoint::{CheckpointCertificate, CheckpointVote};
 pub use client::{ToClient, ToReplica};
 pub use codec::{DecodeError, decode, encode};
-pub use committee::{Committee, Member, Mode, Parameters};
+pub use committee::{Committee, Member, Mode, Parameters, Term};
 pub use digest::Digest;
 pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};

@@ -111,6 +111,16 @@ impl Quorum {
         }
     }
 
+    /// How many members may leave a committee of these sizes at once, or come to make one.
+    #[must_use]
+    pub fn changes_at_once(self) -> usize {
+        // H4: as many as may fail, and always one.
+        match self.mode {
+            Mode::Byzantine => self.f(),
+            Mode::Federated => self.away().max(1),
+        }
+    }
+
     /// Who leads `view`.
     #[must_use]
     pub const fn leader(self, view: View) -> ReplicaId {

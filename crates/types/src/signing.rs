@@ -103,7 +103,14 @@ pub enum Kind {
     Approval = 15,
     /// A person's question to the application.
     Question = 16,
-    // 17 to 20 are kept for changes of the committee.
+    /// A member's yes to a change of the committee.
+    ChangeApproval = 17,
+    /// A newcomer's yes to the change that makes it a member.
+    Consent = 18,
+    /// A question of one who copies the state or blocks outside of the protocol.
+    Copying = 19,
+    /// A member's new address.
+    Address = 20,
     /// What a replica says of itself to clients.
     StatusStatement = 21,
 }

@@ -82,5 +82,9 @@ fn manifest(gather: &mut Gather<'_>, snapshot: &Snapshot) -> Result<(), Stop> {
         return Err(Stop::Because("C6: the header is not the checkpoint's"));
     }
     gather.whole(gather.keyring.checks_of_checkpoint(certificate))?;
+    // H17: the border is the former committee's block, and known by its proof.
+    if certificate.id == gather.base.id {
+        return Ok(());
+    }
     header_as(gather, &snapshot.header, &certificate.id)
 }

@@ -12,6 +12,7 @@ pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Reje
     {
         match item {
             Item::Whole => return Err(Rejected::because("M6: a bad signature")),
+            Item::Change => return Err(Rejected::because(Rejected::INVALID_CHANGE)),
             Item::Part(part) => bad.push(*part),
         }
     }

@@ -2,17 +2,19 @@
 
 use super::headers::KnownHeaders;
 use super::rules;
-use crate::cache::{SignatureCache, name_of_word};
+use crate::cache::{SignatureCache, name, name_of_word};
 use crate::keyring::Keyring;
 use crate::requests;
 use crate::scheme::{Check, Scheme};
-use outvote_types::{Batch, Digest, Evidence, Message, ReplicaId, Request, Signable, Signed};
+use outvote_types::{Base, Batch, Digest, Evidence, Message, ReplicaId, Request, Signable, Signed};
 
 /// To which part of a message a check belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Item {
     /// Without it there is no message.
     Whole,
+    /// An approval or a consent in a header; without it there is no message either.
+    Change,
     /// One batch of it, or one relayed request, by position.
     Part(usize),
 }
@@ -71,6 +73,7 @@ impl Open {
 /// Collects, and knows what needs no judging.
 pub(super) struct Gather<'a> {
     pub(super) keyring: &'a Keyring,
+    pub(super) base: &'a Base,
     pub(super) scheme: &'a dyn Scheme,
     pub(super) known: &'a SignatureCache,
     pub(super) headers: &'a KnownHeaders,
@@ -87,6 +90,11 @@ impl Gather<'_> {
     /// A member's signature.
     pub(super) fn push(&mut self, check: Check, item: Item) {
         self.push_named(name_of_word(&check.bytes, &check.signature), check, item);
+    }
+
+    /// A signature whose signed bytes do not tell which key made it.
+    pub(super) fn push_keyed(&mut self, check: Check, item: Item) {
+        self.push_named(name(&check), check, item);
     }
 
     fn push_named(&mut self, name: Digest, check: Check, item: Item) {

@@ -18,7 +18,9 @@ use crate::scheme::{Check, Scheme};
 use gather::{Gather, Item, Open, Stop};
 use headers::KnownHeaders;
 use outvote_types::evidence::Charge;
-use outvote_types::{Committee, Digest, Evidence, Message, Propose, ReplicaId, Request, Signable, Verified};
+use outvote_types::{
+    Base, Committee, Digest, Evidence, Message, Propose, ReplicaId, Request, Signable, Verified,
+};
 use std::fmt;
 use std::sync::Arc;
 
@@ -36,6 +38,9 @@ pub struct Rejected {
 }
 
 impl Rejected {
+    /// The reason where a header's change is not what members and newcomers may sign, or did sign.
+    pub const INVALID_CHANGE: &'static str = "H5: a change without its signatures, or with a used key";
+
     /// Without proof against anybody.
     #[must_use]
     pub const fn because(why: &'static str) -> Self {
@@ -92,6 +97,7 @@ pub struct Vouched {
 /// Knows the committee and what was found good before.
 pub struct Checker {
     keyring: Keyring,
+    base: Base,
     scheme: Arc<dyn Scheme>,
     known: SignatureCache,
     headers: KnownHeaders,
@@ -107,11 +113,19 @@ impl fmt::Debug for Checker {
 }
 
 impl Checker {
-    /// For this committee, which has passed [`crate::check_committee`].
+    /// For a cluster's first committee, which has passed [`crate::check_committee`].
     #[must_use]
     pub fn new(committee: Committee, scheme: Arc<dyn Scheme>) -> Self {
+        let base = Base::genesis(&committee);
+        Self::from_base(committee, base, scheme)
+    }
+
+    /// For the committee of any epoch, which begins at `base`.
+    #[must_use]
+    pub fn from_base(committee: Committee, base: Base, scheme: Arc<dyn Scheme>) -> Self {
         Self {
             keyring: Keyring::new(committee),
+            base,
             scheme,
             known: SignatureCache::default(),
             headers: KnownHeaders::default(),
@@ -164,8 +178,8 @@ impl Checker {
     }
 
     fn gather<'a>(&'a self, open: &'a mut Open) -> Gather<'a> {
-        let Self { keyring, scheme, known, headers, .. } = self;
-        Gather { keyring, scheme: &**scheme, known, headers, speaker: None, open }
+        let Self { keyring, base, scheme, known, headers, .. } = self;
+        Gather { keyring, base, scheme: &**scheme, known, headers, speaker: None, open }
     }
 
     /// Keeps the memory for the next message, if it is little.

@@ -1,13 +1,14 @@
 //! Message by message: what its structure must be and whose signatures it must carry.
 
-use super::data;
-use super::gather::{Gather, Stop};
+use super::gather::{Gather, Item, Stop};
+use super::{Rejected, data};
+use crate::border::checks_of_control;
 use crate::keyring::Keyring;
 use crate::scheme::Check;
 use outvote_types::evidence::is_header_allowed;
 use outvote_types::{
-    Certificate, Digest, Evidence, Fetch, Heartbeat, Message, NewView, Phase, Prepare, Propose, Rank,
-    Reminder, Signed, SignedHeader, ViewChange, Vote,
+    Base, Certificate, Control, Digest, Evidence, Fetch, Header, Heartbeat, Message, NewView, Phase, Prepare,
+    Propose, Rank, Reminder, Signed, SignedHeader, ViewChange, Vote,
 };
 
 pub(super) fn message(gather: &mut Gather<'_>, message: &Message) -> Result<(), Stop> {
@@ -63,7 +64,21 @@ pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Dig
             Evidence::Header(Box::new(signed.clone())),
         ));
     }
+    if signed.body.is_change() {
+        change(gather, &signed.body)?;
+    }
     gather.signed_as(signed, id)
+}
+
+/// H5: in federated mode too, whoever says it. One machine could otherwise hand the cluster to
+/// strangers.
+fn change(gather: &mut Gather<'_>, header: &Header) -> Result<(), Stop> {
+    let (committee, former_keys) = (gather.keyring.committee(), &gather.base.former_keys);
+    let checks = Control::of(header)
+        .and_then(|control| checks_of_control(gather.scheme, committee, former_keys, &control).ok())
+        .ok_or(Stop::Because(Rejected::INVALID_CHANGE))?;
+    checks.into_iter().for_each(|check| gather.push_keyed(check, Item::Change));
+    Ok(())
 }
 
 fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> Stop {
@@ -105,16 +120,12 @@ fn commit_vote(gather: &mut Gather<'_>, vote: &Signed<Vote>) -> Result<(), Stop>
     gather.signed(vote)
 }
 
-/// Whether `certificate` is exactly what is claimed: none for genesis, else one of this rank for
+/// Whether `certificate` is exactly what is claimed: none for the base, else one of this rank for
 /// this block.
-fn is_claimed(
-    keyring: &Keyring,
-    certificate: Option<&Certificate>,
-    rank: Rank,
-    id: &Digest,
-) -> Result<(), Stop> {
+fn is_claimed(base: &Base, certificate: Option<&Certificate>, rank: Rank, id: &Digest) -> Result<(), Stop> {
     let holds = match certificate {
-        None => rank == Rank::default() && *id == keyring.committee().genesis_id(),
+        // H15: the border is to its next epoch what genesis is to the first.
+        None => rank == base.rank() && *id == base.id,
         Some(certificate) => certificate.rank() == rank && certificate.id == *id,
     };
     require(holds, "V16: the certificate is not the claimed one")
@@ -134,7 +145,7 @@ fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop>
     // nobody.
     let fits = change.timeout.view.next() == head.view;
     require(fits, "V12: the suspicions are not of the view before")?;
-    is_claimed(keyring, change.certificate.as_ref(), head.rank, &head.id)?;
+    is_claimed(gather.base, change.certificate.as_ref(), head.rank, &head.id)?;
     gather.signed(&change.head)?;
     gather.whole(keyring.checks_of_timeout(&change.timeout))?;
     if let Some(certificate) = &change.certificate {
@@ -152,7 +163,7 @@ fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
     }
     // V19: the certificate is valid and equals the maximum (rank, id) over the heads.
     let (rank, id) = body.base().ok_or(Stop::Because("V19: an opening without heads"))?;
-    is_claimed(keyring, opening.certificate.as_ref(), rank, &id)?;
+    is_claimed(gather.base, opening.certificate.as_ref(), rank, &id)?;
     gather.signed(&opening.signed)?;
     for head in body.heads.iter() {
         gather.signed(head)?;

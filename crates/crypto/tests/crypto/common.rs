@@ -21,7 +21,7 @@ pub fn committee_of(keys: &[PublicKey], salt: u8, epoch: u64) -> Committee {
     });
     Committee {
         genesis_salt: [salt; 32],
-        epoch: Epoch(epoch),
+        epoch: Term::new(Epoch(epoch), Digest([salt; 32])),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),
@@ -83,7 +83,7 @@ impl World {
     ) -> SignedHeader {
         let leaves: Vec<_> = batches.iter().flat_map(|batch| batch.payload_leaves()).collect();
         self.sign(Header {
-            epoch: self.committee.epoch,
+            epoch: self.committee.epoch(),
             view: View(view),
             sequence: Sequence(sequence),
             parent,

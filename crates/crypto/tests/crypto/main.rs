@@ -3,6 +3,7 @@
 
 mod common;
 
+mod borders;
 mod handovers;
 mod junk;
 mod key_files;

@@ -75,7 +75,7 @@ impl CoreReport {
         let Ok(quorum) = committee.quorum() else { return };
         for record in records {
             if let Record::Evidence(evidence) = record
-                && let Some(charge) = evidence.charge(quorum, committee.epoch)
+                && let Some(charge) = evidence.charge(quorum, committee.epoch())
             {
                 self.accuse(evidence, &charge);
             }

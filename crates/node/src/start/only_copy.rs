@@ -58,7 +58,7 @@ pub(super) fn lost_proof(recovered: &Recovered, committee: &Committee, key: &Key
     // for bit.
     let Promise { epoch, high_rank: Rank { view, sequence }, high_id: id, .. } =
         last_promise(recovered).filter(|last| !is_proven(recovered, last))?;
-    if epoch != committee.epoch || sequence == Sequence(0) {
+    if epoch != committee.epoch() || sequence == Sequence(0) {
         return None;
     }
     let vote = Vote { phase: Phase::Commit, view, sequence, id, replica: ReplicaId(0) };

@@ -48,7 +48,7 @@ impl StoppedReplica {
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch)?;
         let Disk { folder, ledger, recovered, .. } = disk;
-        let found = Found::of(&recovered, identity.committee.committee.epoch);
+        let found = Found::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
         let mut replica = Self { identity, keys, found, clock, ledger, _folder: folder };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();

@@ -64,7 +64,7 @@ impl Replica {
 
     /// X2, X3: judged from the signed bytes and the committee alone.
     pub(crate) fn convict(&mut self, evidence: Evidence) {
-        let Some(charge) = evidence.charge(self.quorum, self.config.committee.epoch) else {
+        let Some(charge) = evidence.charge(self.quorum, self.config.committee.epoch()) else {
             return;
         };
         let me = self.config.me;

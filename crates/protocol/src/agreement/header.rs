@@ -21,7 +21,7 @@ impl Replica {
             // The usual case: the echo of a known header.
             return self.chain.entries.contains_key(&id) || self.keep(id, header);
         }
-        if !is_header_allowed(body, self.quorum, self.config.committee.epoch) {
+        if !is_header_allowed(body, self.quorum, self.config.committee.epoch()) {
             // V4, X1: a signed header that no rule allows convicts its leader.
             self.convict(Evidence::Header(header.clone().into()));
             return false;

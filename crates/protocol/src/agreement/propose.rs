@@ -161,7 +161,7 @@ impl Replica {
         let first = !self.current.proposed;
         let opening = self.current.new_view.as_ref().map(|new_view| new_view.signed.body.digest());
         let header = Header {
-            epoch: self.config.committee.epoch,
+            epoch: self.config.committee.epoch(),
             view: self.current.view,
             sequence,
             parent: tip.id,

@@ -121,7 +121,7 @@ impl Replica {
         // D12: the counter tells a later promise from an earlier one.
         let promise = Promise {
             counter: self.disk.promise.counter.saturating_add(1),
-            epoch: self.config.committee.epoch,
+            epoch: self.config.committee.epoch(),
             view: self.current.view,
             lease,
             high_rank: self.lock.rank,

@@ -54,7 +54,7 @@ impl Replica {
 
     fn take_evidence(&mut self, evidence: Vec<Evidence>) {
         for evidence in evidence {
-            if let Some(charge) = evidence.charge(self.quorum, self.config.committee.epoch) {
+            if let Some(charge) = evidence.charge(self.quorum, self.config.committee.epoch()) {
                 self.charges.learn(charge.accused, charge.rule, &evidence);
             }
         }
@@ -67,7 +67,7 @@ impl Replica {
             // D24: `apply_retirement` says so.
             return;
         }
-        if promise.epoch != self.config.committee.epoch {
+        if promise.epoch != self.config.committee.epoch() {
             // D19: promises of another committee say nothing about this one.
             return self.become_observer("D19 the promises on the disk are another committee's");
         }

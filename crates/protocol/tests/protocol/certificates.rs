@@ -116,7 +116,7 @@ fn two_openings_convict_their_leader() {
     cluster.give(1, 2, opening(&low[..2], None));
     let quorum = cluster.committee.quorum().unwrap();
     let charges =
-        cluster.accusations(2).into_iter().map(|e| e.charge(quorum, cluster.committee.epoch).unwrap().rule);
+        cluster.accusations(2).into_iter().map(|e| e.charge(quorum, cluster.committee.epoch()).unwrap().rule);
     assert_eq!(charges.collect::<Vec<_>>(), vec![Rule::TwoNewViews, Rule::ForbiddenNewView]);
     assert_eq!(cluster.suspicions(2), vec![Suspicion::LeaderMisbehaved]);
 }

@@ -322,7 +322,7 @@ fn a_promise_of_another_epoch_is_none() {
     cluster.kill(3);
     for record in &mut cluster.nodes[3].disk {
         if let Record::Promise(promise) = record {
-            assert_eq!(promise.epoch, cluster.committee.epoch);
+            assert_eq!(promise.epoch, cluster.committee.epoch());
             promise.epoch = outvote_types::Epoch(7);
         }
     }

@@ -92,7 +92,7 @@ fn a_leader_begins_on_such_a_heap_with_an_empty_block() {
     let last = blocks[129].header.body.clone();
     let promise = Promise {
         counter: 1,
-        epoch: cluster.committee.epoch,
+        epoch: cluster.committee.epoch(),
         view: View(0),
         lease: Sequence(200),
         high_rank: Rank { view: View(0), sequence: last.sequence },

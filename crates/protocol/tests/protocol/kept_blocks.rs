@@ -167,7 +167,7 @@ fn blocks_of_the_log_give_way_above_the_lock_alone() {
         let mut cluster = Cluster::new(4);
         let promise = Promise {
             counter: 1,
-            epoch: cluster.committee.epoch,
+            epoch: cluster.committee.epoch(),
             view: View(0),
             lease: Sequence(0),
             high_rank: Rank { view: View(0), sequence: Sequence(locked) },

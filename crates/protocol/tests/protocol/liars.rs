@@ -11,7 +11,7 @@ use outvote_types::{
 
 fn rules_broken(cluster: &Cluster, i: usize) -> Vec<(u16, Rule)> {
     let quorum = cluster.committee.quorum().unwrap();
-    let epoch = cluster.committee.epoch;
+    let epoch = cluster.committee.epoch();
     let charges = cluster.accusations(i).into_iter().map(|e| e.charge(quorum, epoch).unwrap());
     charges.map(|charge| (charge.accused.0, charge.rule)).collect()
 }

@@ -117,7 +117,6 @@ fn any_change_of_what_the_cluster_covers_is_noticed() {
         ("demo = true", "demo = false"),
         ("interval = 1024", "interval = 1025"),
         ("bytes = 67108864", "bytes = 67108863"),
-        ("epoch = 0", "epoch = 1"),
     ] {
         let bad = text().replace(from, to);
         assert!(
@@ -138,6 +137,7 @@ fn any_change_of_what_the_cluster_covers_is_noticed() {
 fn wrong_values_name_the_line_and_what_belongs_there() {
     for (from, to, says) in [
         ("demo = true", "demo = \"yes\"", "line 4: `demo` must be true or false"),
+        ("epoch = 0", "epoch = 1", "line 5: `epoch` must be 0: a later committee is believed only"),
         ("epoch = 0", "epoch = -1", "line 5: `epoch` must be a whole number"),
         (
             "mode = \"byzantine\"",

@@ -1,14 +1,14 @@
 //! What the members of a committee agree on.
 #![allow(clippy::unwrap_used)]
 
-use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey};
+use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, Term};
 
 fn committee() -> Committee {
     let member =
         |seed| Member { consensus_key: PublicKey([seed; 32]), link_key: PublicKey([seed + 100; 32]) };
     Committee {
         genesis_salt: [7; 32],
-        epoch: Epoch(0),
+        epoch: Term::FIRST,
         mode: Mode::Byzantine,
         demo: true,
         parameters: Parameters::default(),
@@ -23,7 +23,7 @@ fn each_part_of_a_committee_is_told_apart_under_its_name() {
     type Change = fn(&mut Committee);
     let changes: [(&str, Change); 9] = [
         ("genesis_salt", |committee| committee.genesis_salt[31] ^= 1),
-        ("epoch", |committee| committee.epoch = Epoch(1)),
+        ("epoch", |committee| committee.epoch = Term::new(Epoch(1), outvote_types::Digest::ZERO)),
         ("mode", |committee| committee.mode = Mode::Federated),
         ("demo", |committee| committee.demo = false),
         ("checkpoint_interval", |committee| committee.parameters.checkpoint_interval += 1),

@@ -9,7 +9,7 @@ use outvote_chat::{
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
 use outvote_types::{
-    Answer, Approval, Blob, BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId,
+    Answer, Approval, Blob, BoundedVec, Committee, Member, Mode, Parameters, PublicKey, ReplicaId, Term,
     WallTime,
 };
 
@@ -27,7 +27,7 @@ pub fn committee() -> Committee {
     });
     Committee {
         genesis_salt: [7; 32],
-        epoch: Epoch(0),
+        epoch: Term::FIRST,
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),
