@@ -8,6 +8,7 @@ use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::nightly;
 use crate::peers::peers;
+use crate::proof;
 use crate::results::Results;
 use crate::schedules;
 use crate::steps;
@@ -25,6 +26,7 @@ cargo xtask check --list       the steps
 cargo xtask bugs               every planted mistake, and what catches it
 cargo xtask bugs --quick       those that the gate tries
 cargo xtask bugs --only BUG    one of them
+cargo xtask proof [MISTAKE]    how each mistake of proof/epoch.model breaks safety, step by step
 cargo xtask torture            real processes under every fault that this host can make:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
 cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/performance.md:
@@ -52,6 +54,9 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),
         ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),
         ["check", "--list"] => list(&mut io::stdout().lock()).map(|()| true),
+        ["proof", only @ ..] if only.len() < 2 => {
+            proof::stories(&Tree::own(), only.first().copied(), &mut io::stdout().lock()).map(|()| true)
+        }
         ["bench", "peers", arguments @ ..] => peers(&Tree::own(), arguments),
         ["bench", "growth", arguments @ ..] => growth(&Tree::own(), arguments),
         ["torture", arguments @ ..] => torture(&Tree::own(), arguments),

@@ -22,6 +22,7 @@ mod nightly;
 mod peers;
 mod process;
 mod programs;
+mod proof;
 mod quick;
 mod report;
 mod results;

@@ -16,6 +16,7 @@ mod scenarios;
 pub mod tests;
 pub mod tidy;
 
+use crate::proof;
 use crate::quick;
 use crate::report::Report;
 use crate::tree::Tree;
@@ -59,6 +60,7 @@ pub(crate) const ALL: &[Step] = &[
     reading("glossary", "each word of docs/glossary.md is in the code", glossary::run),
     reading("tidy", "lengths, widths, leftovers, links, names, dates, decisions", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
+    working("proof", "Z3 proves agreement for every size, and each mistake breaks it", proof::run, &[]),
     working("build", "the binary and every test program", tests::build, &[]),
     working("page", "the page: types, lint, freshness of its build, tests of its parts", page::run, &[]),
     working("tests", "every test but those that measure", tests::run, &["build"]),

@@ -60,6 +60,7 @@
 //! liars among four fork within 161. Seven replicas are walked at random, not searched. The smaller
 //! rows and all mutants run in the tests.
 
+pub mod epochs;
 mod mutant;
 mod one_round;
 mod rules;

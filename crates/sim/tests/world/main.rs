@@ -15,6 +15,7 @@ mod load;
 mod locks;
 mod lost_disks;
 mod model;
+mod model_epochs;
 mod mutation;
 mod mutations;
 mod past_seeds;

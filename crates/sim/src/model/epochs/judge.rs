@@ -1,0 +1,82 @@
+//! What must hold in every state.
+
+use super::blocks::{Load, each};
+use super::state::{Disk, State, World};
+
+/// What a search can find.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// Two decided blocks of one epoch are not on one chain.
+    Fork,
+    /// Members can begin the next epoch on different blocks.
+    TwoBorders,
+    /// A change that was never approved takes effect.
+    ForgedBorder,
+    /// Requests are decided above the border: they get a receipt, and are never executed.
+    DecidedInVain,
+    /// The members that are left do not hold what was decided.
+    Lost,
+    /// The members that are left can decide nothing new.
+    Stuck,
+}
+
+impl World {
+    pub(super) fn judge(&self, state: &State) -> Result<(), Failure> {
+        (0..=self.last()).try_for_each(|epoch| self.is_safe(state, epoch))?;
+        if self.has_too_many_faults(state) { Ok(()) } else { self.can_go_on(state) }
+    }
+
+    fn is_safe(&self, state: &State, epoch: usize) -> Result<(), Failure> {
+        let tree = &self.committees[epoch].tree;
+        let (borders, decided) = (self.borders(state, epoch), self.decided(state, epoch));
+        // Numbers rise with views and places, so the last block's chain holds all others.
+        let chain = each(decided).last().map_or(0, |last| tree.blocks[last].chain);
+        if each(borders).any(|border| tree.blocks[border].load == Load::ForgedChange) {
+            Err(Failure::ForgedBorder)
+        } else if borders.count_ones() > 1 {
+            Err(Failure::TwoBorders)
+        } else if decided & !chain != 0 {
+            Err(Failure::Fork)
+        } else if chain & tree.late != 0 {
+            Err(Failure::DecidedInVain)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether more than `n - q` lie or have forgotten, in an epoch that is not over for good.
+    fn has_too_many_faults(&self, state: &State) -> bool {
+        let over = state.records.iter().take_while(|record| record.is_stable).count();
+        self.committees[over..].iter().any(|committee| {
+            let has_forgotten =
+                |member: &&usize| !matches!(state.machines[**member].disk, Disk::Whole | Disk::Gone);
+            committee.liars + committee.members.iter().filter(has_forgotten).count() > committee.sizes.away()
+        })
+    }
+
+    /// With nothing but the disks of the correct machines.
+    fn can_go_on(&self, state: &State) -> Result<(), Failure> {
+        let there = state.machines.iter().filter(|machine| machine.is_there());
+        let now = there.map(|machine| usize::from(machine.epoch)).max().unwrap_or(0);
+        for (epoch, committee) in self.committees.iter().enumerate().skip(now) {
+            let tree = &committee.tree;
+            let voters = committee.members.iter().map(|member| &state.machines[*member]);
+            let voters = voters.filter(|machine| machine.is_there());
+            let locks = voters.clone().map(|machine| machine.parts[epoch].lock);
+            let base = usize::from(locks.max_by_key(|lock| tree.rank(*lock)).unwrap_or(0));
+            if self.decided(state, epoch) & !tree.blocks[base].chain != 0 {
+                return Err(Failure::Lost);
+            }
+            // A liar can claim any certificate, and the leader must build on it.
+            let is_dead_end = |block| tree.allowed(block, true).is_empty();
+            let is_idle = !tree.has_change(base) && tree.allowed(base, true) == [Load::Nothing];
+            if voters.count() < committee.sizes.quorum()
+                || is_idle
+                || each(self.certified(state, epoch)).any(is_dead_end)
+            {
+                return Err(Failure::Stuck);
+            }
+        }
+        Ok(())
+    }
+}

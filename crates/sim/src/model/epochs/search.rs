@@ -1,0 +1,95 @@
+//! Depth-first search over canonical states.
+
+use super::judge::Failure;
+use super::mutant::Mutant;
+use super::setup::Setup;
+use super::state::{Part, State, World};
+use outvote_types::QuorumError;
+use std::collections::HashSet;
+use std::hash::{BuildHasher as _, BuildHasherDefault, Hasher};
+
+/// What a search found. It ends with the first failure, or when it has seen every state.
+#[derive(Clone, Copy, Debug)]
+pub struct Finding {
+    /// Canonical states seen.
+    pub states: usize,
+    /// Those of them in which the last epoch has decided something.
+    pub states_at_the_end: usize,
+    /// The first failure.
+    pub failure: Option<Failure>,
+}
+
+/// Searches every state of this setup.
+///
+/// # Errors
+/// When one of its committees is too small for its mode.
+///
+/// # Panics
+/// When it has more than three epochs, five correct machines, four views or 63 blocks an epoch.
+pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<Finding, QuorumError> {
+    let (world, mixer) = (World::new(setup, mutant)?, BuildHasherDefault::<Mixer>::default());
+    let mut seen = HashSet::with_hasher(mixer.clone());
+    let (mut open, mut states_at_the_end, mut failure) = (vec![State::default()], 0, None);
+    while let Some(state) = open.pop().filter(|_| failure.is_none()) {
+        failure = world.judge(&state).err();
+        states_at_the_end += usize::from(world.decided(&state, world.last()) != 0);
+        world.successors(&state, &mut |mut next| {
+            world.make_canonical(&mut next);
+            if seen.insert(mixer.hash_one(next)) {
+                open.push(next);
+            }
+        });
+    }
+    Ok(Finding { states: seen.len(), states_at_the_end, failure })
+}
+
+impl World {
+    fn make_canonical(&self, state: &mut State) {
+        // H17: the liars vote for the checkpoint behind a border too.
+        for epoch in 1..=self.last() {
+            state.records[epoch - 1].is_stable |=
+                self.entered(state, epoch) >= self.committees[epoch].sizes.quorum();
+        }
+        // Of an epoch that is over only locks and decisions count, and of a view only its locks.
+        let (now, view) =
+            (usize::from(state.epoch), usize::from(state.records[usize::from(state.epoch)].view));
+        for record in &mut state.records[..now] {
+            (record.certified, record.view) = (0, 0);
+        }
+        for machine in &mut state.machines {
+            for part in &mut machine.parts[..now] {
+                *part = Part { lock: part.lock, ..Part::default() };
+            }
+            machine.parts[now].shown[..view].fill(None);
+        }
+        // Machines that are members of the same epochs are interchangeable.
+        let mut from = 0;
+        for alike in self.setup.correct.chunk_by(|one, next| one == next) {
+            state.machines[from..from + alike.len()].sort_unstable();
+            from += alike.len();
+        }
+    }
+}
+
+/// The standard hasher would take most of the search's time.
+#[derive(Default)]
+struct Mixer(u64);
+
+impl Hasher for Mixer {
+    fn finish(&self) -> u64 {
+        self.0
+    }
+
+    fn write(&mut self, bytes: &[u8]) {
+        bytes.iter().for_each(|byte| self.write_u64((*byte).into()));
+    }
+
+    fn write_usize(&mut self, word: usize) {
+        self.write_u64(word as u64);
+    }
+
+    fn write_u64(&mut self, word: u64) {
+        let mixed = (self.0 ^ word).wrapping_add(0x9e37_79b9_7f4a_7c15).wrapping_mul(0xd6e8_feb8_6659_fd93);
+        self.0 = mixed ^ mixed >> 32;
+    }
+}

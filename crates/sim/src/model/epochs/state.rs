@@ -1,0 +1,188 @@
+//! One moment, and what follows from it: certificates, decisions and borders.
+
+use super::blocks::{Blocks, Tree, each};
+use super::mutant::Mutant;
+use super::setup::Setup;
+use outvote_types::{Quorum, QuorumError};
+
+pub(super) const EPOCHS: usize = 3;
+pub(super) const MACHINES: usize = 5;
+const VIEWS: usize = 4;
+
+/// What one machine has done and knows in one epoch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Part {
+    /// Votes are never unsent.
+    pub(super) prepared: Blocks,
+    pub(super) committed: Blocks,
+    pub(super) view: u8,
+    /// The block that it builds on in this view; 0 before it has one.
+    pub(super) tip: u8,
+    pub(super) lock: u8,
+    /// After a restart in this view, one more than its lease; otherwise 0.
+    pub(super) sits_out: u8,
+    /// By view, the lowest lock that its VIEWCHANGE has named.
+    pub(super) shown: [Option<u8>; VIEWS],
+}
+
+impl Part {
+    /// As with a first promise. What was sent stays sent.
+    pub(super) const fn forget(&mut self) {
+        (self.view, self.tip, self.lock, self.sits_out) = (0, 0, 0, 0);
+    }
+
+    pub(super) fn next_view(&mut self) {
+        (self.view, self.tip, self.sits_out) = (self.view + 1, 0, 0);
+        let shown = &mut self.shown[usize::from(self.view)];
+        *shown = Some(shown.map_or(self.lock, |earlier| earlier.min(self.lock)));
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Disk {
+    #[default]
+    Whole,
+    /// An old copy was put back.
+    Copy,
+    Lost,
+    /// Lost, and voting again by a mistake.
+    Revived,
+    /// Its member has left.
+    Gone,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Machine {
+    pub(super) parts: [Part; EPOCHS],
+    /// The borders that it has passed. A member that leaves passes its last one too.
+    pub(super) epoch: u8,
+    pub(super) disk: Disk,
+}
+
+impl Machine {
+    /// Whether it runs, and knows its past.
+    pub(super) const fn is_there(&self) -> bool {
+        matches!(self.disk, Disk::Whole | Disk::Copy)
+    }
+
+    pub(super) const fn votes(&self) -> bool {
+        !matches!(self.disk, Disk::Lost | Disk::Gone)
+    }
+}
+
+/// What is known of one epoch. Votes of views that are over are summed up here.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Record {
+    /// In federated mode these are the leaders' proposals (N18).
+    pub(super) certified: Blocks,
+    pub(super) decided: Blocks,
+    /// Blocks with enough votes for a border proof.
+    pub(super) proven: Blocks,
+    /// The view that all are in, unless the setup is free.
+    pub(super) view: u8,
+    /// H17: whether the checkpoint behind its border is stable.
+    pub(super) is_stable: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct State {
+    pub(super) records: [Record; EPOCHS],
+    pub(super) machines: [Machine; MACHINES],
+    /// The epoch whose steps are taken, unless the setup is free.
+    pub(super) epoch: u8,
+    pub(super) wipes: u8,
+    pub(super) copies: u8,
+}
+
+/// An epoch's committee, and its blocks.
+pub(super) struct Committee {
+    /// Its correct members.
+    pub(super) members: Vec<usize>,
+    pub(super) liars: usize,
+    pub(super) sizes: Quorum,
+    /// Votes of correct members that make a certificate with those of the liars.
+    pub(super) needed: usize,
+    pub(super) tree: Tree,
+}
+
+/// A setup, ready to be searched.
+pub(super) struct World {
+    pub(super) setup: Setup,
+    pub(super) mutant: Option<Mutant>,
+    pub(super) committees: Vec<Committee>,
+}
+
+impl World {
+    pub(super) fn new(setup: Setup, mutant: Option<Mutant>) -> Result<Self, QuorumError> {
+        let mut committees: Vec<Committee> = Vec::new();
+        for (epoch, digit) in setup.epochs.iter().zip('0'..) {
+            let machines = 0..setup.correct.len();
+            let members: Vec<usize> = machines.filter(|one| setup.correct[*one].contains(digit)).collect();
+            let sizes = Quorum::of(epoch.mode, members.len() + epoch.liars)?;
+            let needed = match (mutant, committees.last()) {
+                (Some(Mutant::OldKeys), Some(old)) => sizes.quorum() - old.liars,
+                (Some(Mutant::OldQuorum), Some(old)) => old.sizes.quorum(),
+                _ => sizes.quorum(),
+            };
+            let ends = (committees.is_empty(), committees.len() + 1 == setup.epochs.len());
+            let (liars, tree) = (epoch.liars, Tree::new(epoch, ends, mutant));
+            committees.push(Committee { members, liars, sizes, needed: needed - liars, tree });
+        }
+        Ok(Self { setup, mutant, committees })
+    }
+
+    pub(super) fn has(&self, mutant: Mutant) -> bool {
+        self.mutant == Some(mutant)
+    }
+
+    pub(super) const fn last(&self) -> usize {
+        self.committees.len() - 1
+    }
+
+    /// The blocks that at least `needed` correct members have voted for.
+    fn voted(&self, state: &State, epoch: usize, needed: usize, votes: fn(&Part) -> Blocks) -> Blocks {
+        let committee = &self.committees[epoch];
+        let mut by_count = [0; MACHINES + 1];
+        by_count[0] = committee.tree.of_view.iter().sum();
+        for member in &committee.members {
+            let own = votes(&state.machines[*member].parts[epoch]);
+            (1..=needed).rev().for_each(|count| by_count[count] |= by_count[count - 1] & own);
+        }
+        by_count[needed]
+    }
+
+    pub(super) fn certified(&self, state: &State, epoch: usize) -> Blocks {
+        let needed = self.committees[epoch].needed;
+        state.records[epoch].certified | self.voted(state, epoch, needed, |part| part.prepared)
+    }
+
+    pub(super) fn decided(&self, state: &State, epoch: usize) -> Blocks {
+        let needed = self.committees[epoch].needed;
+        state.records[epoch].decided | self.voted(state, epoch, needed, |part| part.committed)
+    }
+
+    /// H10.
+    pub(super) fn proven(&self, state: &State, epoch: usize) -> Blocks {
+        if self.has(Mutant::EnterAfterPrepares) {
+            return state.records[epoch].proven | self.certified(state, epoch);
+        }
+        let needed = self.committees[epoch].needed - usize::from(self.has(Mutant::ProofOneShort));
+        state.records[epoch].proven | self.voted(state, epoch, needed, |part| part.committed)
+    }
+
+    /// H9: the blocks on which a proof lets the next epoch begin.
+    pub(super) fn borders(&self, state: &State, epoch: usize) -> Blocks {
+        let tree = &self.committees[epoch].tree;
+        each(self.proven(state, epoch)).fold(0, |borders, block| {
+            let changes = tree.blocks[block].chain & tree.changes;
+            borders | if changes != 0 && self.has(Mutant::EnterAtCertified) { 1 << block } else { changes }
+        })
+    }
+
+    /// Members of this epoch who say that they have entered it. The liars always do.
+    pub(super) fn entered(&self, state: &State, epoch: usize) -> usize {
+        let committee = &self.committees[epoch];
+        let has_entered = |member: &&usize| usize::from(state.machines[**member].epoch) >= epoch;
+        committee.liars + committee.members.iter().filter(has_entered).count()
+    }
+}

@@ -1,0 +1,73 @@
+//! The model of changing committees: nothing goes wrong, and something does with each broken rule.
+//! The large setups are in `examples/epochs.rs`.
+#![allow(clippy::expect_used, reason = "a test fails by panicking")]
+
+use outvote_sim::model::epochs::{Failure, Finding, Mutant, Setup, search};
+
+fn setup(name: &str) -> Setup {
+    Setup::named(name).expect("there is such a setup")
+}
+
+fn run(setup: Setup, mutant: Option<Mutant>) -> Finding {
+    search(setup, mutant).expect("its committees are large enough")
+}
+
+#[test]
+fn changes_in_both_modes_and_two_in_a_row_never_fork_lose_or_stop() {
+    for name in [
+        "small byzantine",
+        "small federated",
+        "two become one",
+        "small, two changes",
+        "an old copy and a liar",
+        "an old copy among three",
+    ] {
+        let found = run(setup(name), None);
+        assert_eq!(found.failure, None, "{name}");
+        assert!(found.states_at_the_end > 0, "{name}: the last epoch never decides");
+    }
+}
+
+#[test]
+fn each_broken_rule_of_a_change_is_found() {
+    use Failure::{DecidedInVain, ForgedBorder, Fork, Lost, Stuck, TwoBorders};
+    const BOTH: &[&str] = &["small byzantine", "small federated"];
+    const LIAR: &[&str] = &["a liar is replaced by a liar"];
+    let rows: [(Mutant, &[&str], &[Failure]); 16] = [
+        (Mutant::ApprovalsUnchecked, BOTH, &[ForgedBorder]),
+        (Mutant::PayloadAboveChange, BOTH, &[DecidedInVain]),
+        (Mutant::SecondChange, BOTH, &[TwoBorders]),
+        (Mutant::VoteAboveUnknown, LIAR, &[DecidedInVain]),
+        (Mutant::NothingAboveEmpty, BOTH, &[Stuck]),
+        (Mutant::EnterAtCertified, BOTH, &[TwoBorders]),
+        (Mutant::EnterAfterPrepares, BOTH, &[TwoBorders]),
+        (Mutant::ProofOneShort, &["a liar is replaced by a liar", "small federated"], &[TwoBorders]),
+        (Mutant::OldKeys, &["small byzantine"], &[Fork]),
+        (Mutant::OldQuorum, &["one becomes three"], &[Fork, Lost]),
+        (Mutant::VoteBeforePromise, BOTH, &[Fork, Lost]),
+        (Mutant::VoteInOldEpoch, &["small federated, every order"], &[TwoBorders]),
+        (Mutant::WipedVotesAgain, BOTH, &[Fork, Lost]),
+        (Mutant::BorderCountsAgain, BOTH, &[Stuck]),
+        (Mutant::CopyVotesAtOnce, &["an old copy and a liar", "an old copy among three"], &[Fork, Lost]),
+        (Mutant::LeaveEarly, &["small federated", "one of four leaves"], &[Lost, Stuck]),
+    ];
+    let mut missed = Vec::new();
+    for (mutant, names, expected) in rows {
+        for name in names {
+            let failure = run(setup(name), Some(mutant)).failure;
+            if !failure.is_some_and(|failure| expected.contains(&failure)) {
+                missed.push((mutant, name, failure));
+            }
+        }
+    }
+    assert_eq!(missed, []);
+}
+
+#[test]
+fn an_old_copy_that_nobody_remembers_counts_as_a_liar() {
+    for (name, failure) in
+        [("an old copy and a liar", Failure::Fork), ("an old copy among three", Failure::Lost)]
+    {
+        assert_eq!(run(Setup { remembers_all: false, ..setup(name) }, None).failure, Some(failure));
+    }
+}

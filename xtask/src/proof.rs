@@ -1,0 +1,76 @@
+//! Has Z3 check the proof in `proof/`: correct members never decide differently.
+
+mod induction;
+mod model;
+mod script;
+mod story;
+mod term;
+mod z3;
+
+use crate::report::Report;
+use crate::rule_book::{PROTOCOL_BOOK, read_book};
+use crate::tree::Tree;
+use model::Model;
+use std::io::{self, Write};
+use term::Term;
+use z3::Z3;
+
+const MODEL: &str = "proof/epoch.model";
+const QUORUMS: &str = "proof/quorums.smt2";
+
+/// The step of the gate.
+pub(crate) fn run(tree: &Tree) -> Report {
+    match Z3::install(tree) {
+        Ok(z3) => check(tree, &z3).unwrap_or_else(Report::one_failed),
+        Err(why) => Report::one_skipped(why),
+    }
+}
+
+fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
+    let (model, mut report) = (read(tree)?, Report::default());
+    let book = read_book(&tree.read(PROTOCOL_BOOK).unwrap_or_default());
+    let unknown = model.rules.iter().filter(|rule| !book.rules.contains_key(*rule));
+    report.check(unknown.map(|rule| format!("{MODEL} cites {rule}, which {PROTOCOL_BOOK} lacks")).collect());
+    let sizes = z3.ask(&tree.read(QUORUMS).ok_or(format!("{QUORUMS} is missing"))?)?;
+    let mut verdicts = induction::prove(z3, &model)?;
+    verdicts.extend(sizes.iter().map(|answer| (QUORUMS.to_owned(), answer.word().to_owned())));
+    for (place, answer) in verdicts {
+        report.check((answer != "unsat").then(|| format!("not proven, {place}")).into_iter().collect());
+    }
+    // A proof about a model in which nothing can happen would be worthless.
+    for (words, goal) in &model.examples {
+        let run = story::find(z3, &model, None, (&[goal], true), false)?;
+        report.check(run.is_none().then(|| format!("no run shows this: {words}")).into_iter().collect());
+    }
+    for (name, _) in &model.mistakes {
+        let run = story::find(z3, &model, Some(name), (&safety(&model), false), false)?;
+        report.check(run.is_none().then(|| format!("the mistake {name} does no harm")).into_iter().collect());
+    }
+    Ok(report)
+}
+
+/// `cargo xtask proof [MISTAKE]`: the shortest runs in which mistakes break safety.
+pub(crate) fn stories(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
+    let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
+    let names: Vec<&str> = model.mistakes.iter().map(|(name, _)| name.as_str()).collect();
+    if only.is_some_and(|name| !names.contains(&name)) {
+        return Err(io::Error::other(format!("{MODEL} has no such mistake; it has {}", names.join(", "))));
+    }
+    writeln!(out, "Of four members dee lies, and has signed everything.")?;
+    for (name, words) in model.mistakes.iter().filter(|(name, _)| only.is_none_or(|only| only == name)) {
+        writeln!(out, "\n{name}: {words}")?;
+        let run = story::find(&z3, &model, Some(name), (&safety(&model), false), true);
+        let run = run.and_then(|run| run.ok_or(format!("the mistake {name} does no harm")));
+        run.map_err(io::Error::other)?.iter().try_for_each(|line| writeln!(out, "    {line}"))?;
+    }
+    Ok(())
+}
+
+fn read(tree: &Tree) -> Result<Model, String> {
+    Model::read(&tree.read(MODEL).ok_or(format!("{MODEL} is missing"))?)
+        .map_err(|why| format!("{MODEL}, {why}"))
+}
+
+fn safety(model: &Model) -> Vec<&Term> {
+    model.safety.iter().map(|(_, formula)| formula).collect()
+}

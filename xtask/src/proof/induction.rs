@@ -1,0 +1,49 @@
+//! The proof: the invariant holds at the beginning, each step keeps it, and it implies safety.
+
+use super::model::{Claim, Model};
+use super::script::Script;
+use super::z3::Z3;
+
+/// A clause, where it is asked for, and what Z3 said of its opposite: `unsat` proves the clause, and
+/// `sat` refutes it.
+pub(crate) type Verdict = (String, String);
+
+/// Asks for every clause in every place.
+pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
+    let mut asked = Vec::new();
+    let mut script = Script::new(model, None, false);
+    script.first_moment(true);
+    ask(&mut script, "at the beginning", &model.invariant, 0, &mut asked);
+    script.say("(reset)");
+    let mut text = script.text;
+    let mut script = holding(model);
+    ask(&mut script, "safety", &model.safety, 0, &mut asked);
+    for step in &model.steps {
+        script.say("(push)");
+        script.step(step, 0);
+        script.say("(assert taken@0)");
+        ask(&mut script, &step.guard.name, &model.invariant, 1, &mut asked);
+        script.say("(pop)");
+    }
+    text += &script.text;
+    let answers = z3.ask(&text)?;
+    if answers.len() != asked.len() {
+        return Err(format!("Z3 gave {} answers to {} questions", answers.len(), asked.len()));
+    }
+    Ok(asked.into_iter().zip(answers).map(|(place, answer)| (place, answer.word().to_owned())).collect())
+}
+
+/// Any state in which the invariant holds.
+fn holding(model: &Model) -> Script<'_> {
+    let mut script = Script::new(model, None, false);
+    script.first_moment(false);
+    model.invariant.iter().for_each(|(_, formula)| script.assert(formula, 0));
+    script
+}
+
+fn ask(script: &mut Script<'_>, place: &str, claims: &[Claim], moment: usize, asked: &mut Vec<String>) {
+    for (words, formula) in claims {
+        script.say(&format!("(push)(assert (not {}))(check-sat)(pop)", script.formula(formula, moment)));
+        asked.push(format!("{place}: {words}"));
+    }
+}

@@ -1,0 +1,155 @@
+//! A model in the language of Z3. Relations of the state get the number of their moment: `lock@3`.
+
+use super::model::{Function, Model, Step};
+use super::term::Term;
+
+/// Text for Z3, as it is being written.
+pub(crate) struct Script<'a> {
+    pub(crate) model: &'a Model,
+    mistake: Option<&'a str>,
+    /// Whether only the few things of each sort exist. Otherwise there are any number.
+    is_small: bool,
+    pub(crate) text: String,
+}
+
+impl<'a> Script<'a> {
+    /// Declares the sorts and what is given.
+    pub(crate) fn new(model: &'a Model, mistake: Option<&'a str>, is_small: bool) -> Self {
+        let mut script = Self { model, mistake, is_small, text: String::new() };
+        for sort in &model.sorts {
+            let few: Vec<String> = sort.few.iter().map(|one| format!("({}.{one})", sort.name)).collect();
+            script.say(&if is_small {
+                format!("(declare-datatype {} ({}))", sort.name, few.join(" "))
+            } else {
+                format!("(declare-sort {} 0)", sort.name)
+            });
+        }
+        for given in &model.givens {
+            script.declare(&given.name, &given.parameters, given.body.word());
+        }
+        script
+    }
+
+    pub(crate) fn say(&mut self, line: &str) {
+        self.text.push_str(line);
+        self.text.push('\n');
+    }
+
+    pub(crate) fn assert(&mut self, formula: &Term, moment: usize) {
+        self.say(&format!("(assert {})", self.formula(formula, moment)));
+    }
+
+    /// Moment 0: the beginning, or any state at all.
+    pub(crate) fn first_moment(&mut self, is_beginning: bool) {
+        for state in &self.model.states {
+            if is_beginning {
+                self.define(state, 0, &self.formula(&state.body, 0));
+            } else {
+                self.declare(&format!("{}@0", state.name), &state.parameters, "Bool");
+            }
+        }
+        self.define_all(0);
+        self.model.assumptions.iter().for_each(|formula| self.assert(formula, 0));
+    }
+
+    /// The next moment, to which this step leads if `taken@moment` holds. Its parameters are free.
+    pub(crate) fn step(&mut self, step: &Step, moment: usize) {
+        let next = moment + 1;
+        self.declare(&format!("taken@{moment}"), &[], "Bool");
+        for parameter in &step.guard.parameters {
+            self.declare(&format!("{parameter}@{moment}"), &[], self.sort(parameter));
+        }
+        self.say(&format!("(assert (=> taken@{moment} {}))", self.formula(&step.guard.body, moment)));
+        for state in &self.model.states {
+            let at = state.parameters.join(" ");
+            let old = format!("({}@{moment} {at})", state.name);
+            let Some(set) = step.sets.iter().find(|set| set.name == state.name) else {
+                self.define(state, next, &old);
+                continue;
+            };
+            // A parameter of the step names the place that changes, and a variable stands for all.
+            let (mut here, mut names) = (format!("taken@{moment}"), String::from("(unused true)"));
+            for (given, own) in set.parameters.iter().zip(&state.parameters) {
+                if given.starts_with('?') {
+                    here += &format!(" (= {own} {given}@{moment})");
+                } else {
+                    names += &format!(" ({given} {own})");
+                }
+            }
+            let new = format!("(ite (and {here}) (let ({names}) {}) {old})", self.formula(&set.body, moment));
+            if self.is_small {
+                // Otherwise each moment would repeat the formulas of all before it.
+                self.declare(&format!("{}@{next}", state.name), &state.parameters, "Bool");
+                let is_new = format!("(= ({}@{next} {at}) {new})", state.name);
+                self.say(&format!("(assert {})", self.quantified("all", &state.parameters, &is_new)));
+            } else {
+                self.define(state, next, &new);
+            }
+        }
+        self.define_all(next);
+    }
+
+    pub(crate) fn formula(&self, term: &Term, moment: usize) -> String {
+        let Term::List(items) = term else { return self.word(term.word(), moment) };
+        let is_made = |name: &Term| self.mistake == Some(name.word());
+        match (items.first().map_or("", Term::word), items.as_slice()) {
+            (which @ ("all" | "some"), [_, variables, body]) => {
+                self.quantified(which, &variables.words(), &self.formula(body, moment))
+            }
+            ("made", [_, name]) => is_made(name).to_string(),
+            ("unless", [_, name, _]) if is_made(name) => true.to_string(),
+            ("unless", [_, _, rule]) => self.formula(rule, moment),
+            _ => {
+                let items: Vec<String> = items.iter().map(|item| self.formula(item, moment)).collect();
+                format!("({})", items.join(" "))
+            }
+        }
+    }
+
+    fn word(&self, word: &str, moment: usize) -> String {
+        let mut changing = self.model.states.iter().chain(&self.model.defines);
+        if word.starts_with('?') || changing.any(|function| function.name == word) {
+            format!("{word}@{moment}")
+        } else {
+            word.to_owned()
+        }
+    }
+
+    fn quantified(&self, which: &str, variables: &[String], body: &str) -> String {
+        if !self.is_small {
+            let which = if which == "all" { "forall" } else { "exists" };
+            return format!("({which} ({}) {body})", self.typed(variables));
+        }
+        variables.iter().fold(body.to_owned(), |body, variable| {
+            let few = self.model.sort_of(variable).map_or(&[][..], |sort| &sort.few);
+            let case = |one| format!("(let (({variable} {}.{one})) {body})", self.sort(variable));
+            let cases: Vec<String> = few.iter().map(case).collect();
+            format!("({} {})", if which == "all" { "and" } else { "or" }, cases.join(" "))
+        })
+    }
+
+    fn define_all(&mut self, moment: usize) {
+        for define in &self.model.defines {
+            self.define(define, moment, &self.formula(&define.body, moment));
+        }
+    }
+
+    fn define(&mut self, function: &Function, moment: usize, body: &str) {
+        let parameters = self.typed(&function.parameters);
+        self.say(&format!("(define-fun {}@{moment} ({parameters}) Bool {body})", function.name));
+    }
+
+    fn declare(&mut self, name: &str, parameters: &[String], sort: &str) {
+        let sorts: Vec<&str> = parameters.iter().map(|parameter| self.sort(parameter)).collect();
+        self.say(&format!("(declare-fun {name} ({}) {sort})", sorts.join(" ")));
+    }
+
+    fn typed(&self, variables: &[String]) -> String {
+        variables.iter().map(|variable| format!("({variable} {})", self.sort(variable))).collect()
+    }
+
+    /// Z3 names a variable whose letter no sort has.
+    fn sort(&self, variable: &str) -> &'a str {
+        self.model.sort_of(variable).map_or("UnknownLetter", |sort| &sort.name)
+    }
+}

@@ -1,0 +1,60 @@
+//! Lists in brackets, as models are written and as Z3 answers.
+
+/// A word, a text in quotes, or a list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Term {
+    Word(String),
+    List(Vec<Term>),
+}
+
+impl Term {
+    /// The word or text; nothing for a list.
+    pub(crate) fn word(&self) -> &str {
+        match self {
+            Self::Word(word) => word,
+            Self::List(_) => "",
+        }
+    }
+
+    /// The items; none for a word.
+    pub(crate) fn items(&self) -> &[Self] {
+        match self {
+            Self::Word(_) => &[],
+            Self::List(items) => items,
+        }
+    }
+
+    /// The words of a list.
+    pub(crate) fn words(&self) -> Vec<String> {
+        self.items().iter().map(|item| item.word().to_owned()).collect()
+    }
+}
+
+/// All terms of a text, each with its first line. A comment runs from `;` to the end of its line.
+pub(crate) fn read(text: &str) -> Result<Vec<(usize, Term)>, String> {
+    let (mut terms, mut open) = (Vec::new(), Vec::<(usize, Vec<Term>)>::new());
+    for (line, number) in text.lines().zip(1..) {
+        let mut rest = line.trim_start();
+        while !rest.is_empty() && !rest.starts_with(';') {
+            let (term, after) = if let Some(after) = rest.strip_prefix('(') {
+                open.push((number, Vec::new()));
+                (None, after)
+            } else if let Some(after) = rest.strip_prefix(')') {
+                let (first, items) = open.pop().ok_or(format!("line {number}: a `)` too many"))?;
+                (Some((first, Term::List(items))), after)
+            } else if let Some(after) = rest.strip_prefix('"') {
+                let (text, after) = after.split_once('"').ok_or(format!("line {number}: a `\"` is open"))?;
+                (Some((number, Term::Word(text.to_owned()))), after)
+            } else {
+                let (word, after) = rest.split_at(rest.find([' ', '(', ')', ';']).unwrap_or(rest.len()));
+                (Some((number, Term::Word(word.to_owned()))), after)
+            };
+            match (term, open.last_mut()) {
+                (Some((_, term)), Some((_, items))) => items.push(term),
+                (term, _) => terms.extend(term),
+            }
+            rest = after.trim_start();
+        }
+    }
+    open.last().map_or(Ok(terms), |(line, _)| Err(format!("line {line}: a `(` is never closed")))
+}

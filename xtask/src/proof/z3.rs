@@ -1,0 +1,58 @@
+//! The solver, from its makers' package on PyPI.
+
+use super::term::{Term, read};
+use crate::process::run;
+use crate::tree::Tree;
+use std::path::PathBuf;
+
+/// Raised by hand.
+const VERSION: &str = "5.5.0.0";
+
+pub(crate) struct Z3 {
+    folder: PathBuf,
+}
+
+impl Z3 {
+    /// Installs it below the target folder, unless it is there.
+    pub(crate) fn install(tree: &Tree) -> Result<Self, String> {
+        let z3 = Self { folder: tree.target().join("tools").join(format!("z3-{VERSION}")) };
+        if z3.program().is_file() {
+            return Ok(z3);
+        }
+        let (package, folder) = (format!("z3-solver=={VERSION}"), z3.folder.to_string_lossy());
+        let arguments = [
+            "-m",
+            "pip",
+            "install",
+            "--quiet",
+            "--only-binary",
+            ":all:",
+            "--no-deps",
+            "-t",
+            &folder,
+            &package,
+        ];
+        match run(tree.root(), "python3", &arguments) {
+            Ok(finished) if finished.success => Ok(z3),
+            Ok(finished) => Err(format!("pip cannot install {package}:\n{}", finished.tail())),
+            Err(error) => Err(format!("Z3 is installed with python3 and pip, which are missing: {error}")),
+        }
+    }
+
+    fn program(&self) -> PathBuf {
+        self.folder.join("bin").join("z3")
+    }
+
+    /// Its answers to a script, which stays in its folder for whoever wants to look.
+    pub(crate) fn ask(&self, script: &str) -> Result<Vec<Term>, String> {
+        let file = self.folder.join("last.smt2");
+        std::fs::write(&file, script).map_err(|error| format!("{}: {error}", file.display()))?;
+        let finished = run(&self.folder, &self.program().to_string_lossy(), &["last.smt2"])
+            .map_err(|error| format!("Z3 cannot be started: {error}"))?;
+        if !finished.success {
+            let first = finished.stdout.lines().find(|line| line.contains("error"));
+            return Err(format!("Z3 refuses {}: {}", file.display(), first.unwrap_or(&finished.stderr)));
+        }
+        Ok(read(&finished.stdout)?.into_iter().map(|(_, term)| term).collect())
+    }
+}
