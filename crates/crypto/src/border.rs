@@ -2,6 +2,7 @@
 
 use crate::keyring::Keyring;
 use crate::scheme::{Check, Verify};
+use outvote_types::planted::{self, Bug};
 use outvote_types::{
     Base, BorderError, BorderProof, Change, ChangeError, Committee, Control, Member, PublicKey, ReplicaId,
     Signable as _, Signature, Verified,
@@ -133,7 +134,8 @@ pub(crate) fn check_border_after<V: Verify + ?Sized>(
     let border = proof.check_form(committee.quorum().map_err(ChangeError::from)?, committee.epoch())?;
     // H10: by the keys and the mode of the committee that ends, and every signature in either mode.
     let commits = Keyring::new(committee.clone()).checks_of_certificate(&proof.certificate);
-    if !commits.is_some_and(|checks| all_hold(verifier, &checks)) {
+    let spared = usize::from(planted::is_on(Bug::ProofOneCommitShort));
+    if !commits.is_some_and(|checks| all_hold(verifier, &checks[spared..])) {
         return Err(BorderError::NotCommitted);
     }
     let control = Control::of(border).ok_or(ChangeError::NoChange)?;

@@ -2,6 +2,7 @@
 
 use crate::border::check_border_after;
 use crate::scheme::Verify;
+use outvote_types::planted::{self, Bug};
 use outvote_types::{Base, BorderError, BorderProof, ChangeError, Committee, Epoch, Header, Sequence};
 
 /// The first committee, and those that followed by proofs which were checked. It only grows.
@@ -75,7 +76,11 @@ impl Lineage {
     }
 
     fn borders(&self) -> impl Iterator<Item = &Header> {
-        self.proofs.iter().filter_map(BorderProof::border)
+        let is_wrong = planted::is_on(Bug::EntersAtCertifiedBlock);
+        // H9: what stands above the border is never executed.
+        self.proofs
+            .iter()
+            .filter_map(move |proof| if is_wrong { proof.headers.last() } else { proof.border() })
     }
 
     /// Where the present epoch begins.

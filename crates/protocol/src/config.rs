@@ -1,12 +1,14 @@
 //! What a replica is told once, when it starts.
 
-use outvote_types::{Committee, ReplicaId};
+use outvote_types::{Base, Committee, ReplicaId};
 
 /// Who this replica is and how it is tuned.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// The committee; all members hold the same.
     pub committee: Committee,
+    /// Where its epoch begins.
+    pub base: Base,
     /// This replica's index in it.
     pub me: ReplicaId,
     /// Local tuning; no choice in it can break agreement.

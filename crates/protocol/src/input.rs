@@ -4,8 +4,8 @@ use crate::output::Ticket;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use outvote_types::{
-    CheckpointCertificate, Digest, Message, Nonce, PublicKey, ReplicaId, Request, Sequence, SignedHeader,
-    Verified,
+    CheckpointCertificate, Control, Digest, Message, Nonce, PublicKey, ReplicaId, Request, Sequence,
+    SignedHeader, Verified,
 };
 
 /// One event. Each comes with the monotonic time and the wall-clock time at which it happened.
@@ -28,6 +28,14 @@ pub enum Input {
     InvalidBatch {
         /// The batch's digest.
         digest: Digest,
+    },
+    /// The change of the members that is complete and may be ordered now, or that there is none any
+    /// more. The leader has been shown it.
+    Change(Option<Verified<Control>>),
+    /// A peer brought a header whose change does not hold (H5).
+    InvalidChange {
+        /// The link's other end.
+        from: ReplicaId,
     },
     /// The records of this ticket, and of all earlier ones, are on disk.
     Durable(Ticket),

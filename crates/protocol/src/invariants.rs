@@ -3,7 +3,6 @@
 use crate::agreement::Mode;
 use crate::limits::{NEEDS_MAX, RELAY_PLACES, SLOTS_AHEAD};
 use crate::replica::Replica;
-use outvote_types::Rank;
 
 impl Replica {
     /// Checks what must hold after every step; panics if it does not, since then we are wrong.
@@ -37,8 +36,12 @@ impl Replica {
             "an open view has a base"
         );
         // D23: or it knows that the proof is still to come.
-        let proven = self.lock.certificate.as_ref().map_or(Rank::default(), outvote_types::Certificate::rank);
+        let proven =
+            self.lock.certificate.as_ref().map_or(self.config.base.rank(), outvote_types::Certificate::rank);
         assert!(proven == self.lock.rank || self.lock.lacks_proof(), "the lock has its certificate");
+        // H9
+        let is_last = |border: &outvote_types::Header| border.sequence == self.chain.committed;
+        assert!(self.chain.border.as_deref().is_none_or(is_last), "nothing is committed above the border");
         assert!(self.chain.executed <= self.chain.committed, "only committed blocks are executed");
         let lacks_any = self.chain.entries.values().any(|entry| entry.block.is_none());
         assert_eq!(self.chain.has_incomplete(), lacks_any, "incomplete blocks are counted");

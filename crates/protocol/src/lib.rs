@@ -11,6 +11,7 @@ extern crate alloc;
 
 // The one door: what comes in, what goes out, and the replica behind it.
 mod config;
+mod entry;
 mod input;
 mod output;
 mod record;
@@ -35,6 +36,7 @@ mod status;
 mod worth_verifying;
 
 pub use config::{Config, Tunables};
+pub use entry::{Entry, Found, closing, entry, may_vote};
 pub use input::Input;
 pub use output::{Draft, Note, Output, Recipients, Ticket};
 pub use record::{Justification, Promise, Record, Recovered, Voting};

@@ -109,3 +109,7 @@ pub(crate) const FOLLOWER_SHARES_US: u64 = 20_000;
 pub(crate) const RESENT_SLOTS: usize = 64;
 /// D22: how often a peer is shown again what it was shown when its link came up.
 pub(crate) const REMINDER_REPEATS: u32 = 3;
+/// H7: for how long a leader may keep a complete change waiting, microseconds.
+pub(crate) const CHANGE_PATIENCE_US: u64 = 10_000_000;
+/// H16: messages of one peer that wait at a replica which is still entering its epoch.
+pub(crate) const EARLY_MESSAGES_PER_PEER: usize = 32;

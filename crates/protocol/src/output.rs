@@ -8,9 +8,9 @@ use alloc::vec::Vec;
 use outvote_types::fetch::Fetch;
 use outvote_types::vote::Certificate;
 use outvote_types::{
-    Batch, CheckpointCertificate, CheckpointVote, Digest, Evidence, Header, Heartbeat, Message, NewViewBody,
-    Nonce, Ordered, PublicKey, Rank, ReplicaId, Sealed, Sequence, SignedHeader, Suspect, TimeoutCertificate,
-    View, ViewChangeHead, Vote, WallTime,
+    Batch, BorderProof, CheckpointCertificate, CheckpointVote, Digest, Evidence, Header, Heartbeat, Message,
+    NewViewBody, Nonce, Ordered, PublicKey, Rank, ReplicaId, Sealed, Sequence, SignedHeader, Suspect,
+    TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
 };
 
 /// Names one group of records; tickets rise, and a later one is durable only after all earlier
@@ -102,6 +102,9 @@ pub enum Output {
     Commit(Arc<Ordered>),
     /// A later COMMIT certificate for already emitted blocks: archive it (receipts walk to it).
     Certified(Certificate),
+    /// The last block that was committed is the border, and the epoch is over. COMMITs in the proof
+    /// may be unchecked (M8); each higher certificate brings another one.
+    Ended(Box<BorderProof>),
     /// A peer asks for what only the archive or the executor holds: answer it from there.
     Serve {
         /// Who asked.

@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{
-    Block, Certificate, CheckpointCertificate, Digest, Epoch, Evidence, NewView, Rank, Sequence,
+    Base, Block, Certificate, CheckpointCertificate, Digest, Epoch, Evidence, NewView, Rank, Sequence,
     SignedHeader, TimeoutCertificate, View,
 };
 
@@ -56,6 +56,19 @@ pub struct Promise {
 const NEVER: Epoch = Epoch(u64::MAX);
 
 impl Promise {
+    /// What a log has promised in which nothing was voted for yet. H15: nothing of an earlier epoch
+    /// counts.
+    pub(crate) fn first(epoch: Epoch, base: &Base) -> Self {
+        Self {
+            counter: 0,
+            epoch,
+            view: View(0),
+            lease: Sequence(0),
+            high_rank: base.rank(),
+            high_id: base.id,
+        }
+    }
+
     /// The promise to vote nowhere any more.
     pub(crate) const fn retired(self) -> Self {
         Self { counter: self.counter.saturating_add(1), epoch: NEVER, ..self }

@@ -1,9 +1,9 @@
 //! One replica: its state, and the one door through which things happen to it.
 
-use crate::agreement::{Chain, Charges, CurrentView, Mode, Slots};
+use crate::agreement::{Chain, Charges, CurrentView, Ending, Mode, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
-use crate::durable::{Disk, Lock, OwnStatements};
+use crate::durable::{Disk, Entering, Lock, OwnStatements};
 use crate::input::Input;
 use crate::leadership::{Performance, Tenure, Timers, ViewChangeState};
 use crate::output::{Draft, Note, Output, Recipients, Ticket};
@@ -47,6 +47,9 @@ pub struct Replica {
     pub(crate) tenure: Tenure,
     pub(crate) checkpoints: Checkpoints,
     pub(crate) charges: Charges,
+    /// While it waits for others before its first vote of the epoch (H16).
+    pub(crate) entering: Option<Entering>,
+    pub(crate) ending: Ending,
     /// One per member, in order; our own place stays unused.
     pub(crate) peers: Vec<Peer>,
     /// How many of them have a link that works: each step asks for it.
@@ -88,6 +91,8 @@ impl Replica {
                 requests.into_iter().for_each(|request| self.on_request(request.into_inner()));
             }
             Input::InvalidBatch { digest } => self.on_invalid_batch(digest),
+            Input::Change(control) => self.on_change(control.as_deref()),
+            Input::InvalidChange { from } => self.on_invalid_change(from),
             Input::Durable(ticket) => self.disk.on_durable(ticket),
             Input::Executed { sequence, state_root } => self.on_executed(sequence, state_root),
             Input::PutOff { sequence, requests } => {
@@ -110,6 +115,12 @@ impl Replica {
     /// What follows from any input: votes and proposals that became possible, and clocks that ran
     /// out.
     pub(crate) fn settle(&mut self) {
+        if self.entering.is_some() {
+            self.try_enter();
+            if self.entering.is_some() {
+                return self.status_on_time();
+            }
+        }
         self.try_prepare(None);
         self.note_reach();
         self.try_propose();
@@ -125,9 +136,18 @@ impl Replica {
             self.notice_own_signatures(&message);
             self.remember_statements(&message);
             self.on_heard(from, &message);
+            if let Some(entering) = &mut self.entering
+                && !matches!(message, Message::Status(_) | Message::Reminder(_))
+            {
+                return entering.put_off(from, message);
+            }
         } else {
             self.own_statements.add(&message);
         }
+        self.act_on(from, message);
+    }
+
+    pub(crate) fn act_on(&mut self, from: ReplicaId, message: Message) {
         // M8, B4: every signature holds, and nothing in here can do more than be ignored, counted,
         // or held against its signer.
         match message {
@@ -167,6 +187,7 @@ impl Replica {
             normal: self.current.mode == Mode::Normal,
             sitting_out: self.current.sitting_out,
             observer: !self.may_vote(),
+            entering: self.entering.is_some(),
             high_rank: self.lock.rank,
             voted: self.current.voted.map_or(self.chain.committed, |tip| tip.sequence),
             committed: self.chain.committed,
@@ -239,7 +260,8 @@ impl Replica {
     /// The highest sequence that the window above the stable checkpoint admits (N7).
     pub(crate) fn window_end(&self) -> Sequence {
         let window = self.checkpoint_interval().saturating_mul(crate::limits::WINDOW_INTERVALS);
-        self.checkpoints.stable_sequence().plus(window)
+        // H15: until a checkpoint of this epoch is stable, it counts from the border.
+        self.checkpoints.stable_sequence().max(self.config.base.sequence).plus(window)
     }
 
     /// The highest slot that may be proposed or prepared before something more is committed (N1,

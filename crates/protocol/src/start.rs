@@ -1,6 +1,6 @@
 //! A replica as it comes back from its disk. This and `replica` are all that knows every room.
 
-use crate::agreement::{Chain, Charges, CurrentView, Slots};
+use crate::agreement::{Chain, Charges, CurrentView, Ending, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, Lock, LogContents, OwnStatements};
@@ -12,7 +12,7 @@ use crate::replica::Replica;
 use crate::requests::{BatchSize, ExecutionBacklog, Pool, Refusals, Relays, Returning};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use outvote_types::{Instant, Quorum, Rank, Sequence, View, WallTime};
+use outvote_types::{Instant, Quorum, Sequence, WallTime};
 
 impl Replica {
     /// A replica as it comes back from its disk, and what it asks for at once.
@@ -41,8 +41,12 @@ impl Replica {
         let mut replica = Self::blank(config, quorum, &mut found, voting, now, wall);
         let (sequence, id) = recovered.executed;
         let header = recovered.executed_header.or_else(|| found.installed.take());
-        let time = header.filter(|header| header.body.id() == id).map_or(WallTime(0), |h| h.body.time);
+        let header = header.map(|header| header.body).filter(|header| header.id() == id);
+        let time = header.as_ref().map_or(WallTime(0), |header| header.time);
         replica.chain = Chain::new(sequence, id, genesis, time);
+        // H9: the state may have come to the border before the proof was kept.
+        let epoch = replica.config.committee.epoch();
+        replica.chain.border = header.filter(|last| last.is_change() && last.epoch == epoch).map(Into::into);
         replica.go_on_from_log(found, recovered.voting, recovered.first_start);
         replica.settle();
         let outputs = core::mem::take(&mut replica.out);
@@ -59,14 +63,7 @@ impl Replica {
         wall: WallTime,
     ) -> Self {
         let genesis = config.committee.genesis_id();
-        let promise = found.promise.unwrap_or(Promise {
-            counter: 0,
-            epoch: config.committee.epoch(),
-            view: View(0),
-            lease: Sequence(0),
-            high_rank: Rank::default(),
-            high_id: genesis,
-        });
+        let promise = found.promise.unwrap_or_else(|| Promise::first(config.committee.epoch(), &config.base));
         Self {
             quorum,
             now,
@@ -83,7 +80,7 @@ impl Replica {
             // acted upon.
             own_statements: OwnStatements::since(promise, found.retired || promise.is_retired()),
             disk: Disk::new(promise),
-            lock: Lock { rank: Rank::default(), id: genesis, certificate: None },
+            lock: Lock::on_base(&config.base),
             chain: Chain::new(Sequence(0), genesis, genesis, WallTime(0)),
             slots: Slots::default(),
             view_change: ViewChangeState::default(),
@@ -98,6 +95,8 @@ impl Replica {
             tenure: Tenure::default(),
             checkpoints: Checkpoints::default(),
             charges: Charges::default(),
+            entering: None,
+            ending: Ending::default(),
             peers: quorum
                 .members()
                 .map(|id| Peer::new(now, found.statements.remove(&id).unwrap_or_default()))

@@ -15,6 +15,8 @@ pub struct Status {
     pub sitting_out: bool,
     /// Whether it may never vote.
     pub observer: bool,
+    /// Whether it waits for others to speak before it votes in its epoch (H16).
+    pub entering: bool,
     /// The highest certificate's rank.
     pub high_rank: Rank,
     /// Highest proposed or voted sequence.

@@ -29,6 +29,8 @@ pub enum Suspicion {
     HandingOver,
     /// P12: it has had its turn.
     TenureOver,
+    /// H7: it does not order a change of the members that is complete.
+    ChangeHeldBack,
 }
 
 impl Suspicion {
@@ -64,6 +66,7 @@ impl fmt::Display for Suspicion {
             Self::LinkDown => "the link to the leader is down",
             Self::HandingOver => "this replica leads and cannot go on",
             Self::TenureOver => "the leader has had its turn",
+            Self::ChangeHeldBack => "the leader holds back a change of the members",
         })
     }
 }

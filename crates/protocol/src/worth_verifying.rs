@@ -84,6 +84,8 @@ impl Replica {
         match certificate.phase {
             Phase::Prepare => false,
             Phase::Commit if certificate.sequence > self.chain.committed => true,
+            // H10: a start may find the border executed, and no proof of it.
+            Phase::Commit if self.chain.border.is_some() && certificate.id == self.chain.committed_id => true,
             Phase::Commit => {
                 // X5: it contradicts a committed block. Or it shortens the receipts of one that
                 // lacks its own.

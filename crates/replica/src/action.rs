@@ -4,7 +4,7 @@ use crate::event::JobId;
 use outvote_crypto::Check;
 use outvote_protocol::{Note, Recipients, Record, Ticket};
 use outvote_types::evidence::Charge;
-use outvote_types::{Evidence, Nonce, PublicKey, ReplicaId, ToLedger};
+use outvote_types::{BorderProof, Evidence, Nonce, PublicKey, ReplicaId, ToLedger};
 use std::sync::Arc;
 
 /// One effect, for ring 3 or the simulator to carry out. The order within one step is the order in
@@ -40,6 +40,9 @@ pub enum Action {
     },
     /// Tell the ledger.
     ToLedger(ToLedger),
+    /// The epoch is over, and the ledger has been told of its border. Said once; every signature
+    /// in the proof holds.
+    Ended(Box<BorderProof>),
     /// A request of our client was refused.
     Refuse {
         /// The session.

@@ -2,7 +2,7 @@
 
 use crate::frame::SharedFrame;
 use outvote_protocol::Ticket;
-use outvote_types::{FromLedger, Message, ReplicaId, Request, Verified, decode};
+use outvote_types::{Control, FromLedger, Message, ReplicaId, Request, Verified, decode};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -29,6 +29,9 @@ pub enum Event {
     },
     /// Requests of our own clients that came together, already verified through `outvote-crypto`.
     Requests(Vec<Verified<Request>>),
+    /// The change of the members that is complete and may be ordered now, or that there is none any
+    /// more. The leader has been shown it, and is suspected if it holds it back (H7).
+    Change(Option<Verified<Control>>),
     /// The answer to an [`crate::Action::Verify`]: one verdict per check, in order.
     Checked {
         /// The job.

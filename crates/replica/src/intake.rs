@@ -106,6 +106,10 @@ impl Intake {
         Self { checker, scheme, peers, me, jobs: BTreeMap::new(), next_job: JobId::default() }
     }
 
+    pub(crate) const fn checker(&self) -> &Checker {
+        &self.checker
+    }
+
     /// Takes a frame into its peer's queue; [`Self::next`] gets it out.
     pub(crate) fn push(&mut self, from: ReplicaId, frame: Frame) -> Result<(), &'static str> {
         let me = self.me;

@@ -34,8 +34,8 @@ pub use intake::{
 };
 pub use outgoing::URGENT_RELAY_BYTES;
 pub use outvote_protocol::{
-    Config, Justification, Note, Promise, Recipients, Record, Recovered, Status, Suspicion, Ticket, Tunables,
-    Voting,
+    Config, Entry, Found, Justification, Note, Promise, Recipients, Record, Recovered, Status, Suspicion,
+    Ticket, Tunables, Voting, closing, entry, may_vote,
 };
 pub use replica::Replica;
 pub use reply_signer::ReplySigner;

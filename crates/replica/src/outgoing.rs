@@ -28,6 +28,7 @@ const MAX_OUTPUTS_PER_STEP: usize = 1 << 20;
 const GATE_IS_FULL: &str = "B1: the disk is stuck and the gate is full";
 const TOO_LONG_TO_SEND: &str = "B1: longer than a message may be; not sent";
 const LOST_ITS_VOTE: &str = "D18: this key votes no more; not signed";
+const NO_BORDER_PROOF: &str = "H10: the border's proof does not hold; another one is waited for";
 const PROVES_NOTHING: &str = "X1: evidence that proves nothing";
 
 impl Replica {
@@ -59,6 +60,15 @@ impl Replica {
             Output::Persist { records, ticket } => Action::Write { ticket, records },
             Output::Commit(block) => Action::ToLedger(ToLedger::Ordered(block)),
             Output::Certified(certificate) => Action::ToLedger(ToLedger::Certified(certificate)),
+            Output::Ended(_) if self.has_ended => return,
+            // H10: members that refuse the proof would stay behind.
+            Output::Ended(proof) if !self.intake.checker().is_border(&proof) => {
+                return ignore(self.me, NO_BORDER_PROOF, actions);
+            }
+            Output::Ended(proof) => {
+                self.has_ended = true;
+                Action::Ended(proof)
+            }
             Output::Serve { to, fetch } => Action::ToLedger(ToLedger::Serve { to, fetch }),
             Output::FetchState { certificate, repair } => {
                 self.fetches.clear();

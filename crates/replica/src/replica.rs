@@ -8,10 +8,10 @@ use crate::gate::{Gate, Outgoing};
 use crate::intake::{Arrival, Filter, Intake, UNKNOWN_JOB};
 use crate::signer::Signer;
 use crate::state_fetches::StateFetches;
-use outvote_crypto::{Checker, Scheme};
+use outvote_crypto::{Checker, Rejected, Scheme};
 use outvote_protocol::{Config, Draft, Input, Note, Output, Recipients, Recovered, Status};
 use outvote_types::{
-    Data, Epoch, FromLedger, Instant, Message, Quorum, ReplicaId, ToLedger, Verified, WallTime,
+    Data, Epoch, FromLedger, Instant, Message, Quorum, ReplicaId, Sequence, ToLedger, Verified, WallTime,
 };
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -35,6 +35,9 @@ pub struct Replica {
     pub(crate) me: ReplicaId,
     pub(crate) quorum: Quorum,
     pub(crate) epoch: Epoch,
+    /// Where that begins.
+    base: Sequence,
+    pub(crate) has_ended: bool,
     pub(crate) counters: Counters,
     /// Where short messages are written before they are shared out.
     pub(crate) scratch: Vec<u8>,
@@ -80,7 +83,8 @@ impl Replica {
             committee.member(me).is_some_and(|member| member.consensus_key == scheme.public_key()),
             "the key is not the one that the committee lists for this replica"
         );
-        let checker = Checker::new(committee.clone(), Arc::clone(&scheme));
+        let base = config.base.sequence;
+        let checker = Checker::from_base(committee.clone(), config.base.clone(), Arc::clone(&scheme));
         let (rules, outputs) = outvote_protocol::Replica::recover(config, recovered, now, wall);
         let mut replica = Self {
             rules,
@@ -91,6 +95,8 @@ impl Replica {
             me,
             quorum,
             epoch: committee.epoch(),
+            base,
+            has_ended: false,
             counters: Counters::default(),
             scratch: Vec::new(),
             work: VecDeque::from(outputs),
@@ -128,6 +134,7 @@ impl Replica {
                 requests.iter().for_each(|request| self.intake.remember(request));
                 self.feed(at, Input::Requests(requests), &mut actions);
             }
+            Event::Change(control) => self.feed(at, Input::Change(control), &mut actions),
             Event::Checked { job, verdicts } => match self.intake.checked(job, verdicts) {
                 Some(from) => self.drain(at, from, &mut actions),
                 None => ignore(self.me, UNKNOWN_JOB, &mut actions),
@@ -269,7 +276,11 @@ impl Replica {
                 self.fetches.ask(to, fetch.clone());
                 return self.send_to(at, to, Draft::Fetch(fetch), actions);
             }
-            FromLedger::Served { to, data } => {
+            FromLedger::Served { to, mut data } => {
+                // B3: a former committee's signatures would count against us as bad ones.
+                if matches!(&data, Data::Manifest(snapshot) if snapshot.certificate.sequence < self.base) {
+                    data = Data::Gone { oldest: Sequence(0) };
+                }
                 return self.send_to(at, to, Draft::Ready(Message::Data(data).into()), actions);
             }
         };
@@ -315,6 +326,9 @@ impl Replica {
             }
             Err(rejected) => {
                 ignore(from, rejected.why, actions);
+                if rejected.why == Rejected::INVALID_CHANGE {
+                    self.feed(at, Input::InvalidChange { from }, actions);
+                }
                 // V4: what no rule allows, under its signer's own signature, is proof by itself.
                 if let Some(evidence) = rejected.evidence {
                     let message = Checker::own(Message::Evidence(evidence));

@@ -214,8 +214,12 @@ impl Machine {
             ..self.disk.found().clone()
         };
         self.incarnation += 1;
-        let config =
-            Config { committee: self.committee.clone(), me: self.id, tunables: self.tunables.clone() };
+        let config = Config {
+            committee: self.committee.clone(),
+            base: outvote_types::Base::genesis(&self.committee),
+            me: self.id,
+            tunables: self.tunables.clone(),
+        };
         let (replica, actions) = Replica::recover(
             config,
             recovered,

@@ -7,6 +7,7 @@ use crate::committee::{Committee, Term};
 use crate::digest::Digest;
 use crate::evidence::is_header_allowed;
 use crate::id::{Epoch, Rank, ReplicaId, Sequence, View, WallTime};
+use crate::planted::{self, Bug};
 use crate::quorum::Quorum;
 use crate::rules_mark::marked_salt;
 use crate::signing::PublicKey;
@@ -106,7 +107,8 @@ impl BorderProof {
         if !are_allowed || certificate.id != last.id() || certificate.rank() != last.rank() {
             return Err(BorderError::NoChain);
         }
-        let is_final = certificate.phase == Phase::Commit && certificate.is_well_formed(quorum);
+        let is_final = (certificate.phase == Phase::Commit || planted::is_on(Bug::EndsOnPrepares))
+            && certificate.is_well_formed(quorum);
         if is_final { Ok(border) } else { Err(BorderError::NotCommitted) }
     }
 }
@@ -123,7 +125,11 @@ impl Committee {
         Ok(Self {
             genesis_salt: marked_salt(salt.0, self.initial_rules()),
             epoch: Term::new(self.epoch().next(), self.cluster_id()),
-            mode: change.mode,
+            mode: if planted::is_on(Bug::OldQuorumCounts) && change.come.len() >= change.leave.len() {
+                self.mode
+            } else {
+                change.mode
+            },
             demo: self.demo,
             parameters: self.parameters,
             members: BoundedVec::truncated(change.members_after(self)?),
@@ -158,7 +164,10 @@ impl Base {
 
     /// The rank of a lock on it.
     #[must_use]
-    pub const fn rank(&self) -> Rank {
+    pub fn rank(&self) -> Rank {
+        if planted::is_on(Bug::BorderRanksAsGenesis) {
+            return Rank::default();
+        }
         // H15: below each certificate of the epoch, whichever view ordered the border.
         Rank { view: View(0), sequence: self.sequence }
     }

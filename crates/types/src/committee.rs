@@ -5,6 +5,7 @@ use crate::codec::encode;
 use crate::digest::Digest;
 use crate::id::{Epoch, ReplicaId, Sequence, View};
 use crate::limits::MAX_REPLICAS;
+use crate::planted::{self, Bug};
 use crate::quorum::{Quorum, QuorumError};
 use crate::signing::{Domain, PublicKey};
 use alloc::vec::Vec;
@@ -239,6 +240,9 @@ impl Committee {
     /// The domain of what this committee's replicas sign.
     #[must_use]
     pub fn domain(&self) -> Domain {
+        if planted::is_on(Bug::OldKeysCount) {
+            return Domain::replicas(&self.cluster_id(), Epoch(0), &self.cluster_id());
+        }
         Domain::replicas(&self.cluster_id(), self.epoch(), &self.config_digest())
     }
 

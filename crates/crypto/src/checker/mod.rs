@@ -11,6 +11,7 @@ mod gather;
 mod headers;
 mod rules;
 
+use crate::border::check_border_after;
 use crate::cache::{SignatureCache, name_of_word};
 use crate::keyring::Keyring;
 use crate::requests::PendingRequests;
@@ -19,7 +20,7 @@ use gather::{Gather, Item, Open, Stop};
 use headers::KnownHeaders;
 use outvote_types::evidence::Charge;
 use outvote_types::{
-    Base, Committee, Digest, Evidence, Message, Propose, ReplicaId, Request, Signable, Verified,
+    Base, BorderProof, Committee, Digest, Evidence, Message, Propose, ReplicaId, Request, Signable, Verified,
 };
 use std::fmt;
 use std::sync::Arc;
@@ -287,6 +288,12 @@ impl Checker {
         let mut checks = rules::checks_of_evidence(&self.keyring, evidence)?;
         checks.retain(|check| !self.known.has_name(&name_of_word(&check.bytes, &check.signature)));
         self.scheme.verify(&checks).into_iter().all(|verdict| verdict).then_some(charge)
+    }
+
+    /// Whether this proof ends the committee's epoch. Judges every signature, in place.
+    #[must_use]
+    pub fn is_border(&self, proof: &BorderProof) -> bool {
+        check_border_after(&*self.scheme, self.keyring.committee(), &self.base.former_keys, proof).is_ok()
     }
 
     /// Vouches for a message of our own that was just signed.

@@ -6,6 +6,7 @@ use crate::border::checks_of_control;
 use crate::keyring::Keyring;
 use crate::scheme::Check;
 use outvote_types::evidence::is_header_allowed;
+use outvote_types::planted::{self, Bug};
 use outvote_types::{
     Base, Certificate, Control, Digest, Evidence, Fetch, Header, Heartbeat, Message, NewView, Phase, Prepare,
     Propose, Rank, Reminder, Signed, SignedHeader, ViewChange, Vote,
@@ -64,7 +65,8 @@ pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Dig
             Evidence::Header(Box::new(signed.clone())),
         ));
     }
-    if signed.body.is_change() {
+    let is_believed = planted::is_on(Bug::ChangeUnchecked) && gather.keyring.quorum().takes_members_word();
+    if signed.body.is_change() && !is_believed {
         change(gather, &signed.body)?;
     }
     gather.signed_as(signed, id)

@@ -1,6 +1,7 @@
 //! Executes committed blocks, one after the other.
 
 mod checkpoints;
+mod committees;
 mod opening;
 
 pub(crate) use opening::FORMAT;
@@ -12,7 +13,7 @@ use crate::execution::block_run::{BlockRun, ask};
 use crate::execution::session::SessionStanding;
 use crate::execution::session_cache::SessionCache;
 use crate::result::BlockResult;
-use crate::state::{Backend, CheckpointState, Checkpoints, Due, Members, Store, Undo};
+use crate::state::{Backend, CheckpointState, Checkpoints, Due, Store, Undo};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::merkle::Tree;
 use outvote_types::planted::{self, Bug};
@@ -81,7 +82,8 @@ impl Executed {
     fn next(&self, id: Digest, header: &SignedHeader, parameters: &Parameters) -> (Self, bool) {
         let sequence = header.body.sequence;
         let bytes = self.bytes.saturating_add(header.body.block_bytes());
-        let is_due = parameters.is_checkpoint(sequence, bytes);
+        // H17: one follows the border.
+        let is_due = parameters.is_checkpoint(sequence, bytes) || header.body.is_change();
         let bytes = if is_due && !planted::is_on(Bug::BytesSinceCheckpointKept) { 0 } else { bytes };
         (Self { sequence, id, header: Some(header.clone()), bytes }, is_due)
     }
@@ -134,6 +136,8 @@ pub struct Executor {
     pub(crate) is_installed: bool,
     /// How far the state had come that it replaced, if that one was wrong; forgotten with it.
     pub(crate) outvoted: Option<Sequence>,
+    /// Each with the sequence above which it orders; none if the application is shown none.
+    committees: Vec<(Sequence, Committee)>,
     is_stopped: bool,
     /// What an operation writes is noted here; kept for its room.
     undo: Undo,
@@ -190,6 +194,9 @@ impl Executor {
         let (executed, is_checkpoint) = self.executed.next(id, &block.header, &self.config.parameters);
         self.executed = executed;
         self.store.end_block();
+        if header.is_change() {
+            self.show_members();
+        }
         self.undo.end_block();
         self.is_stopped = false;
         self.is_checkpoint_due = is_checkpoint;
@@ -202,12 +209,6 @@ impl Executor {
             state_root: None,
             alarms,
         })
-    }
-
-    /// Says whose replicas execute this, for applications that ask. To be called before the first
-    /// block is executed.
-    pub fn set_members(&mut self, members: Members) {
-        self.store.set_members(members);
     }
 
     pub(crate) fn refuse_if_stopped(&self) -> Result<(), ExecutionError> {
@@ -242,6 +243,7 @@ impl Executor {
         self.flushed = executed.sequence;
         self.is_flushed_checkpoint = executed.is_checkpoint();
         self.executed = executed;
+        self.show_members();
     }
 
     /// The last executed block's place; 0 at genesis.

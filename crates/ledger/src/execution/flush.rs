@@ -114,7 +114,8 @@ impl Executor {
         if self.installing.is_some() || self.flushed == self.executed.sequence {
             return Ok(None);
         }
-        let marked = self.mark_checkpoint();
+        // H13: no restart goes back before a border, since the next log holds nothing up to it.
+        let marked = if self.is_at_border() { self.forget_mark() } else { self.mark_checkpoint() };
         self.stop_on_error(marked)?;
         self.sessions.write_back(&mut self.store);
         let mut facts = vec![(Key::of(&[layout::EXECUTED]), Some(encode(&self.executed).into()))];

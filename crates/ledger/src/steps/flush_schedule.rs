@@ -75,6 +75,10 @@ pub(super) struct FlushSchedule {
 }
 
 impl FlushSchedule {
+    pub(super) const fn set_turns(&mut self, turns: (usize, usize)) {
+        self.turns = turns;
+    }
+
     pub(super) fn new(turns: (usize, usize), flush_blocks: u64) -> Self {
         let mut schedule = Self {
             turns,

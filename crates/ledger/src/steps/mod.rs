@@ -37,7 +37,8 @@ use digest_schedule::DigestSchedule;
 use execution::Unreported;
 use flush_schedule::FlushSchedule;
 use outvote_types::{
-    CheckpointCertificate, Digest, Fetch, FromLedger, Instant, Quorum, ReplicaId, Sequence, ToLedger,
+    CheckpointCertificate, Committee, Digest, Fetch, FromLedger, Instant, Quorum, ReplicaId, Sequence,
+    ToLedger,
 };
 use std::sync::Arc;
 
@@ -58,6 +59,11 @@ pub struct LedgerConfig {
     pub retain_blocks: u64,
     /// Blocks after which the state is flushed, however little waits: [`FLUSH_BLOCKS`] as a rule.
     pub flush_blocks: u64,
+}
+
+/// This replica's turn to flush, from 1, among so many. Who is no member has the last.
+fn turns_of(config: &LedgerConfig) -> (usize, usize) {
+    ((config.me.index() + 1).min(config.quorum.n()), config.quorum.n())
 }
 
 /// What a step did that may take long.
@@ -122,7 +128,7 @@ impl<T> Ledger<T> {
             archive,
             transfer: None,
             questions: WaitingQuestions::default(),
-            flushes: FlushSchedule::new((config.me.index() + 1, config.quorum.n()), config.flush_blocks),
+            flushes: FlushSchedule::new(turns_of(&config), config.flush_blocks),
             config,
             digests: DigestSchedule::default(),
             unreported: None,
@@ -156,6 +162,31 @@ impl<T> Ledger<T> {
         // A process that ended while its last checkpoint was written could not vote for it.
         self.tell_checkpoints();
         Ok(std::mem::take(&mut self.out))
+    }
+
+    /// A new run of ordering begins on this ledger, for another committee: as [`start`](Self::start)
+    /// does in a new process. `me` may be no member's place, where a state is only copied.
+    ///
+    /// # Errors
+    /// As [`step`](Self::step).
+    pub fn enter(
+        &mut self,
+        me: ReplicaId,
+        quorum: Quorum,
+        committees: Vec<(Sequence, Committee)>,
+    ) -> Result<Vec<Output<T>>, ExecutionError> {
+        self.end_block()?;
+        (self.config.me, self.config.quorum) = (me, quorum);
+        self.flushes.set_turns(turns_of(&self.config));
+        self.executor.set_committees(committees);
+        // Its peers were others.
+        self.transfer = None;
+        // H17: the run that was told of the border's checkpoint could not vote for it.
+        if let Some(state) = self.snapshot(self.executor.executed()) {
+            let (sequence, state_root) = (state.sequence(), state.state_root());
+            self.tell(FromLedger::CheckpointTaken { sequence, state_root });
+        }
+        self.start(self.now)
     }
 
     /// Something happened now. Outputs are to be carried out in their order, and before the next

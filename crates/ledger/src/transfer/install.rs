@@ -181,7 +181,7 @@ impl Executor {
         Ok(())
     }
 
-    fn forget_mark(&mut self) -> Result<(), BackendError> {
+    pub(crate) fn forget_mark(&mut self) -> Result<(), BackendError> {
         self.marked_at = None;
         if std::mem::take(&mut self.is_marked) {
             self.store.backend_mut().unmark()?;

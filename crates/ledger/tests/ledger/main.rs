@@ -1,6 +1,7 @@
 //! Executing what was agreed: operations, sessions, checkpoints, transfers.
 
 mod answers;
+mod borders;
 mod checkpoint_flushes;
 mod checkpoints;
 mod common;

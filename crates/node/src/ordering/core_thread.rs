@@ -98,7 +98,7 @@ impl CoreThread {
         report.show_proofs(&recovered.records);
         let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
         let reachability = Reachability::new(me, committee.members.len());
-        let config = Config { committee, me, tunables };
+        let config = Config { base: outvote_types::Base::genesis(&committee), committee, me, tunables };
         let (replica, first) =
             Replica::recover(config, recovered, Arc::clone(scheme), clock.now(), Clock::wall());
         // The thread of lookups may begin before the core does, and is not told later that it may
@@ -353,6 +353,8 @@ impl CoreThread {
                 out.workers.verify_of_members(from, checks, Box::new(on_verdicts));
             }
             Action::ToLedger(told) => out.tell_ledger(told),
+            // Nothing gives the replica a change, and no member signs one.
+            Action::Ended(_) => {}
             Action::Refuse { session, nonce, busy } => {
                 drop(out.gateway.send(GatewayJob::Refuse { session, nonce, busy }));
             }

@@ -1,7 +1,7 @@
 //! What a certificate does: it raises the lock, lets votes go on, and COMMIT leave (N11 to N14).
 
 use crate::agreement::chain::Missing;
-use crate::agreement::current_view::{Mode, Tip};
+use crate::agreement::current_view::{Above, Mode, Tip};
 use crate::output::{Draft, Note};
 use crate::record::{Justification, Record};
 use crate::replica::Replica;
@@ -82,7 +82,9 @@ impl Replica {
         } else if planted::is_on(Bug::OldBlocksVotedFor) {
             self.send_commit(&certificate);
         }
-        if certificate.phase == Phase::Commit || planted::is_on(Bug::CommitAfterPrepare) {
+        let is_hasty = planted::is_on(Bug::CommitAfterPrepare)
+            || (planted::is_on(Bug::EndsOnPrepares) && self.chain.has_change_up_to(certificate.id));
+        if certificate.phase == Phase::Commit || is_hasty {
             self.commit(certificate);
         } else if certificate.view == self.current.view {
             // P7: a block of an earlier view that is certified late may lie beside this view's
@@ -103,7 +105,8 @@ impl Replica {
             return;
         }
         let Some(time) = self.chain.time_of(certificate.id, certificate.sequence) else { return };
-        self.current.voted = Some(Tip { sequence: certificate.sequence, id: certificate.id, time });
+        let above = self.above_held(certificate.id, Above::Nothing);
+        self.current.voted = Some(Tip { sequence: certificate.sequence, id: certificate.id, time, above });
         self.current.base = certificate.sequence;
         let view = self.current.view;
         // D18: a replica that was retired while it sat out follows on, and casts no vote.

@@ -10,7 +10,9 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Batch, Block, Certificate, Digest, Instant, Ordered, Sealed, Sequence, View, WallTime};
+use outvote_types::{
+    Batch, Block, Certificate, Digest, Header, Instant, Ordered, Sealed, Sequence, View, WallTime,
+};
 
 pub(crate) use entry::HeldBlock;
 
@@ -69,6 +71,10 @@ pub(crate) struct Chain {
     pub(crate) committed: Sequence,
     pub(crate) committed_id: Digest,
     pub(crate) committed_time: WallTime,
+    /// That block, if it is a change of this epoch: then none is committed after it (H9).
+    pub(crate) border: Option<Box<Header>>,
+    /// Whether any header with a change was ever kept. As a rule none was, and none is looked for.
+    has_seen_change: bool,
     /// When the last of the committed blocks became whole.
     committed_whole_at: Instant,
     /// Identities of the latest committed blocks.
@@ -98,6 +104,8 @@ impl Chain {
             committed,
             committed_id: id,
             committed_time: time,
+            border: None,
+            has_seen_change: false,
             committed_whole_at: Instant(0),
             ids,
             cache: SequentialMap::default(),
@@ -178,6 +186,15 @@ impl Chain {
         self.way_down(id).fold(0, |bytes: usize, (_, entry)| bytes.saturating_add(entry.held()))
     }
 
+    /// Whether a change of this epoch lies on the way to this block, which is held with all its
+    /// ancestors.
+    pub(crate) fn has_change_up_to(&self, id: Digest) -> bool {
+        let depth = if planted::is_on(Bug::ChangeBelowUnseen) { 1 } else { usize::MAX };
+        self.border.is_some()
+            || (self.has_seen_change
+                && self.way_down(id).take(depth).any(|(_, held)| held.header.body.is_change()))
+    }
+
     /// The uncommitted blocks from `id` down to the committed one; only those that are known.
     pub(crate) fn way_down(&self, id: Digest) -> impl Iterator<Item = (Digest, &HeldBlock)> {
         let mut next = Some(id);
@@ -238,6 +255,7 @@ impl Chain {
     /// Adds a header or block, or puts it in the place of the one with this identity.
     pub(crate) fn put(&mut self, id: Digest, entry: HeldBlock) {
         self.held.add(&entry);
+        self.has_seen_change |= entry.header.body.is_change();
         if let Some(before) = self.entries.insert(id, entry.into()) {
             self.held.remove(&before);
         }
@@ -263,6 +281,7 @@ impl Chain {
         self.committed = header.sequence;
         self.committed_id = block.id;
         self.committed_time = header.time;
+        self.border = header.is_change().then(|| Box::new(header.clone()));
         if let Some(entry) = self.entries.get(&block.id) {
             self.committed_whole_at = self.committed_whole_at.max(entry.whole_at);
         }
@@ -288,6 +307,7 @@ impl Chain {
         self.committed = sequence;
         self.committed_id = id;
         self.committed_time = time;
+        self.border.take_if(|border| border.sequence != sequence);
         // C7: what lay above is agreed on once more. The lowest give way first, so it would push
         // out each block that is.
         self.ids.retain(|at| at <= sequence);

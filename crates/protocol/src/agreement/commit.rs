@@ -17,7 +17,8 @@ impl Replica {
     /// N14: the block and all its ancestors are final.
     pub(super) fn commit(&mut self, certificate: Certificate) {
         let view = certificate.view;
-        if self.chain.committed >= self.execution_end() || self.backlog.is_full() {
+        let is_full = self.chain.committed >= self.execution_end() || self.backlog.is_full();
+        if is_full && self.chain.border.is_none() {
             if self.withhold(&certificate) {
                 self.on_progress(view);
             }
@@ -35,7 +36,7 @@ impl Replica {
         }
         self.after_commit(view);
         debug_assert!(
-            self.chain.committed > old_committed,
+            self.chain.committed > old_committed || self.chain.border.is_some(),
             "a commit certificate above the tip moves the tip"
         );
     }
@@ -66,6 +67,10 @@ impl Replica {
     pub(crate) fn hand_out(&mut self, certificate: &Certificate) {
         let end = self.execution_end();
         for id in self.chain.path_to(certificate.id, |_| true) {
+            if self.chain.border.is_some() && !planted::is_on(Bug::CommitsAboveBorder) {
+                // H9: the next epoch uses these sequences anew.
+                break;
+            }
             if id != certificate.id && planted::is_on(Bug::AncestorsNotCommitted) {
                 continue;
             }
@@ -82,6 +87,7 @@ impl Replica {
             };
             self.commit_block(id, block, own);
         }
+        self.try_end(certificate);
     }
 
     /// Execution has room again. A single block goes on at once, since others may wait for our vote
@@ -125,6 +131,7 @@ impl Replica {
         match self.chain.ids.get(certificate.sequence) {
             Some(id) if *id != certificate.id => self.on_fork(&certificate),
             Some(_) => {
+                self.try_end(&certificate);
                 let Some((cached, _)) = self.chain.cache.get_mut(certificate.sequence) else {
                     return;
                 };

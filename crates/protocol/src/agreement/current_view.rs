@@ -2,7 +2,10 @@
 
 use crate::agreement::shared_commits::Unshared;
 use crate::record::Justification;
-use outvote_types::{Digest, Instant, NewView, ReplicaId, Sequence, TimeoutCertificate, View, WallTime};
+use outvote_types::planted::{self, Bug};
+use outvote_types::{
+    Digest, Header, Instant, NewView, ReplicaId, Sequence, TimeoutCertificate, View, WallTime,
+};
 
 /// Whether a view works yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,12 +16,38 @@ pub(crate) enum Mode {
     Normal,
 }
 
+/// What may be proposed and prepared on a block in the current view (H8).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Above {
+    /// No change of the members lies on the way to it.
+    Anything,
+    /// One does, and the view begins here: only a block on top can commit it (N10).
+    EmptyBlock,
+    /// One does, and it is a block of this view.
+    Nothing,
+}
+
+impl Above {
+    /// What may stand on this header in turn; `None` if it may not stand here itself.
+    pub(crate) fn after(self, header: &Header) -> Option<Self> {
+        match self {
+            _ if planted::is_on(Bug::AnythingAboveChange) => Some(Self::Anything),
+            Self::Anything => Some(if header.is_change() { Self::Nothing } else { Self::Anything }),
+            // Payload there would be certified and never executed.
+            Self::EmptyBlock => (header.batches.is_empty() && !header.is_change()).then_some(Self::Nothing),
+            Self::Nothing => None,
+        }
+    }
+}
+
 /// A block as the end of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Tip {
     pub(crate) sequence: Sequence,
     pub(crate) id: Digest,
     pub(crate) time: WallTime,
+    /// Worked out while the block and all its ancestors were held, so it outlasts their loss (C7).
+    pub(crate) above: Above,
 }
 
 /// The current view as this replica lives it.

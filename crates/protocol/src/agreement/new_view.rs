@@ -1,6 +1,6 @@
 //! NEWVIEW: the view's base, and going on from it (V19 to V22).
 
-use crate::agreement::current_view::{Mode, Tip};
+use crate::agreement::current_view::{Above, Mode, Tip};
 use crate::agreement::view_change::claims;
 use crate::output::Note;
 use crate::record::{Justification, Record};
@@ -22,7 +22,7 @@ impl Replica {
         let Some((rank, id)) = body.base() else { return };
         // V19: the certificate is the highest of the heads. It is no part of what was signed, so a
         // wrong one is no evidence.
-        if !claims(rank, id, new_view.certificate.as_ref(), self.chain.genesis()) {
+        if !claims(rank, id, new_view.certificate.as_ref(), &self.config.base) {
             return self.ignore(from, "V19 an opening without its certificate");
         }
         if body.view > self.current.view {
@@ -66,7 +66,10 @@ impl Replica {
         let Some(time) = self.chain.time_of(id, rank.sequence) else { return };
         // V22: whatever the own lock says, a justified base is taken. Its certificate may raise the
         // lock, never lower it.
-        self.current.voted = Some(Tip { sequence: rank.sequence, id, time });
+        let is_on_empty = || self.chain.entries.get(&id).is_some_and(|base| !base.header.body.is_change());
+        let is_stuck = planted::is_on(Bug::NothingAboveEmptyBlock) && is_on_empty();
+        let above = self.above_held(id, if is_stuck { Above::Nothing } else { Above::EmptyBlock });
+        self.current.voted = Some(Tip { sequence: rank.sequence, id, time, above });
         self.current.base = rank.sequence;
         // D9: opening the view never ends the sitting out; a replica that sits out does not come
         // here.

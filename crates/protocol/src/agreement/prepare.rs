@@ -217,7 +217,9 @@ impl Replica {
         if !header.batches.is_empty() && self.is_laden(&last, UNCERTIFIED_BYTES_MAX) {
             return None;
         }
-        let (tip, received) = (Tip { sequence, id: *id, time: header.time }, entry.received_wall);
+        // H8: above a change only an empty block, the first of its view.
+        let above = last.above.after(header)?;
+        let (tip, received) = (Tip { sequence, id: *id, time: header.time, above }, entry.received_wall);
         // W5: an untimely header is not prepared, and nothing else follows from that.
         if !self.is_timely(tip.time, last.time, received) {
             self.note_untimely(tip.time, last.time, received);

@@ -1,6 +1,6 @@
 //! The leader's part: cutting batches and proposing them.
 
-use crate::agreement::current_view::{Mode, Tip};
+use crate::agreement::current_view::{Above, Mode, Tip};
 use crate::limits::UNCERTIFIED_BYTES_MAX;
 use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
@@ -48,7 +48,8 @@ impl Replica {
             return false;
         }
         // N1: fewer than K in flight, and inside the window.
-        if tip.sequence >= self.slots_end() {
+        // H8: nothing more in the view of a change, or of the empty block above it.
+        if tip.sequence >= self.slots_end() || tip.above == Above::Nothing {
             return false;
         }
         // N1: a view's first block is proposed even if it is empty; it shows that the view works
@@ -60,8 +61,9 @@ impl Replica {
         if self.is_tenure_over(tip.sequence) {
             return false;
         }
-        // E10: execution lags too far, so no payload for now.
-        !self.is_execution_behind() && self.is_batch_due()
+        // H7: a change goes at once. E10: where execution lags too far, no payload for now.
+        self.change_for(self.next_time(tip.time)).is_some()
+            || (!self.is_execution_behind() && self.is_batch_due())
     }
 
     /// Whether a quorum is still to come within reach. Not for long once anybody has: members that
@@ -148,8 +150,14 @@ impl Replica {
 
     fn propose_on(&mut self, tip: Tip) {
         let sequence = tip.sequence.next();
+        // W6: the only time that applications ever see.
+        let time = self.next_time(tip.time);
+        // H7, H8: one change on a chain, and no payload in it or above it.
+        let is_open = tip.above == Above::Anything;
+        let control = self.change_for(time).filter(|_| is_open).cloned();
         // N7: well before others refuse it, who may not know yet that some of it is agreed on.
-        let requests = if self.is_execution_behind() || self.is_laden(&tip, UNCERTIFIED_BYTES_MAX / 2) {
+        let is_full = self.is_execution_behind() || self.is_laden(&tip, UNCERTIFIED_BYTES_MAX / 2);
+        let requests = if is_full || !is_open || control.is_some() {
             Vec::new()
         } else {
             let (count, bytes) = (self.batch_count(), self.batch_bytes());
@@ -165,20 +173,20 @@ impl Replica {
             view: self.current.view,
             sequence,
             parent: tip.id,
-            // W6: the only time that applications ever see.
-            time: self.next_time(tip.time),
+            time,
             leader: self.config.me,
             batches: references,
             payload_root: merkle::root(&leaves),
             new_view_digest: opening.filter(|_| first),
-            control: None,
+            control,
         };
         // D3: a proposal carries our PREPARE, so it needs the lease as well.
         let gate = self.lease_gate(sequence);
         self.current.proposed = true;
         // N3, N10: the tip moves on with the draft; nothing else is ever proposed or prepared in
         // this slot.
-        self.current.voted = Some(Tip { sequence, id: header.id(), time: header.time });
+        let above = tip.above.after(&header).unwrap_or(Above::Nothing);
+        self.current.voted = Some(Tip { sequence, id: header.id(), time, above });
         self.slots.at(header.rank()).voted_at = Some(self.now);
         self.timers.proposed_at = self.now;
         self.send(Recipients::Others, Draft::Propose { header: header.into(), batches }, gate);

@@ -12,7 +12,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
-    BoundedVec, Digest, Evidence, Message, NewViewBody, Rank, ReplicaId, Sequence, Signature, Signed,
+    Base, BoundedVec, Digest, Evidence, Message, NewViewBody, Rank, ReplicaId, Sequence, Signature, Signed,
     Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
 };
 
@@ -179,7 +179,7 @@ impl Replica {
             return;
         }
         // V16: the attachment must be exactly what the head claims.
-        if !is_backed(&head, &change, self.chain.genesis()) {
+        if !is_backed(&head, &change, &self.config.base) {
             return self.ignore(from, "V16 a head without its certificate");
         }
         let held = self.view_change.received.get(&head.replica).map(|held| &held.head.body);
@@ -262,19 +262,19 @@ impl Replica {
 }
 
 /// Whether the certificate attached to a VIEWCHANGE is what its head names (V16).
-fn is_backed(head: &ViewChangeHead, change: &ViewChange, genesis: Digest) -> bool {
-    claims(head.rank, head.id, change.certificate.as_ref(), genesis)
+fn is_backed(head: &ViewChangeHead, change: &ViewChange, base: &Base) -> bool {
+    claims(head.rank, head.id, change.certificate.as_ref(), base)
 }
 
-/// Whether a certificate proves this rank and block; none is needed for genesis.
+/// Whether a certificate proves this rank and block; none is needed for the epoch's base (H15).
 pub(crate) fn claims(
     rank: Rank,
     id: Digest,
     certificate: Option<&outvote_types::Certificate>,
-    genesis: Digest,
+    base: &Base,
 ) -> bool {
     match certificate {
         Some(certificate) => certificate.rank() == rank && certificate.id == id,
-        None => rank == Rank::default() && id == genesis,
+        None => rank == base.rank() && id == base.id,
     }
 }

@@ -155,7 +155,10 @@ impl Replica {
         let id = self.chain.ids.get(sequence).copied();
         // What was not executed belongs to a state that was replaced.
         let Some(id) = id.filter(|_| sequence <= self.chain.executed) else { return };
-        if self.may_vote() && sequence > self.checkpoints.stable_sequence() {
+        // H17: the checkpoint of a border is for the next committee to vote for.
+        let is_ours = sequence >= self.config.base.sequence
+            && self.chain.border.as_ref().is_none_or(|border| sequence < border.sequence);
+        if self.may_vote() && is_ours && sequence > self.checkpoints.stable_sequence() {
             let vote = CheckpointVote { sequence, id, state_root, replica: self.config.me };
             self.send(Recipients::Others, Draft::Checkpoint(vote), None);
         }

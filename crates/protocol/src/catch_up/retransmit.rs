@@ -21,6 +21,7 @@ impl Replica {
                 || (self.is_leaving && self.quorum.sits_out_after_restart()),
             replica: self.config.me,
         };
+        self.remind_before_status(to);
         self.send(to, Draft::Status(status), None);
     }
 

@@ -3,6 +3,7 @@
 
 mod promise;
 
+mod entering;
 mod log_contents;
 mod recover;
 
@@ -10,6 +11,7 @@ mod reminder;
 mod rollback;
 mod statement;
 
+pub(crate) use entering::Entering;
 pub(crate) use log_contents::LogContents;
 pub(crate) use promise::{Disk, Lock};
 pub(crate) use reminder::{HighestStatements, Shown};

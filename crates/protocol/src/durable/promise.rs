@@ -7,7 +7,7 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Certificate, Digest, Rank, Sequence};
+use outvote_types::{Base, Certificate, Digest, Rank, Sequence};
 
 /// The highest-ranked certificate whose block and ancestors are held.
 #[derive(Clone, Debug)]
@@ -15,14 +15,25 @@ pub(crate) struct Lock {
     /// Never goes down (D21).
     pub(crate) rank: Rank,
     pub(crate) id: Digest,
-    /// `None` for genesis, and for a lock whose certificate the disk has lost (D23).
+    /// `None` for the epoch's base, and for a lock whose certificate the disk has lost (D23).
     pub(crate) certificate: Option<Certificate>,
+    /// The rank of that base, which needs no certificate (H15).
+    base: Rank,
 }
 
 impl Lock {
+    /// The lock with which an epoch begins.
+    pub(crate) fn on_base(base: &Base) -> Self {
+        Self { rank: base.rank(), id: base.id, certificate: None, base: base.rank() }
+    }
+
+    pub(crate) fn set(&mut self, rank: Rank, id: Digest, certificate: Option<Certificate>) {
+        (self.rank, self.id, self.certificate) = (rank, id, certificate);
+    }
+
     /// D23: how high it is we know from the promise, and the proof is still to come.
     pub(crate) fn lacks_proof(&self) -> bool {
-        self.certificate.is_none() && self.rank != Rank::default()
+        self.certificate.is_none() && self.rank != self.base
     }
 
     /// D23: whether this is the proof that it lacks.
@@ -33,7 +44,7 @@ impl Lock {
     /// What STATUS claims: a lock without its proof is none yet, so that a peer with the proof
     /// sends it (T5).
     pub(crate) fn claimed_rank(&self) -> Rank {
-        if self.lacks_proof() { Rank::default() } else { self.rank }
+        if self.lacks_proof() { self.base } else { self.rank }
     }
 }
 
@@ -112,8 +123,8 @@ impl Replica {
 
     /// Appends records and a promise that names the view, the lease and the lock as they are now.
     pub(crate) fn persist_promise(&mut self, mut records: Vec<Record>, lease: Sequence) -> Ticket {
-        if !self.may_vote() {
-            // D17: an observer promises nothing.
+        if !self.may_vote() || self.entering.is_some() {
+            // D17: an observer promises nothing. H16: a restart is to find the first promise.
             return self.persist(records);
         }
         let same_view = self.disk.promise.view == self.current.view;
@@ -201,8 +212,7 @@ impl Replica {
             return self.persist(records);
         }
         records.push(Record::Certificate(certificate.clone()));
-        self.lock =
-            Lock { rank: certificate.rank(), id: certificate.id, certificate: Some(certificate.clone()) };
+        self.lock.set(certificate.rank(), certificate.id, Some(certificate.clone()));
         let lease = self.next_lease();
         self.persist_promise(records, lease)
     }

@@ -1,8 +1,8 @@
 //! When a replica votes again after a restart (D7 to D11). `outvote-wal` says whether it may.
 
-use crate::agreement::{HeldBlock, Mode, Tip};
+use crate::agreement::{Above, HeldBlock, Mode, Tip};
+use crate::durable::entering::Entering;
 use crate::durable::log_contents::LogContents;
-use crate::durable::promise::Lock;
 use crate::output::Note;
 use crate::record::{Justification, Promise, Voting};
 use crate::replica::Replica;
@@ -25,6 +25,12 @@ impl Replica {
         }
         self.apply_retirement();
         self.take_lock(&found.certificates, voting);
+        let is_first_promise = self.config.committee.epoch.0 > 0 && self.disk.promise.counter == 0;
+        if is_first_promise && self.may_vote() && !planted::is_on(Bug::EntersUnreminded) {
+            // H16: also if it has restarted meanwhile.
+            self.entering = Some(Entering::new(first_start));
+            return;
+        }
         if !first_start {
             self.promise_anew();
         }
@@ -71,7 +77,7 @@ impl Replica {
             // D19: promises of another committee say nothing about this one.
             return self.become_observer("D19 the promises on the disk are another committee's");
         }
-        if promise.high_rank == Rank::default() || planted::is_on(Bug::LockLostAtRestart) {
+        if promise.high_rank == self.config.base.rank() || planted::is_on(Bug::LockLostAtRestart) {
             return;
         }
         let is_proven = certificates.contains_key(&(promise.high_rank, promise.high_id));
@@ -93,7 +99,7 @@ impl Replica {
 
     fn take_earlier_lock(&mut self, before: &Promise, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
         // D19: a lock of another committee binds to nothing here.
-        let names_any = before.epoch == self.disk.promise.epoch && before.high_rank > Rank::default();
+        let names_any = before.epoch == self.disk.promise.epoch && before.high_rank > self.config.base.rank();
         if names_any {
             self.take_lock_of(before, certificates);
         }
@@ -106,7 +112,7 @@ impl Replica {
     /// D13: what counts of the disk is promised once more before anything that rests on it is sent.
     /// Of a write that was not finished one copy may be all that is left, and the next write would
     /// cover a gap behind which nothing counts.
-    fn promise_anew(&mut self) {
+    pub(super) fn promise_anew(&mut self) {
         if self.may_vote() {
             let lease = self.disk.promise.lease;
             self.disk.view_ticket = self.persist_promise(Vec::new(), lease);
@@ -121,7 +127,7 @@ impl Replica {
         if certificate.is_none() {
             self.note(Note::ProofMissing { rank, id });
         }
-        self.lock = Lock { rank, id, certificate };
+        self.lock.set(rank, id, certificate);
     }
 
     /// Commits again what the log shows to be committed above the executed block.
@@ -139,7 +145,7 @@ impl Replica {
         });
         self.chain.replayed = above.map(|certificate| (certificate.sequence, certificate)).collect();
         if certificate.sequence <= self.chain.committed {
-            return;
+            return self.try_end(&certificate);
         }
         if !self.chain.holds(certificate.id, certificate.sequence) {
             self.need_certified(&certificate, None);
@@ -167,7 +173,7 @@ impl Replica {
         highest
     }
 
-    fn take_view(
+    pub(super) fn take_view(
         &mut self,
         first_start: bool,
         justification: Option<Justification>,
@@ -210,19 +216,26 @@ impl Replica {
         }
     }
 
-    /// Q6: view 0 begins as if its NEWVIEW on genesis had been accepted.
+    /// Q6, H15: view 0 begins as if its NEWVIEW on the epoch's base had been accepted.
     fn begin_first_view(&mut self) {
-        let genesis = Tip {
-            sequence: self.chain.committed,
-            id: self.chain.committed_id,
-            time: self.chain.committed_time,
+        let (base, chain) = (&self.config.base, &self.chain);
+        let (sequence, id, time) = match base.sequence.0 {
+            0 => (chain.committed, chain.committed_id, chain.committed_time),
+            _ => (base.sequence, base.id, base.time),
         };
-        self.current.mode = Mode::Normal;
-        self.current.voted = Some(genesis);
-        self.current.base = genesis.sequence;
-        self.current.leads = self.is_leader();
-        let lease = genesis.sequence.plus(self.config.tunables.lease_slots);
+        let lease = sequence.max(chain.committed).plus(self.config.tunables.lease_slots);
         self.persist_promise(Vec::new(), lease);
+        if planted::is_on(Bug::VotesBeforeFirstLease) && self.config.committee.epoch.0 > 0 {
+            self.disk.durable_lease = lease;
+        }
+        if self.chain.committed > sequence {
+            // N13: its state was copied from those who went ahead, so it goes on from a certificate.
+            return;
+        }
+        self.current.mode = Mode::Normal;
+        self.current.voted = Some(Tip { sequence, id, time, above: self.above_held(id, Above::EmptyBlock) });
+        self.current.base = sequence;
+        self.current.leads = self.is_leader();
         let view = self.current.view;
         self.note(Note::Opened { view });
     }

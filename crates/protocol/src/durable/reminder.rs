@@ -93,6 +93,21 @@ impl Replica {
         }
     }
 
+    /// H16: a peer that enters takes a STATUS to say that it has been reminded. So in a later epoch
+    /// each one follows a reminder, whatever this replica has heard of the link by then.
+    pub(crate) fn remind_before_status(&mut self, to: Recipients) {
+        if self.config.committee.epoch.0 == 0 {
+            return;
+        }
+        for peer in
+            self.quorum.members().filter(|peer| [Recipients::Others, Recipients::One(*peer)].contains(&to))
+        {
+            if let Some(reminder) = self.peers.get(peer.index()).and_then(|peer| peer.statements.message()) {
+                self.send_ready(Recipients::One(peer), reminder);
+            }
+        }
+    }
+
     /// D22: the reminders that belong into the answer to this STATUS.
     pub(crate) fn reminders_for(&mut self, status: &Status) -> Vec<Message> {
         let Some(peer) = self.peers.get_mut(status.replica.index()) else { return Vec::new() };

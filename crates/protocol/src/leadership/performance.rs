@@ -123,6 +123,8 @@ impl Replica {
             && self.is_open()
             && !self.is_leader()
             && !self.is_execution_behind()
+            // H8: with slow disks no view would live to agree on a change.
+            && !self.is_closing()
             && in_flight < self.config.tunables.in_flight_max
     }
 

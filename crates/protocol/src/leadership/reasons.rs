@@ -35,11 +35,13 @@ pub(super) struct Seen {
     pub(super) link_lost_at: Option<Instant>,
     /// When it has had its turn (P12).
     pub(super) tenure_over_at: Option<Instant>,
+    /// When it has kept a change of the members waiting for too long (H7).
+    pub(super) change_overdue_at: Option<Instant>,
 }
 
 impl Seen {
     /// Each reason that only needs time, with the moment at which it holds.
-    pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 9] {
+    pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 10] {
         let followed = |at: Option<Instant>| at.filter(|_| self.follows);
         // Clocks about a lack of progress start when a quorum comes within reach: alone, no leader
         // is to blame.
@@ -67,6 +69,8 @@ impl Seen {
             // P12: the leader suspects itself as well, and V4 brings along replicas that counted
             // otherwise.
             (Suspicion::TenureOver, self.tenure_over_at),
+            // H7
+            (Suspicion::ChangeHeldBack, after(self.change_overdue_at)),
             // V9
             (Suspicion::LinkDown, followed(self.link_lost_at).filter(|_| reach.is_some())),
         ]

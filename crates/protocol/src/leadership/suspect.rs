@@ -92,6 +92,7 @@ impl Replica {
     fn is_resolved(&self, reason: Suspicion) -> bool {
         match reason {
             Suspicion::RequestBypassed => self.bypassed_at().is_none_or(|at| at > self.now),
+            Suspicion::ChangeHeldBack => self.change_overdue_at().is_none_or(|at| at > self.now),
             Suspicion::TooManySitOut => !self.too_many_sit_out(),
             _ => false,
         }

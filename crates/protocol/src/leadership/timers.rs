@@ -168,7 +168,7 @@ impl Replica {
         self.send(Recipients::Others, Draft::Heartbeat(heartbeat), gate);
     }
 
-    fn status_on_time(&mut self) {
+    pub(crate) fn status_on_time(&mut self) {
         if self.timers.status_at > self.now {
             return;
         }
@@ -178,6 +178,9 @@ impl Replica {
 
     /// When the next clock runs out.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
+        if self.entering.is_some() {
+            return Some(self.timers.status_at);
+        }
         let mut due = self.timers.status_at.min(self.resend_due());
         let mut add = |at: Option<Instant>| due = at.map_or(due, |at| due.min(at));
         if self.is_proposer() {
@@ -186,7 +189,9 @@ impl Replica {
                 .current
                 .voted
                 .is_some_and(|tip| tip.sequence < self.slots_end() && !self.is_tenure_over(tip.sequence));
-            add(self.batch_deadline().filter(|_| has_room && !self.is_execution_behind()));
+            add(self
+                .batch_deadline()
+                .filter(|_| has_room && !self.is_execution_behind() && !self.is_closing()));
         }
         add(self.current.unshared.as_ref().map(|unshared| unshared.due));
         add(self.catch_up.next_due());

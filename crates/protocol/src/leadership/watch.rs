@@ -82,6 +82,7 @@ impl Replica {
             shared_since: busy_since.filter(|_| suspects >= self.quorum.overruling()),
             link_lost_at: self.link_lost_at(),
             tenure_over_at: self.tenure_over_at(),
+            change_overdue_at: self.change_overdue_at(),
         }
     }
 

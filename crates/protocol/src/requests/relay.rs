@@ -187,7 +187,8 @@ impl Replica {
         let has_begun = self.is_open() || (self.current.has_committed && !self.is_lagging());
         // E10: while execution is behind here, it is the load and not the leader that holds
         // requests back.
-        if self.is_execution_behind() || !has_begun {
+        // H8: above a change the leader may order none.
+        if self.is_execution_behind() || !has_begun || self.is_closing() {
             return None;
         }
         let window = self.window_us();

@@ -2,6 +2,7 @@
 
 mod after_state_transfer;
 mod batch_size;
+mod borders;
 mod catch_up;
 mod certificates;
 mod checkpoints;

@@ -60,6 +60,7 @@ impl Alone {
                     actions.extend(give(&mut self.replica, Event::Checked { job, verdicts }));
                 }
                 Action::Accuse { evidence, .. } => self.accused.push(*evidence),
+                Action::Ended(_) => unreachable!("it is given no change"),
                 Action::Note(note) => self.notes.push(note),
                 Action::ToLedger(_) | Action::Refuse { .. } => {}
             }

@@ -47,7 +47,12 @@ impl Family {
     }
 
     pub(crate) fn config(&self, me: usize) -> Config {
-        Config { committee: self.committee.clone(), me: replica_id(me), tunables: Tunables::default() }
+        Config {
+            committee: self.committee.clone(),
+            base: outvote_types::Base::genesis(&self.committee),
+            me: replica_id(me),
+            tunables: Tunables::default(),
+        }
     }
 
     pub(crate) fn scheme(&self, index: usize) -> Arc<dyn Scheme> {

@@ -51,6 +51,24 @@ bugs! {
     ProposesOwnClock: "N3", "A leader whose clock stepped back proposes times before the parent's";
     OpenSlotTolerated: "V3", "A slot that never gets its certificate is waited for";
     RelaysToLastLeader: "P1", "Relays go to the leader of the view before";
+    // Changing the members: `crates/types`, `crates/crypto` and `crates/protocol`.
+    EndsOnPrepares: "H10", "A quorum of PREPAREs for a change ends the epoch";
+    ProofOneCommitShort: "H10", "A border proof needs one COMMIT less";
+    CommitsAboveBorder: "H9", "Blocks above the border are executed";
+    AnythingAboveChange: "H8", "Payload and a second change may stand above a change";
+    ChangeBelowUnseen: "H8", "Of the blocks that a view begins on, only the highest is looked at for a change";
+    NothingAboveEmptyBlock: "H8", "Nothing may stand on an empty block above a change";
+    BorderClosesNextEpoch: "H8", "The border counts as a change of the next epoch";
+    EntersAtCertifiedBlock: "H9", "The next epoch begins on the certified block, and not on the border";
+    BorderRanksAsGenesis: "H15", "A lock on the border ranks (0, 0)";
+    OldKeysCount: "H11", "All epochs sign in one domain";
+    OldQuorumCounts: "H11", "The next committee keeps the mode, and so the quorum, of the one before";
+    ChangeUnchecked: "H5", "Where members trust each other, a leader is believed its change";
+    EntersBeforeState: "H13", "An epoch is entered before the state behind its border is durable";
+    VotesBeforeFirstLease: "H13", "Votes of a new epoch leave before its log has promised them";
+    OldLogStaysOpen: "H13", "The log of the old epoch may go on voting";
+    BorderHealsLostDisk: "H14", "A new log gets a promise whatever became of the old one";
+    EntersUnreminded: "H16", "A replica that enters an epoch votes at once";
     // What waits for the disk, and what comes in: `crates/replica`.
     GateOffByOne: "D1", "A message leaves one write too early";
     // Execution and state transfer: `crates/ledger`.

@@ -71,6 +71,7 @@ impl Executor {
             marked_age: 0,
             is_installed: installed.is_some(),
             outvoted,
+            committees: Vec::new(),
             is_stopped: false,
             undo: Undo::default(),
         };

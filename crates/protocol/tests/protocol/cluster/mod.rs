@@ -85,6 +85,8 @@ pub struct Node {
 
 pub struct Cluster {
     pub committee: Committee,
+    /// Where its epoch begins, unless that is genesis.
+    pub base: Option<outvote_types::Base>,
     pub tunables: Tunables,
     pub nodes: Vec<Node>,
     pub now: u64,
@@ -129,6 +131,7 @@ impl Cluster {
         });
         Self {
             committee,
+            base: None,
             tunables,
             nodes: nodes.collect(),
             now: 0,
@@ -218,7 +221,7 @@ impl Cluster {
             node.executed = (sequence, block.id);
             node.bytes += header.body.block_bytes();
             node.executed_header = Some(header);
-            let is_checkpoint = parameters.is_checkpoint(sequence, node.bytes);
+            let is_checkpoint = parameters.is_checkpoint(sequence, node.bytes) || block.header().is_change();
             if is_checkpoint {
                 node.bytes = 0;
             }

@@ -2,7 +2,7 @@
 
 use super::{Cluster, EPOCH_US};
 use outvote_protocol::{Config, Input, Recovered, Replica, Ticket, Voting};
-use outvote_types::{Instant, ReplicaId, WallTime};
+use outvote_types::{Base, Instant, ReplicaId, WallTime};
 
 impl Cluster {
     /// Starts all replicas for the first time.
@@ -40,6 +40,7 @@ impl Cluster {
     pub fn start_as(&mut self, i: usize, first_start: bool, voting: Voting) {
         let config = Config {
             committee: self.committee.clone(),
+            base: self.base.clone().unwrap_or_else(|| Base::genesis(&self.committee)),
             me: ReplicaId(i as u16),
             tunables: self.tunables.clone(),
         };

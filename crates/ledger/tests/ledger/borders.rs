@@ -1,0 +1,74 @@
+//! The state at the border between two epochs.
+#![allow(clippy::unwrap_used)]
+
+use crate::common::{Chain, config, request};
+use outvote_ledger::{
+    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
+};
+use outvote_types::{
+    Block, BoundedVec, Change, Committee, Control, Member, Mode, Parameters, PublicKey, ReplicaId, Sequence,
+    Signature, Term, WallTime,
+};
+
+/// Tells how many members it is shown.
+struct Census;
+
+impl Application for Census {
+    fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer {
+        Answer::done(Vec::new())
+    }
+
+    fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
+        Answer::done(vec![state.members().unwrap().committee.members.len() as u8])
+    }
+}
+
+fn member(seed: u8) -> Member {
+    Member { consensus_key: PublicKey([seed; 32]), link_key: PublicKey([seed + 100; 32]) }
+}
+
+/// One member takes in two more.
+fn border(chain: &mut Chain) -> Block {
+    let come = BoundedVec::truncated(vec![member(2), member(3)]);
+    let change =
+        Change { mode: Mode::Federated, expires: WallTime(u64::MAX), leave: BoundedVec::default(), come };
+    let approvals = BoundedVec::truncated(vec![(ReplicaId(0), Signature::default())]);
+    let consents = BoundedVec::truncated(vec![Signature::default(); 2]);
+    let mut block = chain.block(Vec::new());
+    (block.batches, block.header.body.batches) = Default::default();
+    block.header.body.control = Control { change, approvals, consents }.to_blob();
+    chain.parent = block.header.body.id();
+    block
+}
+
+// H9, H13, H17
+#[test]
+fn a_checkpoint_follows_the_border_and_no_restart_goes_back_before_it() {
+    let (genesis_salt, epoch, parameters) = ([7; 32], Term::FIRST, Parameters::default());
+    let members = BoundedVec::truncated(vec![member(1)]);
+    let first = Committee { genesis_salt, epoch, mode: Mode::Federated, demo: false, parameters, members };
+    let backend = MemoryBackend::default();
+    let open = || {
+        let config = ExecutorConfig { restarts_at_checkpoint: true, ..config(4) };
+        let mut executor = Executor::open(Box::new(backend.clone()), Box::new(Census), config).unwrap();
+        // No proof was kept.
+        executor.set_committees(vec![(Sequence(0), first.clone())]);
+        executor
+    };
+    let (mut executor, mut chain) = (open(), Chain::new());
+    for nonce in 1..=5 {
+        executor.execute(&chain.block(vec![request(1, nonce, &["x"])])).unwrap();
+    }
+    executor.flush().unwrap();
+    assert_eq!((executor.restarts_at(), executor.query(&[]).unwrap()), (Sequence(4), Answer::done(vec![1])));
+
+    let root = executor.execute(&border(&mut chain)).unwrap().state_root.unwrap();
+    executor.settle().unwrap();
+    for mut executor in [executor, open()] {
+        assert_eq!(executor.new_checkpoints().last(), Some(&(Sequence(6), root)));
+        assert_eq!(
+            (executor.restarts_at(), executor.query(&[]).unwrap()),
+            (Sequence(6), Answer::done(vec![3]))
+        );
+    }
+}
