@@ -85,8 +85,8 @@ impl Display for Failure {
 impl From<outvote::NodeError> for Failure {
     fn from(error: outvote::NodeError) -> Self {
         use outvote::NodeError::{
-            Committee, Config, Environment, Federated, HomeExists, Key, NoCommittee, NotAMember, NotText,
-            Read, RunsTwice, Size, TooLong, WrongLinkKey,
+            Committee, Config, Environment, Federated, HomeExists, Key, Left, NoCommittee, NotAMember,
+            NotText, Read, RunsTwice, Size, TooLong, WrongLinkKey,
         };
         match error {
             Committee { .. }
@@ -95,6 +95,7 @@ impl From<outvote::NodeError> for Failure {
             | Federated
             | HomeExists { .. }
             | Key(_)
+            | Left { .. }
             | NoCommittee { .. }
             | NotAMember { .. }
             | NotText { .. }

@@ -5,7 +5,7 @@
 //!
 //! | folder | it ... |
 //! | --- | --- |
-//! | `start` | starts a replica from its home, and ends it |
+//! | `start` | starts a replica from its home, takes it from epoch to epoch, and ends it |
 //! | `http` | serves metrics, health and the application's routes |
 //! | `ordering` | runs the replica, its links and its log |
 //! | `serving` | takes clients' requests, and answers them |
@@ -33,10 +33,15 @@ pub use start::{atomic_file, new_folder, text_file};
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
-pub use process::{EvidenceReport, NodeError, ReplicaReport, Report};
-pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedResult, NodeHandle, clocks};
+pub use process::{
+    ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
+};
+pub use serving::{
+    ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedResult, Newcomer, NodeHandle, Proposal, Wish,
+    clocks, newcomer_code,
+};
 pub use start::{
     BatchConfig, FoundingError, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig, LogFormat,
-    Network, Node, NodeConfig, RunningNode, START_OVER_FILE, StartOver, StoppedReplica, Timeouts,
+    Network, Node, NodeConfig, Operator, RunningNode, START_OVER_FILE, StartOver, StoppedReplica, Timeouts,
     demo_folder, found_homes, liar_refusal, liar_turn, load_committee,
 };

@@ -1,18 +1,19 @@
 //! A whole cluster in this process, for trying out and for users' own tests.
 
-use outvote_client::{Client, ClientError, CommitteeFile, SessionKey};
+use crate::ports::Ports;
+use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
 use outvote_node::{
-    AppRoutes, Home, HomeKeys, Listeners, Node, NodeConfig, NodeError, NodeHandle, Report, RunningNode,
+    AppRoutes, Home, HomeKeys, Newcomer, Node, NodeConfig, NodeError, NodeHandle, Report, RunningNode,
 };
+use outvote_session::borders::with_lineage;
 use outvote_types::{Member, Mode, Parameters, Quorum, ReplicaId, marked_salt};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tempfile::TempDir;
-use tokio::net::TcpSocket;
 
 /// Why a cluster could not be started or used.
 #[derive(Debug, thiserror::Error)]
@@ -42,15 +43,22 @@ type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
 /// Makes its HTTP routes, as often.
 type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
 
+/// Changes a replica's configuration. Behind a lock, so that a cluster can be shared.
+type Configure = Mutex<Box<dyn Fn(&mut NodeConfig) + Send>>;
+
 /// Replicas in this process, each with its own keys, ports, database and threads. Their homes are
 /// deleted at the end.
+///
+/// Methods name a replica by the number of its machine. That is its place in the committee until
+/// the members change; [`NodeHandle::place`] tells it afterwards.
 #[must_use = "the replicas stop when this is dropped"]
 pub struct Cluster {
     committee: CommitteeFile,
     places: Vec<LocalReplica>,
     make: MakeApplication,
     routes: MakeRoutes,
-    _folder: TempDir,
+    configure: Configure,
+    folder: TempDir,
 }
 
 struct LocalReplica {
@@ -60,8 +68,22 @@ struct LocalReplica {
     ports: Ports,
 }
 
-/// Connections that may wait to be taken.
-const BACKLOG: u32 = 1024;
+impl LocalReplica {
+    /// A new home on free ports.
+    fn new(
+        folder: &TempDir,
+        index: usize,
+        configure: &Configure,
+    ) -> Result<(Self, MemberEntry), ClusterError> {
+        let (ports, mut config) = (Ports::take()?, NodeConfig::default());
+        configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut config);
+        (config.network.listen, config.network.http) = (ports.links, ports.http);
+        let (home, keys) =
+            Home::init(folder.path().join(format!("replica-{index}")), ports.links, ports.http)?;
+        let member = entry(&keys, ports.links);
+        Ok((Self { home, config, running: None, ports }, member))
+    }
+}
 
 /// How a cluster is made.
 pub struct ClusterBuilder {
@@ -71,7 +93,7 @@ pub struct ClusterBuilder {
     absent: Vec<ReplicaId>,
     initial_rules: Option<u16>,
     routes: MakeRoutes,
-    configure: Box<dyn Fn(&mut NodeConfig) + Send>,
+    configure: Configure,
 }
 
 impl std::fmt::Debug for ClusterBuilder {
@@ -121,7 +143,7 @@ impl ClusterBuilder {
     /// Changes every replica's local configuration, but not its addresses.
     #[must_use]
     pub fn configure(mut self, change: impl Fn(&mut NodeConfig) + Send + 'static) -> Self {
-        self.configure = Box::new(change);
+        self.configure = Mutex::new(Box::new(change));
         self
     }
 
@@ -158,14 +180,9 @@ impl ClusterBuilder {
         let folder = TempDir::with_prefix("outvote-cluster-")?;
         let (mut places, mut members) = (Vec::new(), Vec::new());
         for index in 0..self.count {
-            let ports = Ports::take()?;
-            let mut config = NodeConfig::default();
-            (self.configure)(&mut config);
-            (config.network.listen, config.network.http) = (ports.links, ports.http);
-            let path = folder.path().join(format!("replica-{index}"));
-            let (home, keys) = Home::init(path, config.network.listen, config.network.http)?;
-            members.push(entry(&keys, config.network.listen));
-            places.push(LocalReplica { home, config, running: None, ports });
+            let (place, member) = LocalReplica::new(&folder, index, &self.configure)?;
+            members.push(member);
+            places.push(place);
         }
         let is_present = |index: &usize| self.absent.iter().all(|id| id.index() != *index);
         let present: Vec<_> = (0..self.count).filter(is_present).map(|index| (index, make())).collect();
@@ -178,7 +195,8 @@ impl ClusterBuilder {
         for place in &places {
             std::fs::write(place.home.committee(), committee.to_toml())?;
         }
-        let mut cluster = Cluster { committee, places, make, routes: self.routes, _folder: folder };
+        let mut cluster =
+            Cluster { committee, places, make, routes: self.routes, configure: self.configure, folder };
         for (index, application) in present {
             cluster.run(index, application).await?;
         }
@@ -201,7 +219,7 @@ impl Cluster {
     /// A cluster of so many replicas that is still to be configured.
     #[must_use]
     pub fn of(count: usize) -> ClusterBuilder {
-        let configure = Box::new(|_: &mut NodeConfig| ());
+        let configure: Configure = Mutex::new(Box::new(|_| ()));
         let (mode, parameters) = (Mode::default(), Parameters::default());
         let routes = Arc::new(|_: &NodeHandle| AppRoutes::default());
         ClusterBuilder { mode, count, parameters, absent: Vec::new(), initial_rules: None, routes, configure }
@@ -220,10 +238,42 @@ impl Cluster {
         Ok(())
     }
 
-    /// The committee, as clients and receipts know it.
+    /// The committee, as clients and receipts know it: the latest that a running replica has.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
-        &self.committee
+        let known = self.handles().map(NodeHandle::committee);
+        known.chain([&self.committee]).max_by_key(|file| file.committee.epoch()).unwrap_or(&self.committee)
+    }
+
+    fn handles(&self) -> impl Iterator<Item = &NodeHandle> {
+        self.places.iter().filter_map(|place| Some(place.running.as_ref()?.handle()))
+    }
+
+    /// A running replica's handle, with which it proposes and approves changes of the members.
+    #[must_use]
+    pub fn handle(&self, id: ReplicaId) -> Option<&NodeHandle> {
+        Some(self.places.get(id.index())?.running.as_ref()?.handle())
+    }
+
+    /// Starts another machine with the present committee's file. It is no member until a change
+    /// brings it. Tells its number, and what a [`Wish`](crate::Wish) needs of it.
+    ///
+    /// # Errors
+    /// When ports, keys or temporary files cannot be had.
+    pub async fn add_machine(&mut self) -> Result<(ReplicaId, Newcomer), ClusterError> {
+        let index = self.places.len();
+        let id =
+            ReplicaId(u16::try_from(index).map_err(|_| ClusterError::Committee("too many machines".into()))?);
+        let (place, MemberEntry { member, address }) =
+            LocalReplica::new(&self.folder, index, &self.configure)?;
+        let latest = self.handles().max_by_key(|handle| handle.committee().committee.epoch());
+        let with_proofs =
+            |handle: &NodeHandle| with_lineage(&handle.committee().to_toml(), &handle.lineage());
+        std::fs::write(place.home.committee(), latest.map_or_else(|| self.committee.to_toml(), with_proofs))?;
+        let newcomer = Newcomer { member, address, http: place.ports.http.to_string(), name: String::new() };
+        self.places.push(place);
+        self.start_replica(id).await?;
+        Ok((id, newcomer))
     }
 
     /// A client with a fresh key.
@@ -233,7 +283,7 @@ impl Cluster {
     pub async fn client(&self) -> Result<Client, ClusterError> {
         let keys = KeyPair::generate().map_err(|error| ClusterError::Randomness(error.to_string()))?;
         let signer: SessionKey = Arc::new(keys);
-        Ok(Client::builder(self.committee.clone()).identity(signer).connect().await?)
+        Ok(Client::builder(self.committee().clone()).identity(signer).connect().await?)
     }
 
     /// Stops one replica cleanly.
@@ -244,6 +294,19 @@ impl Cluster {
         let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         if let Some(running) = place.running.take() {
             running.stop().await;
+            place.ports.hold();
+        }
+        Ok(())
+    }
+
+    /// Ends one replica at whatever it is doing, without a farewell.
+    ///
+    /// # Errors
+    /// When there is no such replica.
+    pub async fn kill_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
+        let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
+        if let Some(running) = place.running.take() {
+            running.kill().await;
             place.ports.hold();
         }
         Ok(())
@@ -278,7 +341,7 @@ impl Cluster {
     /// The cluster as one running replica sees it.
     #[must_use]
     pub fn report(&self, id: ReplicaId) -> Option<Report> {
-        Some(self.places.get(id.index())?.running.as_ref()?.handle().report())
+        Some(self.handle(id)?.report())
     }
 
     /// Where a replica serves HTTP.
@@ -308,63 +371,6 @@ impl Cluster {
     }
 }
 
-/// The ports of a replica, for as long as the cluster lasts. They are bound here and nobody listens
-/// on these sockets: while the replica does not run, also where it stopped by itself, connections
-/// are refused, as they should be, and the system gives the ports to nobody else.
-pub(crate) struct Ports {
-    pub(crate) links: SocketAddr,
-    pub(crate) http: SocketAddr,
-    held: Option<(TcpSocket, TcpSocket)>,
-}
-
-impl Ports {
-    /// Two that are free.
-    fn take() -> Result<Self, std::io::Error> {
-        let any = SocketAddr::from(([127, 0, 0, 1], 0));
-        Self::at(any, any)
-    }
-
-    /// These two, where port 0 is any that is free.
-    pub(crate) fn at(links: SocketAddr, http: SocketAddr) -> Result<Self, std::io::Error> {
-        let (links, http) = both(links, http)?;
-        Ok(Self { links: links.local_addr()?, http: http.local_addr()?, held: Some((links, http)) })
-    }
-
-    /// Holds them again where that ended, as far as that can be done.
-    fn hold(&mut self) {
-        if self.held.is_none() {
-            self.held = both(self.links, self.http).ok();
-        }
-    }
-
-    /// Listens on both, beside the sockets that hold them, or on these where the system lets no two
-    /// share a port.
-    pub(crate) fn listen(&mut self) -> Result<Listeners, std::io::Error> {
-        let (links, http) = match (both(self.links, self.http), self.held.take()) {
-            (Ok(beside), held) => {
-                self.held = held;
-                beside
-            }
-            (Err(_), Some(held)) => held,
-            (Err(error), None) => return Err(error),
-        };
-        Ok(Listeners { links: links.listen(BACKLOG)?.into_std()?, http: http.listen(BACKLOG)? })
-    }
-}
-
-fn both(links: SocketAddr, http: SocketAddr) -> Result<(TcpSocket, TcpSocket), std::io::Error> {
-    Ok((bound(links)?, bound(http)?))
-}
-
-pub(crate) fn bound(address: SocketAddr) -> Result<TcpSocket, std::io::Error> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // Neither connections that have just ended nor a socket that only holds the port keep it from
-    // being used.
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    Ok(socket)
-}
-
 /// Random bytes that make a new cluster differ from every other.
 pub(crate) fn salt() -> Result<[u8; 32], NodeError> {
     let mut salt = [0; 32];
@@ -372,7 +378,7 @@ pub(crate) fn salt() -> Result<[u8; 32], NodeError> {
     Ok(salt)
 }
 
-pub(crate) fn entry(keys: &HomeKeys, address: SocketAddr) -> outvote_client::MemberEntry {
+pub(crate) fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
     let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-    outvote_client::MemberEntry { member, address: address.to_string() }
+    MemberEntry { member, address: address.to_string() }
 }

@@ -1,11 +1,12 @@
 //! One replica inside a program, in a folder, as an embedded database is.
 
-use crate::cluster::{ClusterError, Ports, bound, entry, salt};
+use crate::cluster::{ClusterError, entry, salt};
+use crate::ports::{Ports, bound};
 use crate::snapshot::{Snapshot, SnapshotError};
 use outvote_client::{Client, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
-use outvote_node::{Home, Network, Node, NodeError, NodeHandle, RunningNode, atomic_file};
+use outvote_node::{Home, Network, Node, NodeError, NodeHandle, RunningNode, atomic_file, load_committee};
 use outvote_types::{Mode, Parameters};
 use std::fs::{File, TryLockError};
 use std::io;
@@ -59,7 +60,7 @@ impl Embedded {
         let home = Home::new(folder.as_ref());
         let held =
             if home.committee().is_file() { lock_folder(home.root())? } else { create_home(home.root())? };
-        let mut committee = home.load_committee()?;
+        let mut committee = load_committee(&home.present_committee())?;
         if committee.committee.members.len() != 1 {
             let n = committee.committee.members.len();
             let home = home.root().display();

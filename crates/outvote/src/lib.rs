@@ -119,10 +119,13 @@
 //! # Ok(()) }
 //! ```
 
+mod changes;
 mod cluster;
 mod embedded;
+mod ports;
 mod snapshot;
 
+pub use changes::*;
 pub use cluster::{Cluster, ClusterBuilder, ClusterError};
 pub use embedded::Embedded;
 #[doc(hidden)]

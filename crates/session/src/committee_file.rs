@@ -1,8 +1,8 @@
 //! `committee.toml`: the public file that every member and every client has.
 
 use crate::committee_fields::Fields;
-use crate::{committee_parameters, handovers};
-use outvote_crypto::{CommitteeError, check_committee};
+use crate::{borders, committee_parameters, handovers};
+use outvote_crypto::{CommitteeError, Lineage, check_committee};
 use outvote_types::{
     BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId, Term,
 };
@@ -23,6 +23,7 @@ const TOP_KEYS: &[&str] = &[
     "tenure_blocks",
     "tenure_ms",
     handovers::KEY,
+    borders::KEY,
     "member",
 ];
 const MEMBER_KEYS: &[&str] = &["name", "consensus_key", "link_key", "address", "http"];
@@ -171,7 +172,12 @@ impl CommitteeFile {
     /// # Errors
     /// See [`CommitteeFileError`].
     pub fn parse(text: &str) -> Result<Self, CommitteeFileError> {
-        if text.len() > MAX_FILE_CHARACTERS {
+        Ok(Self::parse_with_lineage(text)?.0)
+    }
+
+    pub(crate) fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
+        let is_long = text.len() > MAX_FILE_CHARACTERS;
+        if is_long && (text.len() > borders::MAX_CHARACTERS || !borders::has_borders(text)) {
             let message = "the file is longer than any committee".into();
             return Err(CommitteeFileError::Syntax { line: 1, message });
         }
@@ -193,13 +199,10 @@ impl CommitteeFile {
             parameters: committee_parameters::read(&top)?,
             members: BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?,
         };
-        // H12: a name that a later committee claims proves nothing.
-        if committee.epoch != Term::FIRST {
-            return Err(top.bad("epoch", "must be 0: a later committee is believed only with its proofs"));
-        }
         let (line, written) = top.digest("cluster")?;
         // First: the size may suit the other mode alone.
-        if written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
+        let is_first = committee.epoch == Term::FIRST;
+        if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
             let (here, made) = (mode.name(), mode.other().name());
             let problem = format!(
                 "says \"{here}\", and this cluster was made as \"{made}\": put that back. A cluster keeps its mode, and a new one \
@@ -220,8 +223,9 @@ impl CommitteeFile {
             );
             return Err(top.bad("rules", &problem));
         }
-        handovers::check(&top, &committee)?;
-        Ok(Self { committee, addresses, http })
+        let lineage = borders::check(&top, &committee)?;
+        handovers::check(&top, lineage.first())?;
+        Ok((Self { committee, addresses, http }, lineage))
     }
 
     /// The same file with the addresses of the members' pages; missing ones stay as they are.
@@ -355,7 +359,9 @@ fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> 
     Ok((entries, pages, lines))
 }
 
-fn is_address(text: &str) -> bool {
+/// Whether this is `host:port`.
+#[must_use]
+pub fn is_address(text: &str) -> bool {
     text.rsplit_once(':').is_some_and(|(host, port)| {
         !host.is_empty()
             && port.parse::<u16>().is_ok()

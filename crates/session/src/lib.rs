@@ -37,6 +37,7 @@ mod watching;
 mod follow;
 mod follower_output;
 
+pub mod borders;
 mod committee_fields;
 pub mod committee_file;
 mod committee_parameters;

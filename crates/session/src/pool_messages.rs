@@ -45,7 +45,11 @@ impl Pool {
             ToClient::Receipt { id, parts } => self.on_receipt_parts(from, id, parts.map(|parts| *parts)),
             ToClient::Report { id, json } => self.on_statement(from, id, &json),
             // These belong to a follower or to the caller that asked that one replica.
-            ToClient::Block { .. } | ToClient::StreamGone { .. } | ToClient::Behaved { .. } => {}
+            ToClient::Block { .. }
+            | ToClient::StreamGone { .. }
+            | ToClient::Behaved { .. }
+            | ToClient::News(_)
+            | ToClient::Copied(_) => {}
         }
     }
 

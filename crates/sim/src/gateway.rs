@@ -180,7 +180,10 @@ impl World {
             | ToReplica::ReceiptAt { .. }
             | ToReplica::Follow { .. }
             | ToReplica::More { .. }
-            | ToReplica::Behave { .. } => {}
+            | ToReplica::Behave { .. }
+            | ToReplica::AskNews { .. }
+            | ToReplica::Bring(_)
+            | ToReplica::Copy(_) => {}
         }
     }
 

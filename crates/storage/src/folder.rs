@@ -11,8 +11,10 @@ use crate::disk::real::{RealDisk, create_folder, sync_folder};
 use crate::error::StorageError;
 use crate::state::error_guard::Guard;
 
-/// The layout of the data folder that this program writes, and the latest that it reads.
-pub const DATA_VERSION: u32 = 1;
+/// The latest layout of the data folder that this program reads: one with a log for each epoch.
+pub const DATA_VERSION: u32 = 2;
+/// The layout of a folder that knows one epoch alone. Programs that know no other still open it.
+const FIRST_VERSION: u32 = 1;
 
 const VERSION_FILE: &str = "VERSION";
 const VERSION_DRAFT: &str = "VERSION.new";
@@ -82,9 +84,21 @@ impl DataFolder {
         &self.path
     }
 
-    /// The folder of the log.
+    /// The folder of the first epoch's log.
     pub fn log_disk(&self) -> Result<RealDisk, StorageError> {
-        RealDisk::open(self.path.join("log"))
+        self.log_disk_of(0)
+    }
+
+    /// Keeps out programs that know one epoch alone, durably: they would run the first one again.
+    pub fn raise_version(&self) -> Result<(), StorageError> {
+        let mut disk = RealDisk::open(&self.path)?;
+        let mut bytes = [0; VERSION_FILE_MAX_BYTES];
+        let length = disk.read_at(VERSION_FILE, 0, &mut bytes)?;
+        if bytes[..length] == *format!("{VERSION_START}{DATA_VERSION}\n").as_bytes() {
+            return Ok(());
+        }
+        let names = disk.list()?;
+        write_version(&mut disk, &names, DATA_VERSION)
     }
 
     /// The folder of snapshots.
@@ -174,7 +188,7 @@ fn holder(mut lock: &File) -> Option<u32> {
 pub fn check_version(disk: &mut impl Disk, folder: &str) -> Result<(), StorageError> {
     let names = disk.list()?;
     if !names.iter().any(|name| name == VERSION_FILE) {
-        return write_version(disk, &names);
+        return write_version(disk, &names, FIRST_VERSION);
     }
     let mut bytes = [0; VERSION_FILE_MAX_BYTES];
     let length = disk.read_at(VERSION_FILE, 0, &mut bytes)?;
@@ -183,7 +197,7 @@ pub fn check_version(disk: &mut impl Disk, folder: &str) -> Result<(), StorageEr
     let file = format!("{folder}/{VERSION_FILE}");
     match number.and_then(|digits| digits.parse::<u32>().ok()) {
         Some(found) if found > DATA_VERSION => Err(StorageError::Newer { file, found, known: DATA_VERSION }),
-        Some(DATA_VERSION) => Ok(()),
+        Some(FIRST_VERSION..=DATA_VERSION) => Ok(()),
         _ => Err(StorageError::Damaged {
             file,
             offset: 0,
@@ -221,8 +235,8 @@ pub fn check_owner(disk: &mut impl Disk, folder: &str, owner: &str) -> Result<()
     Err(StorageError::OtherOwner { folder: folder.to_owned(), found, expected: owner.to_owned() })
 }
 
-fn write_version(disk: &mut impl Disk, names: &[String]) -> Result<(), StorageError> {
-    let text = format!("{VERSION_START}{DATA_VERSION}\n");
+fn write_version(disk: &mut impl Disk, names: &[String], version: u32) -> Result<(), StorageError> {
+    let text = format!("{VERSION_START}{version}\n");
     write_whole(disk, names, (VERSION_DRAFT, VERSION_FILE), text.as_bytes())
 }
 

@@ -48,6 +48,7 @@ mod planted;
 mod disk;
 
 mod folder;
+mod log_folders;
 
 mod log;
 

@@ -9,12 +9,13 @@ use crate::key::key_of;
 use crate::link;
 use crate::links::Shared;
 use crate::refusals::{Reason, Refusals};
-use crate::socket::{ListenerGuard, Socket};
+use crate::socket::Socket;
 use crate::tls::{REPLICA_ALPN, ServerSide};
 use crate::unfinished_frames::AllUnfinished;
 use outvote_types::ReplicaId;
 use rustls::server::Acceptor;
 use std::net::SocketAddr;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::net::{TcpListener, TcpStream};
@@ -40,8 +41,7 @@ enum Admitted {
 }
 
 impl Listener {
-    pub(crate) async fn run(self: Arc<Self>, listener: TcpListener) {
-        let listener = ListenerGuard::from(listener);
+    pub(crate) async fn run(self: Arc<Self>, listener: impl Deref<Target = TcpListener>) {
         // What clients say, and what they are told.
         let unfinished = <[AllUnfinished; 2]>::default();
         let failures = Refusals::default();
@@ -50,12 +50,13 @@ impl Listener {
         seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             let accepted = tokio::select! {
-                accepted = listener.accept() => accepted,
+                biased;
+                () = self.shared.stopped() => return,
                 _ = seconds.tick() => {
                     self.admission.tick();
                     continue;
                 }
-                () = self.shared.stopped() => return,
+                accepted = listener.accept() => accepted,
             };
             match accepted {
                 Ok((socket, remote)) => {

@@ -4,6 +4,7 @@ use crate::admission::{ClientPlace, Displaced};
 use crate::dial::{Stream, dial, secure};
 use crate::error::TransportError;
 use crate::frame::{FrameBuffer, HEADER_BYTES, write_frames};
+use crate::key::key_of;
 use crate::limits::{Limits, WRITE_BATCH_BYTES};
 use crate::tls::ClientSide;
 use crate::unfinished_frames::{AllUnfinished, Unfinished};
@@ -155,7 +156,25 @@ pub async fn connect_client(
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter), TransportError> {
     let side = ClientSide::new(expected, None)?;
-    in_time(address, limits, dial(address, &side, None, limits)).await
+    Ok(halves(in_time(address, limits, dial(address, &side, None, limits)).await?, limits))
+}
+
+/// Connects a client to whoever answers at this address, and tells the link key that this one has
+/// proven. For what proves itself: a newcomer may have the address of a member that is gone.
+///
+/// # Errors
+/// See [`connect_client`].
+pub async fn connect_anybody(
+    address: &str,
+    limits: &Limits,
+) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {
+    let side = ClientSide::expecting(None, None)?;
+    let stream = in_time(address, limits, dial(address, &side, None, limits)).await?;
+    let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
+    let shown =
+        shown.ok_or_else(|| TransportError::NotOurs { address: address.into(), why: "no key".into() })?;
+    let (reader, writer) = halves(stream, limits);
+    Ok((reader, writer, shown))
 }
 
 /// The same over a TCP connection that stands already: for callers that choose where it comes from.
@@ -170,17 +189,16 @@ pub async fn connect_client_over(
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter), TransportError> {
     let side = ClientSide::new(expected, None)?;
-    in_time(address, limits, secure(socket, address, &side, None, limits)).await
+    Ok(halves(in_time(address, limits, secure(socket, address, &side, None, limits)).await?, limits))
 }
 
 async fn in_time(
     address: &str,
     limits: &Limits,
     dialling: impl Future<Output = Result<Stream, TransportError>>,
-) -> Result<(FrameReader, FrameWriter), TransportError> {
-    let stream = tokio::time::timeout(limits.handshake_timeout, dialling).await.map_err(|_| {
+) -> Result<Stream, TransportError> {
+    tokio::time::timeout(limits.handshake_timeout, dialling).await.map_err(|_| {
         let limit_ms = u64::try_from(limits.handshake_timeout.as_millis()).unwrap_or(u64::MAX);
         TransportError::Deadline { address: address.into(), limit_ms }
-    })??;
-    Ok(halves(stream, limits))
+    })?
 }

@@ -22,7 +22,6 @@ pub(crate) struct Dialler {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
     pub(crate) class: Class,
-    pub(crate) address: String,
     pub(crate) side: ClientSide,
     pub(crate) ours: PublicKey,
 }
@@ -64,13 +63,13 @@ impl Dialler {
     }
 
     async fn connect(&self) -> Result<Stream, TransportError> {
-        call(&self.shared, self.peer, self.class, (&self.address, &self.side, self.ours)).await
+        call(&self.shared, self.peer, self.class, (&self.side, self.ours)).await
     }
 
     fn too_slow(&self) -> TransportError {
         let limit = self.shared.limits.handshake_timeout.as_millis();
         let limit_ms = u64::try_from(limit).unwrap_or(u64::MAX);
-        TransportError::Deadline { address: self.address.clone(), limit_ms }
+        TransportError::Deadline { address: self.shared.address(self.peer), limit_ms }
     }
 }
 
@@ -80,7 +79,6 @@ impl Dialler {
 pub(crate) struct Knocker {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
-    pub(crate) address: String,
     pub(crate) side: ClientSide,
     pub(crate) ours: PublicKey,
 }
@@ -91,7 +89,7 @@ impl Knocker {
         loop {
             let knock = async {
                 if !self.shared.is_up(self.peer) {
-                    let other = (&*self.address, &self.side, self.ours);
+                    let other = (&self.side, self.ours);
                     let knocked = call(&self.shared, self.peer, Class::Knock, other);
                     match tokio::time::timeout(limits.handshake_timeout, knocked).await {
                         Ok(Ok(_)) => {}
@@ -117,8 +115,9 @@ async fn call(
     shared: &Shared,
     peer: ReplicaId,
     class: Class,
-    (address, side, ours): (&str, &ClientSide, PublicKey),
+    (side, ours): (&ClientSide, PublicKey),
 ) -> Result<Stream, TransportError> {
+    let address = &*shared.address(peer);
     let mut stream = dial(address, side, Some(ours), &shared.limits).await?;
     // A refusal of our own key arrives only now: in TLS 1.3 the dialling side finishes first.
     let said = hello::greet(&mut stream, class, &shared.cluster)

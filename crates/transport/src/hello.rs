@@ -55,6 +55,9 @@ impl Refusal {
     pub(crate) fn in_words(&self) -> String {
         match self {
             Self::OtherVersion => "it speaks another version of the protocol".into(),
+            Self::OtherCluster(parts) if parts.contains(&"epoch") && parts.contains(&"genesis_salt") => {
+                "it is in another epoch: one of the two is still to follow a change of the members".into()
+            }
             Self::OtherCluster(parts) => {
                 let parts: Vec<String> = parts.iter().map(|part| format!("`{part}`")).collect();
                 let parts = if parts.is_empty() { "no part that is named".into() } else { parts.join(", ") };

@@ -12,7 +12,8 @@ pub(crate) const PARTS_BYTES: usize = COMMITTEE_PARTS * PART_BYTES;
 /// A cluster's identity, and the parts that it is made of.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterIdentity {
-    /// The cluster's name: links between clusters are refused even if somebody uses a key twice.
+    /// The committee's digest: links between clusters, and between epochs of one, are refused even
+    /// where a key is in both.
     pub cluster: Digest,
     /// The parts, under the names that people know them by.
     pub parts: [(&'static str, Digest); COMMITTEE_PARTS],
@@ -20,7 +21,8 @@ pub struct ClusterIdentity {
 
 impl From<&Committee> for ClusterIdentity {
     fn from(committee: &Committee) -> Self {
-        Self { cluster: committee.cluster_id(), parts: committee.parts() }
+        // H19: a link joins members of one epoch. In the first one this is the cluster's name.
+        Self { cluster: committee.config_digest(), parts: committee.parts() }
     }
 }
 

@@ -45,7 +45,9 @@ pub mod links;
 #[doc(hidden)]
 pub mod probes;
 
-pub use client::{ClientConnection, FrameReader, FrameWriter, connect_client, connect_client_over};
+pub use client::{
+    ClientConnection, FrameReader, FrameWriter, connect_anybody, connect_client, connect_client_over,
+};
 pub use error::TransportError;
 pub use event::{FrameHold, LinkEvent, LinkSink};
 pub use identity::ClusterIdentity;
@@ -54,4 +56,4 @@ pub use key::LinkKey;
 pub use limits::Limits;
 pub use links::{Links, LinksConfig, PeerAddress};
 pub use peer_sender::{PeerSender, PeerState};
-pub use socket::bind;
+pub use socket::{Port, bind};

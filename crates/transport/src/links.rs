@@ -16,9 +16,11 @@ use crate::limits::Limits;
 use crate::outbox::Outbox;
 use crate::peer_sender::{PeerSender, PeerState};
 use crate::refusals::{Reason, Refusals};
+use crate::socket::{ListenerGuard, Port};
 use crate::tls::{ClientSide, ServerSide};
 use outvote_types::{PublicKey, ReplicaId};
 use std::net::{SocketAddr, TcpListener};
+use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use tokio::runtime::Handle;
@@ -52,6 +54,8 @@ pub struct LinksConfig {
 
 #[derive(Debug, Default)]
 struct Peer {
+    /// Where it is dialled.
+    address: String,
     /// The connection of each class: its number, and what ends it when dropped.
     current: [Option<(u64, oneshot::Sender<()>)>; 2],
     connects: u64,
@@ -259,6 +263,16 @@ impl Shared {
         self.slots[id.index()].knocked.notified()
     }
 
+    pub(crate) fn address(&self, id: ReplicaId) -> String {
+        self.slots[id.index()].peer().address.clone()
+    }
+
+    pub(crate) fn set_address(&self, id: ReplicaId, address: &str) {
+        if let Some(slot) = self.slots.get(id.index()) {
+            address.clone_into(&mut slot.peer().address);
+        }
+    }
+
     pub(crate) fn is_up(&self, id: ReplicaId) -> bool {
         self.slots[id.index()].peer().is_up()
     }
@@ -298,8 +312,33 @@ impl Links {
         sink: Arc<dyn LinkSink>,
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {
+        let listener = ListenerGuard::from(tokio::net::TcpListener::from_std(listener)?);
+        Self::begin(config, key, listener, sink, clients)
+    }
+
+    /// The same at a port that stays open when these links end.
+    ///
+    /// # Errors
+    /// As [`Links::start`].
+    pub fn start_at(
+        config: LinksConfig,
+        key: &LinkKey,
+        port: &Port,
+        sink: Arc<dyn LinkSink>,
+        clients: Option<mpsc::Sender<ClientConnection>>,
+    ) -> Result<Self, TransportError> {
+        let listener = Box::new(tokio::net::TcpListener::from_std(port.0.try_clone()?)?);
+        Self::begin(config, key, listener, sink, clients)
+    }
+
+    fn begin(
+        config: LinksConfig,
+        key: &LinkKey,
+        listener: impl Deref<Target = tokio::net::TcpListener> + Send + 'static,
+        sink: Arc<dyn LinkSink>,
+        clients: Option<mpsc::Sender<ClientConnection>>,
+    ) -> Result<Self, TransportError> {
         let LinksConfig { me, cluster, members, limits, urgent } = config;
-        let listener = tokio::net::TcpListener::from_std(listener)?;
         let (ends, stop) = watch::channel(());
         let slots = members.iter().map(|member| slot(member, &limits)).collect();
         let admission = Arc::new(Admission::new(&limits));
@@ -324,20 +363,14 @@ impl Links {
             if id > me {
                 let side = ClientSide::new(member.link_key, Some(key))?;
                 for class in Class::BOTH {
-                    let dialler = Dialler {
-                        shared: shared.clone(),
-                        peer: id,
-                        class,
-                        address: member.address.clone(),
-                        side: side.clone(),
-                        ours: key.public_key(),
-                    };
-                    tokio::spawn(dialler.run());
+                    let (shared, side) = (shared.clone(), side.clone());
+                    tokio::spawn(Dialler { shared, peer: id, class, side, ours: key.public_key() }.run());
                 }
             } else if id < me {
                 let side = ClientSide::new(member.link_key, Some(key))?;
-                let (shared, address) = (shared.clone(), member.address.clone());
-                tokio::spawn(Knocker { shared, peer: id, address, side, ours: key.public_key() }.run());
+                tokio::spawn(
+                    Knocker { shared: shared.clone(), peer: id, side, ours: key.public_key() }.run(),
+                );
             }
         }
         crate::host_names::reserve_places(members, &admission);
@@ -364,7 +397,7 @@ fn slot(member: &PeerAddress, limits: &Limits) -> Slot {
         link_key: member.link_key,
         outboxes: [outbox(limits.urgent_queue_max), outbox(limits.bulk_queue_max)],
         allowances: [Allowance::new(limits.unread_max), Allowance::new(limits.unread_max)],
-        peer: Mutex::default(),
+        peer: Mutex::new(Peer { address: member.address.clone(), ..Peer::default() }),
         processes: Mutex::default(),
         knocked: Notify::new(),
     }

@@ -49,6 +49,11 @@ impl PeerSender {
         }
     }
 
+    /// A member is dialled at this address from now on (H25). A link that stands stays.
+    pub fn set_address(&self, of: ReplicaId, address: &str) {
+        self.shared.set_address(of, address);
+    }
+
     /// How it stands with each member, in the committee's order; nothing for ourselves.
     #[must_use]
     pub fn states(&self) -> Vec<PeerState> {

@@ -210,3 +210,21 @@ impl Drop for ListenerGuard {
         let _ = socket2::SockRef::from(&self.0).shutdown(Shutdown::Both);
     }
 }
+
+/// A port that stays open from the links of one epoch to those of the next: who connects in between
+/// waits, and is not refused. It is free once this is dropped.
+#[derive(Debug)]
+pub struct Port(pub(crate) TcpListener);
+
+impl From<TcpListener> for Port {
+    fn from(listener: TcpListener) -> Self {
+        Self(listener)
+    }
+}
+
+impl Drop for Port {
+    fn drop(&mut self) {
+        // As for a `ListenerGuard`.
+        let _ = socket2::SockRef::from(&self.0).shutdown(Shutdown::Both);
+    }
+}

@@ -34,15 +34,16 @@ fn provider() -> Arc<CryptoProvider> {
 /// Accepts exactly these keys, and remembers the last other one for the error message.
 #[derive(Debug)]
 pub(crate) struct Pinned {
-    keys: BTreeSet<PublicKey>,
+    /// `None`: any key will do, if its holder proves it.
+    keys: Option<BTreeSet<PublicKey>>,
     algorithms: WebPkiSupportedAlgorithms,
     refused: Mutex<Option<PublicKey>>,
 }
 
 impl Pinned {
-    fn new(keys: impl IntoIterator<Item = PublicKey>, provider: &CryptoProvider) -> Arc<Self> {
+    fn new(keys: Option<BTreeSet<PublicKey>>, provider: &CryptoProvider) -> Arc<Self> {
         let algorithms = provider.signature_verification_algorithms;
-        Arc::new(Self { keys: keys.into_iter().collect(), algorithms, refused: Mutex::new(None) })
+        Arc::new(Self { keys, algorithms, refused: Mutex::new(None) })
     }
 
     /// The last key that was shown and not expected.
@@ -52,7 +53,7 @@ impl Pinned {
 
     fn judge(&self, shown: &CertificateDer<'_>, more: &[CertificateDer<'_>]) -> Result<(), Error> {
         let key = key_of(shown).filter(|_| more.is_empty());
-        if key.is_some_and(|key| self.keys.contains(&key)) {
+        if key.is_some_and(|key| self.keys.as_ref().is_none_or(|keys| keys.contains(&key))) {
             return Ok(());
         }
         *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = key;
@@ -132,7 +133,7 @@ impl ServerSide {
     /// Replicas must show a member's key; clients show none and prove themselves by what they sign.
     pub(crate) fn new(key: &LinkKey, members: &[PublicKey]) -> Result<Self, Error> {
         let provider = provider();
-        let pinned = Pinned::new(members.iter().copied(), &provider);
+        let pinned = Pinned::new(Some(members.iter().copied().collect()), &provider);
         let own = Arc::new(AlwaysResolvesServerRawPublicKeys::new(key.certified(&provider)?));
         let builder =
             || ServerConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
@@ -160,8 +161,13 @@ pub(crate) struct ClientSide {
 
 impl ClientSide {
     pub(crate) fn new(expected: PublicKey, own: Option<&LinkKey>) -> Result<Self, Error> {
+        Self::expecting(Some(expected), own)
+    }
+
+    /// Without a key, for whoever answers.
+    pub(crate) fn expecting(expected: Option<PublicKey>, own: Option<&LinkKey>) -> Result<Self, Error> {
         let provider = provider();
-        let pinned = Pinned::new([expected], &provider);
+        let pinned = Pinned::new(expected.map(|key| BTreeSet::from([key])), &provider);
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&TLS13])?
             .dangerous()
@@ -178,6 +184,6 @@ impl ClientSide {
         config.resumption = Resumption::disabled();
         config.enable_early_data = false;
         config.enable_sni = false;
-        Ok(Self { config: Arc::new(config), pinned, expected })
+        Ok(Self { config: Arc::new(config), pinned, expected: expected.unwrap_or_default() })
     }
 }

@@ -3,9 +3,10 @@
 use crate::block::SignedHeader;
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
-use crate::id::{Nonce, Sequence, View};
+use crate::id::{Epoch, Nonce, Sequence, View};
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, MAX_QUESTION_BYTES};
 use crate::merkle::{Path, Paths};
+use crate::news::{Copied, CopyQuestion, News, Tidings};
 use crate::reply::{Answer, Outcome, PayloadLeaf, Reply, ResultKind, ResultLeaf};
 use crate::request::Request;
 use crate::signing::{PublicKey, Signed};
@@ -116,6 +117,16 @@ pub enum ToReplica {
         /// The behaviour's name.
         behaviour: Blob<64>,
     },
+    /// What is known of changes of the members? Answered by [`ToClient::News`]. A replica that
+    /// knows no changes ends the connection at this, and at the next two.
+    AskNews {
+        /// The first epoch whose border proof is wanted.
+        from: Epoch,
+    },
+    /// This is known of changes. There is no answer; a question behind it shows what was taken.
+    Bring(alloc::boxed::Box<Tidings>),
+    /// A member or a newcomer copies. Answered by [`ToClient::Copied`].
+    Copy(alloc::boxed::Box<CopyQuestion>),
 }
 
 impl ToReplica {
@@ -358,4 +369,8 @@ pub enum ToClient {
     },
     /// What [`ToReplica::Ask`] asked about has no result here yet.
     NotYet(Hint),
+    /// The answer to [`ToReplica::AskNews`]. Never sent unasked: older clients cannot read it.
+    News(alloc::boxed::Box<News>),
+    /// The answer to [`ToReplica::Copy`].
+    Copied(alloc::boxed::Box<Copied>),
 }

@@ -36,6 +36,7 @@ pub mod evidence;
 pub mod fetch;
 pub mod handover;
 pub mod message;
+pub mod news;
 pub mod ordered;
 pub mod reminder;
 pub mod reply;

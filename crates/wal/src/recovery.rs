@@ -105,8 +105,21 @@ impl<D: Disk> ReplicaLog<D> {
             // D7: nobody knows what was in a damaged place.
             first_start: is_untouched && damages.is_empty(),
         };
-        let log = Self { log, blocks, places, stable: None, bytes: Vec::new() };
+        let mut log = Self { log, blocks, places, stable: None, bytes: Vec::new(), lasting: Vec::new() };
+        recovered.records.iter().for_each(|record| log.note_lasting(record));
         Ok((log, recovered, damages))
+    }
+
+    /// What of this log matters to the next epoch, without reading it again: its latest promise,
+    /// whether that is whole, and its evidence. Of the state it says nothing.
+    ///
+    /// # Errors
+    /// When a later program wrote that promise.
+    pub fn legacy(&self) -> Result<Recovered, WalError> {
+        let mut records = self.lasting.clone();
+        let (voting, _) = promise(&self.log, &mut records)?;
+        let executed = (Sequence(0), Digest::ZERO);
+        Ok(Recovered { records, executed, executed_header: None, voting, first_start: false })
     }
 }
 

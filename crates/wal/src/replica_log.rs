@@ -25,6 +25,8 @@ pub struct ReplicaLog<D> {
     pub(crate) stable: Option<Position>,
     /// The bytes of the record that was appended last. Their room is used again: blocks are large.
     pub(crate) bytes: Vec<u8>,
+    /// What outlives the log's epoch: evidence, and that its key is retired.
+    pub(crate) lasting: Vec<Record>,
 }
 
 impl<D: Disk> ReplicaLog<D> {
@@ -47,9 +49,16 @@ impl<D: Disk> ReplicaLog<D> {
                 self.places.note(header, position);
             }
             Record::Stable(_) => self.stable = Some(position),
-            _ => {}
+            other => self.note_lasting(other),
         }
         Ok(())
+    }
+
+    pub(crate) fn note_lasting(&mut self, record: &Record) {
+        // They are written again with each stable checkpoint.
+        if matches!(record, Record::Evidence(_) | Record::Retired) && !self.lasting.contains(record) {
+            self.lasting.push(record.clone());
+        }
     }
 
     /// Makes all that was gathered durable.

@@ -46,8 +46,12 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     let (origin, handovers) =
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
     // The file itself: the committee's identity does not cover what people call its machines.
-    let path = Home::new(handle.home()).committee();
-    let names = machine_names(&std::fs::read_to_string(path).unwrap_or_default());
+    let names = match committee.epoch.0 {
+        0 => {
+            machine_names(&std::fs::read_to_string(Home::new(handle.home()).committee()).unwrap_or_default())
+        }
+        _ => handle.machine_names(),
+    };
     let members: Vec<Value> = committee
         .members
         .iter()

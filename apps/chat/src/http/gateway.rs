@@ -43,7 +43,7 @@ pub(crate) struct Gateway {
 }
 
 struct Inner {
-    committee: CommitteeFile,
+    handle: NodeHandle,
     tunables: Tunables,
     client: tokio::sync::Mutex<Option<Connected>>,
     /// Requests that wait, by session: a session is closed when its last one is done.
@@ -71,7 +71,7 @@ impl Sign for SignedElsewhere {
 
 impl Gateway {
     pub(crate) fn new(handle: &NodeHandle) -> Self {
-        let with = |tunables| Arc::new(Inner::new(handle.committee().clone(), tunables));
+        let with = |tunables| Arc::new(Inner::new(handle.clone(), tunables));
         let inner = || with(Tunables::default());
         // A page that has waited for so long asks elsewhere.
         let hasty = || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
@@ -129,12 +129,20 @@ impl Gateway {
         let is_repeated = self.handle.next_nonce(session).await.is_some_and(|next| nonce < next);
         let inner = if is_repeated { &self.repeated } else { &self.inner };
         let mut turn = Turn::take(inner, session)?;
-        let client = inner.client(turn.is_first).await?;
-        let signer: SessionKey = Arc::new(SignedElsewhere(session));
-        let client = client.open(signer, Some(nonce)).await.map_err(|error| from_client(&error))?;
-        turn.client = Some(client.clone());
-        let finished = client.start_signed(request).finished().await.map_err(|error| from_client(&error))?;
-        Ok((client, finished))
+        loop {
+            let client = inner.client(turn.is_first).await?;
+            let signer: SessionKey = Arc::new(SignedElsewhere(session));
+            let client = client.open(signer, Some(nonce)).await.map_err(|error| from_client(&error))?;
+            turn.client = Some(client.clone());
+            tokio::select! {
+                biased;
+                finished = client.start_signed(request.clone()).finished() => {
+                    return Ok((client, finished.map_err(|error| from_client(&error))?));
+                }
+                // The next members get the same bytes, so it runs once.
+                () = self.handle.until_after(client.committee().committee.epoch()) => {}
+            }
+        }
     }
 
     async fn check(&self, request: &Request) -> Result<(), ApiError> {
@@ -167,22 +175,20 @@ fn bad_signature() -> ApiError {
 }
 
 impl Inner {
-    fn new(committee: CommitteeFile, tunables: Tunables) -> Self {
-        Self {
-            committee,
-            tunables,
-            client: tokio::sync::Mutex::new(None),
-            waiting: Mutex::new(BTreeMap::new()),
-        }
+    fn new(handle: NodeHandle, tunables: Tunables) -> Self {
+        Self { handle, tunables, client: tokio::sync::Mutex::new(None), waiting: Mutex::new(BTreeMap::new()) }
     }
 
     /// The client; `new_session` counts one more session of it.
     async fn client(&self, new_session: bool) -> Result<Client, ApiError> {
         let mut slot = self.client.lock().await;
-        let is_worn = slot.as_ref().is_none_or(|connected| connected.sessions >= SESSIONS_PER_CLIENT_MAX);
+        let committee = self.handle.committee();
+        let is_worn = slot.as_ref().is_none_or(|connected| {
+            connected.sessions >= SESSIONS_PER_CLIENT_MAX || connected.client.committee() != committee
+        });
         if is_worn {
             let builder =
-                Client::builder(self.committee.clone()).tunables(self.tunables).patience(CONNECT_PATIENCE);
+                Client::builder(committee.clone()).tunables(self.tunables).patience(CONNECT_PATIENCE);
             let client = builder.connect().await.map_err(|error| from_client(&error))?;
             *slot = Some(Connected { client, sessions: 0 });
         }

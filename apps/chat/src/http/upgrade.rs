@@ -38,9 +38,24 @@ const READ_AT_ONCE: usize = 256;
 pub(crate) fn start(handle: &NodeHandle) {
     let handle = handle.clone();
     tokio::spawn(async move {
-        for version in 2..=NEWEST_RULES {
-            if let Some(gathering) = Gathering::new(version, &handle) {
-                gathering.run(&handle).await;
+        // Approvals end with their epoch, and a newcomer has none to give before its own.
+        loop {
+            let epoch = handle.committee().committee.epoch();
+            let gathering = async {
+                for version in 2..=NEWEST_RULES {
+                    if let Some(gathering) = Gathering::new(version, &handle) {
+                        gathering.run(&handle).await;
+                    }
+                }
+                // Rules that hold stay.
+                if handle.place().is_none() {
+                    let mut blocks = handle.executed();
+                    while blocks.next().await.is_some() {}
+                }
+            };
+            tokio::select! {
+                () = gathering => return,
+                () = handle.until_after(epoch) => {}
             }
         }
     });

@@ -1,16 +1,14 @@
 //! The thread that drives the ledger: what ordering and clients hand over goes in, and what comes
 //! out goes to whom it concerns.
 
-use super::answer_thread::AnswerThread;
 use super::leading_questions::{LeadingQuestion, LeadingQuestions};
 use super::questions::{Question, Questions};
 use super::{Outlets, alarms};
 use crate::process::{Activity, Clock, NodeError, ReplyPolicy, StatusBoard};
-use outvote_ledger::{Found, Input, Ledger, Output, SessionStanding};
-use outvote_types::{Answer, FromLedger, PublicKey, Sequence, ToLedger};
-use outvote_wal::LoggedBlocks;
+use outvote_ledger::{ArchivedBlock, ExecutionError, Found, Input, Ledger, Output, SessionStanding};
+use outvote_types::{Answer, Committee, FromLedger, PublicKey, Quorum, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::time::Duration;
 
 /// How long the thread sleeps when nothing is due.
@@ -28,8 +26,37 @@ pub(crate) enum ExecutionJob {
     Step(Input<Asker>),
     /// A question for a block that is still to come.
     Leading(LeadingQuestion),
+    /// Something to be done with the ledger between two steps.
+    With(LedgerWork),
+    /// Another epoch's replica begins, or a time without one.
+    Begin(Box<Run>),
     /// End. What is not flushed is in the log.
     Stop,
+}
+
+type LedgerWork = Box<dyn FnOnce(&mut Ledger<Asker>) -> Result<(), ExecutionError> + Send>;
+
+/// Whom the ledger works for until the next border. It outlives them: it owns the application.
+pub(crate) struct Run {
+    pub(crate) outlets: Box<dyn Outlets>,
+    pub(crate) questions: Arc<Questions>,
+    pub(crate) me: ReplicaId,
+    pub(crate) quorum: Quorum,
+    /// Each committee so far, with the block on which it began.
+    pub(crate) committees: Vec<(Sequence, Committee)>,
+}
+
+/// Has this done behind all that was sent to the thread before. `None` if the node stops, as it
+/// does when this fails.
+pub(crate) async fn with_ledger<T: Send + 'static>(
+    execution: &Sender<ExecutionJob>,
+    work: impl FnOnce(&mut Ledger<Asker>) -> Result<T, ExecutionError> + Send + 'static,
+) -> Option<T> {
+    let (done, outcome) = tokio::sync::oneshot::channel();
+    // The caller may have stopped waiting.
+    let job = ExecutionJob::With(Box::new(move |ledger| work(ledger).map(|found| drop(done.send(found)))));
+    execution.send(job).ok()?;
+    outcome.await.ok()
 }
 
 impl ExecutionJob {
@@ -84,28 +111,23 @@ pub(crate) struct ExecutionThread {
     pub(crate) outlets: Box<dyn Outlets>,
     pub(crate) questions: Arc<Questions>,
     pub(crate) leading: LeadingQuestions,
+    /// Tells applications in this process of each block, in all epochs.
+    pub(crate) on_executed: OnExecuted,
 }
 
+type OnExecuted = Box<dyn FnMut(&Arc<ArchivedBlock>) + Send>;
+
 impl ExecutionThread {
-    /// Reads for peers beside this one.
-    pub(crate) fn answer_thread(
-        &self,
-        logged: LoggedBlocks,
-        tell: impl Fn(FromLedger) + Send + 'static,
-    ) -> AnswerThread {
-        AnswerThread {
-            logged,
-            archive: self.ledger.archive().clone(),
-            questions: Arc::clone(&self.questions),
-            activity: Arc::clone(&self.activity),
-            tell: Box::new(tell),
-        }
+    fn begin(&mut self, run: Run) -> Result<(), NodeError> {
+        let Run { outlets, questions, me, quorum, committees } = run;
+        (self.outlets, self.questions) = (outlets, questions);
+        let entered = self.ledger.enter(me, quorum, committees)?;
+        self.carry_out(entered);
+        Ok(())
     }
 
     /// Runs until told to stop, or until the database fails: then the node stops.
     pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
-        let started = self.ledger.start(self.clock.now())?;
-        self.carry_out(started);
         loop {
             match jobs.recv_timeout(self.sleep()) {
                 Ok(ExecutionJob::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
@@ -132,6 +154,12 @@ impl ExecutionThread {
                     self.answer_leading()?;
                     self.step(Input::Tick)?;
                 }
+                Ok(ExecutionJob::With(work)) => {
+                    self.outlets.tell_untold();
+                    work(&mut self.ledger)?;
+                    self.step(Input::Tick)?;
+                }
+                Ok(ExecutionJob::Begin(run)) => self.begin(*run)?,
                 Err(RecvTimeoutError::Timeout) => {
                     self.outlets.tell_untold();
                     self.answer_leading()?;
@@ -182,6 +210,7 @@ impl ExecutionThread {
                 Output::Executed(block) => {
                     self.activity.note_work();
                     self.outlets.executed(&block);
+                    (self.on_executed)(&block);
                 }
                 Output::ExecutedBefore(block) => self.outlets.executed_before(&block),
                 Output::Answer { to, sequence, found } => {

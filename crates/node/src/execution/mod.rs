@@ -13,11 +13,12 @@ mod outlets;
 mod questions;
 mod state_file;
 
+pub(crate) use answer_thread::AnswerThread;
 pub(crate) use archive_store::DatabaseArchive;
 pub(crate) use backend::RedbBackend;
-pub(crate) use execution_thread::{Asker, ExecutionJob, ExecutionThread};
+pub(crate) use execution_thread::{Asker, ExecutionJob, ExecutionThread, Run, with_ledger};
 pub(crate) use leading_questions::LeadingQuestions;
 pub(crate) use opening::Opening;
-pub(crate) use outlets::Outlets;
+pub(crate) use outlets::{NoReplica, Outlets};
 pub(crate) use questions::{Question, Questions};
 pub(crate) use state_file::open_state;

@@ -4,17 +4,16 @@ use super::archive_store::DatabaseArchive;
 use super::backend::{RedbBackend, turn};
 use super::execution_thread::Asker;
 use crate::process::{DataLock, DiskWatch, NodeError};
+use outvote_crypto::Lineage;
 use outvote_ledger::steps::FLUSH_BLOCKS;
-use outvote_ledger::{
-    Application, Archive, Executor, ExecutorConfig, Ledger, LedgerConfig, Members, PendingBlocks,
-};
+use outvote_ledger::{Application, Archive, Executor, ExecutorConfig, Ledger, LedgerConfig, PendingBlocks};
 use outvote_storage::StateStore;
-use outvote_types::{Committee, Origin, Quorum, ReplicaId};
+use outvote_types::{Origin, Quorum, ReplicaId};
 use std::sync::Arc;
 
 /// Whose ledger it is, and what the configuration says of it.
 pub(crate) struct Opening<'a> {
-    pub(crate) committee: &'a Committee,
+    pub(crate) lineage: &'a Lineage,
     pub(crate) quorum: Quorum,
     pub(crate) me: ReplicaId,
     /// Blocks that the archive keeps; 0 keeps all.
@@ -49,10 +48,10 @@ impl Opening<'_> {
             restarts_at_checkpoint: self.retain_blocks > 0 && self.quorum.n() > 1,
             is_home_blank: self.is_home_blank,
             origin: self.origin,
-            ..ExecutorConfig::new(self.committee)
+            ..ExecutorConfig::new(self.lineage.first())
         };
         let mut executor = Executor::open(backend, application, config)?;
-        executor.set_members(Members::of(self.committee));
+        executor.set_committees(self.lineage.committees());
         let log = read_log(&executor)?;
         let archive = Archive::open(pending, tables, executor.executed())?;
         let (me, quorum, retain_blocks) = (self.me, self.quorum, self.retain_blocks);

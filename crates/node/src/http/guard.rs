@@ -25,25 +25,55 @@
 use super::error::ApiError;
 use super::health;
 use super::host::{Origin, is_address, named, plain};
+use crate::serving::NodeHandle;
 use axum::extract::{Request, State};
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The guard for the pages of the present members.
+#[derive(Debug)]
+pub(crate) struct Guards {
+    handle: NodeHandle,
+    hosts: Vec<String>,
+    /// The pages that it was made for.
+    latest: Mutex<(Vec<String>, Arc<Guard>)>,
+}
+
+impl Guards {
+    /// With `hosts` besides the loopback names and address literals.
+    pub(crate) fn new(handle: &NodeHandle, hosts: &[String]) -> Self {
+        let hosts: Vec<String> = hosts.iter().filter_map(|host| listed(host)).collect();
+        let latest = Mutex::new((Vec::new(), Arc::new(Guard::new(&hosts, &[]))));
+        Self { handle: handle.clone(), hosts, latest }
+    }
+
+    fn present(&self) -> Arc<Guard> {
+        // Both parts are put in at once.
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let pages = &self.handle.committee().http;
+        if latest.0 != *pages {
+            *latest = (pages.clone(), Arc::new(Guard::new(&self.hosts, pages)));
+        }
+        Arc::clone(&latest.1)
+    }
+}
 
 /// The names and origins that are let in.
-#[derive(Clone, Debug)]
-pub(crate) struct Guard {
+#[derive(Debug)]
+struct Guard {
     hosts: Vec<String>,
     origins: Vec<Origin>,
     policy: HeaderValue,
 }
 
 impl Guard {
-    /// `hosts` besides the loopback names and address literals; `origins` of the committee's pages,
-    /// such as `http://127.0.0.1:4001`.
-    pub(crate) fn new(hosts: &[String], origins: &[String]) -> Self {
+    /// `pages` are the committee's, such as `127.0.0.1:4001`.
+    fn new(hosts: &[String], pages: &[String]) -> Self {
+        let pages = pages.iter().filter(|http| !http.is_empty());
+        let origins: Vec<String> = pages.map(|http| format!("http://{http}")).collect();
         // Trusted types: what builds HTML from text has to be the page's own framework, which does
         // so from its templates alone. The other one names the script that shows notifications.
         let policy = format!(
@@ -54,7 +84,7 @@ impl Guard {
         );
         let policy = HeaderValue::from_str(&policy).unwrap_or(HeaderValue::from_static("default-src 'none'"));
         let origins = origins.iter().filter_map(|origin| Origin::parse(origin)).collect();
-        Self { hosts: hosts.iter().filter_map(|host| listed(host)).collect(), origins, policy }
+        Self { hosts: hosts.to_vec(), origins, policy }
     }
 
     fn is_listed(&self, host: &str) -> bool {
@@ -161,7 +191,8 @@ fn add(host: &str) -> String {
 }
 
 /// The middleware around every route.
-pub(crate) async fn check(State(guard): State<Arc<Guard>>, request: Request, next: Next) -> Response {
+pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, next: Next) -> Response {
+    let guard = guards.present();
     let origin = request.headers().get(header::ORIGIN).cloned();
     let refusal = guard.refusal(&request);
     let allowed = origin.filter(|_| refusal.is_none());

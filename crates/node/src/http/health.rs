@@ -74,6 +74,14 @@ pub(crate) fn about_readyz() -> Route {
 /// The replica can serve: caught up, a quorum reachable, and work that waits commits.
 pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str, ApiError> {
     let report = health.handle.report();
+    if report.standing != "member" {
+        let what = match report.standing {
+            "behind" => "this replica copies what it has missed before the members changed",
+            "newcomer" => "this node is no member yet",
+            _ => "this node is no member any more",
+        };
+        return Err(ApiError::unavailable(what, "ask another replica"));
+    }
     let (here, away): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
     // The replica's own entry is filled in by its first report, once its log is read back.
     let Some(me) = report.replicas.get(usize::from(report.me)).filter(|me| me.reachable) else {

@@ -29,7 +29,7 @@ use crate::serving::NodeHandle;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;
 use axum::{Json, Router, middleware};
-use guard::Guard;
+use guard::Guards;
 use outvote_transport::limits::BACKLOG;
 use serde_json::Value;
 use std::net::SocketAddr;
@@ -55,9 +55,7 @@ pub(crate) fn router(
     hosts: &[String],
     patience: Duration,
 ) -> Router {
-    let pages = handle.committee().http.iter().filter(|http| !http.is_empty());
-    let origins: Vec<String> = pages.map(|http| format!("http://{http}")).collect();
-    let guard = Arc::new(Guard::new(hosts, &origins));
+    let guard = Arc::new(Guards::new(handle, hosts));
     // Filled in once all routes are known, this document's own among them.
     let document = Arc::new(OnceLock::new());
     // The application may have a fallback of its own, such as its page; without one, `in_our_shape`

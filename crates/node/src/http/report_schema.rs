@@ -13,7 +13,12 @@ pub(super) fn report() -> Value {
         ("f", count()),
         ("quorum", count()),
         ("epoch", count()),
+        ("committee", hexadecimal()),
         ("me", count()),
+        ("standing", one_of(&["member", "behind", "newcomer", "former"])),
+        ("entered", list(count())),
+        ("changes", list(change())),
+        ("forks", list(object(&[("epoch", count()), ("signed_both", list(count()))]))),
         ("now_us", count()),
         ("clocks_agree", flag()),
         ("dated_us", maybe(count())),
@@ -29,6 +34,7 @@ fn replica() -> Value {
         ("address", text()),
         ("http", text()),
         ("reachable", flag()),
+        ("away_since_us", maybe(count())),
         ("leader", flag()),
         ("view", count()),
         ("committed", count()),
@@ -58,5 +64,28 @@ fn evidence() -> Value {
         ("view", count()),
         ("sequence", count()),
         ("proof", hexadecimal()),
+    ])
+}
+
+fn change() -> Value {
+    let newcomer = object(&[
+        ("consensus_key", hexadecimal()),
+        ("link_key", hexadecimal()),
+        ("code", text()),
+        ("address", text()),
+        ("http", text()),
+        ("name", text()),
+        ("consented", flag()),
+    ]);
+    object(&[
+        ("id", hexadecimal()),
+        ("mode", one_of(&["byzantine", "federated"])),
+        ("leave", list(count())),
+        ("come", list(newcomer)),
+        ("approved_by", list(count())),
+        ("needed", count()),
+        ("expires_us", count()),
+        ("copied_percent", count()),
+        ("waits_for", text()),
     ])
 }

@@ -46,6 +46,15 @@ impl CoreReport {
             for entry in report.replicas.iter_mut().filter(|entry| entry.id != me.0) {
                 let is_heard = reachability.reaches(ReplicaId(entry.id));
                 changed |= std::mem::replace(&mut entry.reachable, is_heard) != is_heard;
+                if is_heard == entry.away_since_us.is_some() {
+                    entry.away_since_us = (!is_heard).then(|| Clock::wall().0);
+                    changed = true;
+                }
+                // H19: a link joins members of one epoch.
+                if is_heard && let Err(at) = report.entered.binary_search(&entry.id) {
+                    report.entered.insert(at, entry.id);
+                    changed = true;
+                }
             }
             for peer in replica.peer_statuses().filter(|peer| peer.replica != me) {
                 changed |= report.change_entry(peer.replica, |entry| {

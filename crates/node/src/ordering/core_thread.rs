@@ -1,5 +1,6 @@
 //! The thread that owns the replica: events in, actions out, no disk and no bulk crypto.
 
+use super::EpochEvent;
 use super::core_report::CoreReport;
 use super::frame_queue::Heard;
 use super::inbox::{CoreEvent, CoreSender, Inbox, Round};
@@ -19,6 +20,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 use std::vec::IntoIter;
+use tokio::sync::mpsc::UnboundedSender;
 
 /// How often the report is renewed at most, microseconds.
 const REPORT_EVERY_US: u64 = 100_000;
@@ -43,10 +45,14 @@ pub(crate) struct CoreOutlets {
     pub(crate) workers: Workers,
     /// Back to this thread, for workers.
     pub(crate) core: CoreSender,
+    pub(crate) epoch: UnboundedSender<EpochEvent>,
 }
 
 impl CoreOutlets {
     fn tell_ledger(&self, told: ToLedger) {
+        if let ToLedger::Stable { certificate, .. } = &told {
+            drop(self.epoch.send(EpochEvent::Stable(certificate.clone())));
+        }
         match told {
             // B3: what is read for peers waits behind no block, and no block behind it. Which
             // states there are is for the executor to say.
@@ -98,7 +104,7 @@ impl CoreThread {
         report.show_proofs(&recovered.records);
         let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
         let reachability = Reachability::new(me, committee.members.len());
-        let config = Config { base: outvote_types::Base::genesis(&committee), committee, me, tunables };
+        let config = Config { committee, base: report.identity.lineage.base(), me, tunables };
         let (replica, first) =
             Replica::recover(config, recovered, Arc::clone(scheme), clock.now(), Clock::wall());
         // The thread of lookups may begin before the core does, and is not told later that it may
@@ -353,8 +359,7 @@ impl CoreThread {
                 out.workers.verify_of_members(from, checks, Box::new(on_verdicts));
             }
             Action::ToLedger(told) => out.tell_ledger(told),
-            // Nothing gives the replica a change, and no member signs one.
-            Action::Ended(_) => {}
+            Action::Ended(proof) => drop(out.epoch.send(EpochEvent::Ended(proof))),
             Action::Refuse { session, nonce, busy } => {
                 drop(out.gateway.send(GatewayJob::Refuse { session, nonce, busy }));
             }

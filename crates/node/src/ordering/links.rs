@@ -2,9 +2,7 @@
 
 use super::{CoreEvent, CoreSender};
 use crate::process::{Identity, NodeError};
-use outvote_crypto::KeyPair;
-use outvote_transport::{ClientConnection, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress};
-use std::net::TcpListener;
+use outvote_transport::{ClientConnection, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, Port};
 use std::sync::Arc;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -18,19 +16,21 @@ pub(crate) struct StartedLinks {
     pub(crate) clients: mpsc::Receiver<ClientConnection>,
 }
 
-/// Listens, dials the other members and feeds the core. So many clients may be connected.
+/// Listens, dials the other members and feeds the core, whose thread serves the urgent links. So
+/// many clients may be connected. Without a core there are clients alone.
 pub(crate) fn start_links(
     identity: &Identity,
-    key: KeyPair,
+    key: &LinkKey,
     clients_max: usize,
-    listener: TcpListener,
-    core: CoreSender,
-    urgent: Option<Handle>,
+    port: &Port,
+    core: Option<(CoreSender, Option<Handle>)>,
 ) -> Result<StartedLinks, NodeError> {
     let committee = &identity.committee.committee;
-    let members = committee.members.iter().zip(&identity.committee.addresses);
-    let members =
-        members.map(|(member, address)| PeerAddress { link_key: member.link_key, address: address.clone() });
+    let (core, urgent) = core.unzip();
+    let members = committee.members.iter().zip(&identity.committee.addresses).filter(|_| core.is_some());
+    let members: Vec<_> = members
+        .map(|(member, address)| PeerAddress { link_key: member.link_key, address: address.clone() })
+        .collect();
     // The other members come as clients, too, to ask how this one is (`members`). They take no
     // place from people.
     let places = clients_max + committee.members.len() - 1;
@@ -41,13 +41,8 @@ pub(crate) fn start_links(
         clients_per_ip_max: places,
         ..outvote_transport::Limits::default()
     };
-    let links_config = LinksConfig {
-        me: identity.me,
-        cluster: committee.into(),
-        members: members.collect(),
-        limits,
-        urgent,
-    };
+    let links_config =
+        LinksConfig { me: identity.me, cluster: committee.into(), members, limits, urgent: urgent.flatten() };
     let (client_sender, clients) = mpsc::channel(CLIENTS_WAITING_MAX);
     let sink = Arc::new(move |event| {
         let event = match event {
@@ -59,8 +54,8 @@ pub(crate) fn start_links(
         };
         // The core is gone only when the node stops. What waits for it is bounded by each
         // connection's budget.
-        let _ = core.send(event);
+        let _ = core.as_ref().map(|core| core.send(event));
     });
-    let links = Links::start(links_config, &LinkKey::new(key), listener, sink, Some(client_sender))?;
+    let links = Links::start_at(links_config, key, port, sink, Some(client_sender))?;
     Ok(StartedLinks { links, clients })
 }

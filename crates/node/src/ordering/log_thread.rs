@@ -73,19 +73,19 @@ impl LogThread {
     }
 
     /// Runs until told to stop, or until the disk fails: then the node stops, for a failed sync is
-    /// never tried again.
-    pub(crate) fn run(mut self, jobs: &Receiver<LogJob>) -> Result<(), NodeError> {
+    /// never tried again. Gives the log back.
+    pub(crate) fn run(mut self, jobs: &Receiver<LogJob>) -> Result<ReplicaLog<RealDisk>, NodeError> {
         loop {
             let mut group = match jobs.recv_timeout(self.sleep()) {
                 Ok(first) => vec![first],
                 Err(RecvTimeoutError::Timeout) => Vec::new(),
-                Err(RecvTimeoutError::Disconnected) => return Ok(()),
+                Err(RecvTimeoutError::Disconnected) => return Ok(self.log),
             };
             group.extend(jobs.try_iter());
             let watch = Arc::clone(&self.watch);
             let is_stopping = watch.during(Writer::Log, || self.write(group))?;
             if is_stopping {
-                return Ok(());
+                return Ok(self.log);
             }
         }
     }

@@ -6,6 +6,7 @@
 mod core_report;
 mod core_runtime;
 mod core_thread;
+mod epoch_event;
 mod frame_queue;
 mod inbox;
 mod ledger_outlets;
@@ -18,6 +19,7 @@ mod reachability;
 pub(crate) use core_report::CoreReport;
 pub(crate) use core_runtime::CoreRuntime;
 pub(crate) use core_thread::{CoreOutlets, CoreParts, CoreThread};
+pub(crate) use epoch_event::EpochEvent;
 pub(crate) use inbox::{CoreEvent, CoreSender, Inbox, inbox};
 pub(crate) use ledger_outlets::{LedgerOutlets, tell_core};
 pub(crate) use links::start_links;

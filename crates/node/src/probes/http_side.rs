@@ -1,16 +1,15 @@
 //! The HTTP side without a replica behind it, for fuzzers and tests.
 
+use super::first_member;
 use crate::execution::ExecutionJob;
 use crate::http::{ANSWER_TIMEOUT, AppRoutes, Caller, router, serve_stream};
-use crate::process::Identity;
-use crate::serving::{ExecutedSender, NodeHandle, ServingState};
+use crate::serving::{ExecutedSender, NodeHandle};
 use axum::Router;
 use outvote_ledger::{Executor, Found, Input};
 use outvote_session::CommitteeFile;
-use outvote_types::{Handovers, Origin, ReplicaId};
+use outvote_types::Origin;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -49,9 +48,7 @@ impl HttpSide {
         patience: Duration,
     ) -> Self {
         let (execution, jobs) = channel();
-        let identity =
-            Identity { me: ReplicaId(0), committee, handovers: Handovers::default(), home: PathBuf::new() };
-        let state = Arc::new(ServingState::new(&Arc::new(identity)));
+        let state = first_member(committee, PathBuf::new());
         let executed = ExecutedSender::new(1, Origin::default());
         let handle = NodeHandle::new(state, execution, &executed);
         let routes = routes(&handle);

@@ -10,9 +10,9 @@ use crate::execution::{
 };
 use crate::ordering::LedgerOutlets;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
-use crate::serving::{ExecutedSender, GatewayJob, Listening, Replies, ServingState};
+use crate::serving::{AddressBook, Board, GatewayJob, Listening, Replies, ServingState};
 use crate::start::{Ports, queues};
-use outvote_crypto::{Ed25519, KeyPair, Scheme};
+use outvote_crypto::{Ed25519, KeyPair, Lineage, Scheme};
 use outvote_ledger::archive::ArchiveStore;
 use outvote_ledger::{
     Application, Archive, ArchivedBlock, Backend, BlockResult, ExecutedOperation, ExecutionError, Input,
@@ -25,12 +25,22 @@ use outvote_types::{
     Block, Certificate, Digest, Handovers, Ordered, Origin, PublicKey, ReplicaId, Sequence, ToLedger, decode,
     encode,
 };
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedReceiver;
+
+/// What member 0 of a cluster's first committee serves from.
+fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
+    let Ok(lineage) = Lineage::new(committee.committee.clone()).map(Arc::new) else {
+        unreachable!("tests bring a sound committee of the first epoch");
+    };
+    let board = Board::new(Arc::clone(&lineage), AddressBook::default());
+    let identity = Identity { me: ReplicaId(0), committee, lineage, handovers: Handovers::default(), home };
+    Arc::new(ServingState::new(&Arc::new(identity), board))
+}
 
 /// Reads the bytes of an archived block and writes it again.
 #[must_use]
@@ -147,34 +157,32 @@ impl TestExecution {
         let (folder, clock) = (Arc::new(DataLock::open(home)?.0), Clock::start());
         let watch = Arc::new(DiskWatch::new(clock));
         let quorum = committee.committee.quorum().map_err(NodeError::Size)?;
-        let (me, committee_of) = (ReplicaId(0), &committee.committee);
+        let state = first_member(committee, home.into());
         let opening = Opening {
-            committee: committee_of,
+            lineage: &state.identity().lineage,
             quorum,
-            me,
+            me: ReplicaId(0),
             retain_blocks: 0,
             is_home_blank: false,
             origin: Origin::default(),
         };
         let (ledger, ()) = opening.open(store, Box::new(application), &folder, &watch, |_| Ok(()))?;
-        let identity = Identity { me, committee, handovers: Handovers::default(), home: home.into() };
-        let state = Arc::new(ServingState::new(&Arc::new(identity)));
         state.policy.let_reply(true);
         let listening = state.listeners.join();
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(KeyPair::from_seed([1; 32])));
-        let (Ports { core, log, execution, gateway, questions, .. }, receivers) = queues();
-        let replies = Replies::new(&state, &scheme, gateway, ExecutedSender::new(1, Origin::default()));
+        let (Ports { core, log, gateway, questions, .. }, receivers) = queues();
         let mut thread = ExecutionThread {
             ledger,
             clock,
             status: Arc::clone(&state.status),
             policy: Arc::clone(&state.policy),
             activity: Arc::clone(&state.activity),
-            outlets: Box::new(LedgerOutlets::new(replies, core, log)),
+            outlets: Box::new(LedgerOutlets::new(Replies::new(&state, &scheme, gateway), core, log)),
             questions,
             leading: LeadingQuestions::default(),
+            on_executed: Box::new(|_| ()),
         };
-        let jobs = receivers.execution;
+        let (execution, jobs) = channel();
         let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs));
         let thread = thread.map_err(NodeError::Thread)?;
         Ok(Self { jobs: execution, thread, told: receivers.gateway, _listening: listening })

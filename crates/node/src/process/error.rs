@@ -110,6 +110,15 @@ pub enum NodeError {
         /// The committee file.
         committee: PathBuf,
     },
+    /// This home was a member's, and has deleted its key.
+    #[error(
+        "{home} has left its cluster, and deleted its key then: there is nothing to start. To become a member again, make a new home \
+         with `outvote init`"
+    )]
+    Left {
+        /// Which.
+        home: PathBuf,
+    },
     /// The consensus key of this home is in the committee, with another link key.
     #[error(
         "the link key {found} of this home is not the link_key {expected} that {committee} has for member {member}: restore \
@@ -166,7 +175,7 @@ pub enum NodeError {
         "another process with the keys of this replica runs, and was started {earlier_s} seconds before this one; replica \
          {shown_by} has its statement. This one ends, since two with one key count as a liar. If this is the one that is to run, stop the \
          other one first and take its home, the later of the two; if nobody here started the other one, the keys were copied, and whoever has \
-         them can vote in its name: begin a new cluster without them, since this version cannot give a member another key"
+         them can vote in its name: give this member a new home, with `outvote committee replace`"
     )]
     RunsTwice {
         /// Who showed the proof.

@@ -3,6 +3,7 @@
 
 mod activity;
 mod behaviour;
+mod change_report;
 mod clock;
 mod data_lock;
 mod disk_watch;
@@ -17,11 +18,12 @@ mod workers;
 
 pub(crate) use activity::Activity;
 pub(crate) use behaviour::{Lies, OnBehaved};
+pub use change_report::{ChangeReport, ForkReport, NewcomerReport};
 pub(crate) use clock::Clock;
 pub(crate) use data_lock::{DataLock, Released};
 pub(crate) use disk_watch::{DiskWatch, Writer};
 pub use error::NodeError;
-pub(crate) use identity::Identity;
+pub(crate) use identity::{Identities, Identity, NO_PLACE};
 pub(crate) use priority::give_way;
 pub(crate) use reply_policy::ReplyPolicy;
 pub use report::{EvidenceReport, ReplicaReport, Report};

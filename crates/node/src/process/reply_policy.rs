@@ -46,6 +46,14 @@ impl ReplyPolicy {
         self.let_reply(replica.may_reply());
     }
 
+    /// The replica has ended with its epoch. Until the next one says otherwise, nobody is given a
+    /// word. How far its votes may have gone stays true.
+    pub(crate) fn rest(&self) {
+        self.let_reply(false);
+        self.is_diverged.store(false, Ordering::Release);
+        self.set_hint(View(0), 0, false);
+    }
+
     /// No final block that this replica has voted COMMIT for lies beyond this one.
     pub(crate) fn locked(&self) -> Sequence {
         Sequence(self.locked.load(Ordering::SeqCst))

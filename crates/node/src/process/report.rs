@@ -1,5 +1,6 @@
 //! The cluster as this replica sees it: the `status` of `/status`, of the terminal and of the page.
 
+use super::{ChangeReport, ForkReport};
 use outvote_session::CommitteeFile;
 use outvote_types::ReplicaId;
 use serde::Serialize;
@@ -21,8 +22,19 @@ pub struct Report {
     pub quorum: usize,
     /// The committee's term.
     pub epoch: u64,
-    /// Who reports.
+    /// The committee's configuration digest, hexadecimal: its name, to compare by telephone.
+    pub committee: String,
+    /// Who reports; 65535 if that is no member.
     pub me: u16,
+    /// What the reporter is: `member`; `behind`, a member that copies what it lacks of the epochs
+    /// before; `newcomer`, no member yet; `former`, no member any more.
+    pub standing: &'static str,
+    /// The members that are known to have entered this epoch.
+    pub entered: Vec<u16>,
+    /// Changes of the members that are open.
+    pub changes: Vec<ChangeReport>,
+    /// An epoch with two borders, if one is known.
+    pub forks: Vec<ForkReport>,
     /// The reporter's clock when it made this report, microseconds since 1970.
     pub now_us: u64,
     /// Whether a majority of the clocks that the reporter knows agrees on the time. Otherwise none
@@ -52,6 +64,8 @@ pub struct ReplicaReport {
     /// Whether it can be reached from the reporter: there is a link, and something came over it in
     /// the last ten seconds.
     pub reachable: bool,
+    /// Since when the reporter has not reached it, microseconds since 1970.
+    pub away_since_us: Option<u64>,
     /// Whether it leads the view that it is in.
     pub leader: bool,
     /// The view that it is in.
@@ -131,7 +145,12 @@ impl Report {
             f: quorum.map_or(0, outvote_types::Quorum::f),
             quorum: quorum.map_or(0, outvote_types::Quorum::quorum),
             epoch: committee.epoch.0,
+            committee: committee.config_digest().to_hex(),
             me: me.0,
+            standing: "member",
+            entered: Vec::new(),
+            changes: Vec::new(),
+            forks: Vec::new(),
             now_us: 0,
             clocks_agree: true,
             dated_us: None,

@@ -8,7 +8,6 @@ use tokio::sync::watch;
 /// All threads write to it and read from it. Each lock is held for a copy only.
 #[derive(Debug)]
 pub(crate) struct StatusBoard {
-    me: ReplicaId,
     report: watch::Sender<Report>,
     /// The last executed block, at once: the report hears of it later, from the core.
     executed: watch::Sender<Sequence>,
@@ -20,12 +19,7 @@ pub(crate) struct StatusBoard {
 impl StatusBoard {
     pub(crate) fn new(identity: &Identity) -> Self {
         let report = watch::Sender::new(Report::initial(&identity.committee, identity.me));
-        Self {
-            me: identity.me,
-            report,
-            executed: watch::Sender::default(),
-            is_repairing: AtomicBool::new(false),
-        }
+        Self { report, executed: watch::Sender::default(), is_repairing: AtomicBool::new(false) }
     }
 
     /// The latest report.
@@ -59,7 +53,7 @@ impl StatusBoard {
 
     /// How far this replica has executed, as last reported.
     pub(crate) fn own_executed(&self) -> u64 {
-        self.report.borrow().replicas.get(self.me.index()).map_or(0, |own| own.executed)
+        self.read(|report| report.replicas.get(usize::from(report.me)).map_or(0, |own| own.executed))
     }
 
     /// Changes the report; `change` says whether there is anything new.
@@ -74,9 +68,11 @@ impl StatusBoard {
 
     /// The executor's latest state digest.
     pub(crate) fn set_digest(&self, at: Sequence, digest: Digest) {
-        self.change_entry(self.me, |own| {
-            own.state_digest_at = at.0;
-            own.state_digest = digest.to_hex();
+        self.change(|report| {
+            report.change_entry(ReplicaId(report.me), |own| {
+                own.state_digest_at = at.0;
+                own.state_digest = digest.to_hex();
+            })
         });
     }
 

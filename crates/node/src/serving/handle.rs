@@ -1,14 +1,14 @@
 //! What an application's routes may ask the node that they are served by.
 
 use super::executed_blocks::ExecutedSource;
-use super::{ExecutedBlocks, ExecutedSender, ServingState, status_statement};
+use super::{ChangeRefusal, ExecutedBlocks, ExecutedSender, ServingState, Wish, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::{Clock, Lies, Report};
-use outvote_crypto::{Scheme, sign_body};
+use crate::process::{ChangeReport, Clock, Identity, Lies, NO_PLACE, Report};
+use outvote_crypto::{Lineage, Scheme, sign_body};
 use outvote_session::{Answered, CommitteeFile, SignedStatement};
 use outvote_types::{
-    Answer, Approval, Challenge, Digest, Handover, Origin, Outcome, PublicKey, ReplicaId, Sequence, Signed,
-    ToClient,
+    Answer, Approval, Challenge, Digest, Epoch, Handover, Origin, Outcome, PublicKey, ReplicaId, Sequence,
+    Signed, ToClient,
 };
 use std::path::Path;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub struct NodeHandle {
 
 impl std::fmt::Debug for NodeHandle {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("NodeHandle").field("me", &self.state.identity.me).finish_non_exhaustive()
+        f.debug_struct("NodeHandle").field("me", &self.state.identity().me).finish_non_exhaustive()
     }
 }
 
@@ -55,41 +55,121 @@ impl NodeHandle {
     /// [`Approval`], which stands for nothing in the protocol. `None` where no replica runs.
     #[must_use]
     pub fn approve(&self, statement: Digest) -> Option<Signed<Approval>> {
-        let approval = Approval { replica: self.state.identity.me, time: Clock::wall(), statement };
-        let domain = self.committee().committee.domain();
-        Some(sign_body(&**self.scheme.as_ref()?, &domain, approval))
+        let identity = self.member()?;
+        let approval = Approval { replica: identity.me, time: Clock::wall(), statement };
+        Some(sign_body(&**self.scheme.as_ref()?, &identity.committee.committee.domain(), approval))
     }
 
-    /// This replica's index.
+    /// Who this node is, if it is a member.
+    fn member(&self) -> Option<&Arc<Identity>> {
+        Some(self.state.identity()).filter(|identity| identity.me != NO_PLACE)
+    }
+
+    fn key(&self) -> Result<&dyn Scheme, ChangeRefusal> {
+        self.scheme.as_deref().ok_or(ChangeRefusal::NoMember)
+    }
+
+    /// Proposes a change of the members, approves it in this member's name, and tells its identity.
+    /// It happens by itself once a quorum has approved it and its newcomers have the state.
+    ///
+    /// Whoever may call this or [`NodeHandle::approve_change`] speaks for this machine's operator.
+    ///
+    /// # Errors
+    /// When the rules do not allow it, or this node is no member.
+    pub fn propose_change(&self, wish: Wish) -> Result<Digest, ChangeRefusal> {
+        self.state.changes.propose(self.key()?, &self.state.changes.draft(wish)?)
+    }
+
+    /// Says yes to an open change in this member's name.
+    ///
+    /// # Errors
+    /// When no such change is open, or this node is no member or has withdrawn from it.
+    pub fn approve_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
+        self.state.changes.approve(self.key()?, change)
+    }
+
+    /// Has the members stop counting this one's yes, for good. The signature is out, though: who has
+    /// kept it can use it until the change lapses.
+    ///
+    /// # Errors
+    /// When no such change is open, or this member has not approved it.
+    pub fn withdraw_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
+        self.state.changes.withdraw(self.key()?, change)
+    }
+
+    /// Tells the others where this node is reached from now on, `host:port`. Without `http` its
+    /// page stays where it is.
+    ///
+    /// # Errors
+    /// When that is no address, or this node is neither a member nor proposed.
+    pub fn announce_address(&self, address: &str, http: Option<&str>) -> Result<(), ChangeRefusal> {
+        self.state.changes.announce(self.key()?, address, http).map(drop)
+    }
+
+    /// The changes that are open. The report has them a moment later.
+    #[must_use]
+    pub fn changes(&self) -> Vec<ChangeReport> {
+        let executed = *self.state.status.executed().borrow();
+        let me = self.key().map(Scheme::public_key).unwrap_or_default();
+        self.state.changes.known().change_reports(&me, executed)
+    }
+
+    /// Whose machine each member is, in the members' order; empty where that is not known.
+    #[must_use]
+    pub fn machine_names(&self) -> Vec<String> {
+        self.state.changes.known().addresses.file_of(&self.committee().committee).1
+    }
+
+    /// Waits until this node has followed the members beyond this epoch: [`NodeHandle::committee`] is
+    /// a later one then. Never ends once the node has stopped.
+    pub async fn until_after(&self, epoch: Epoch) {
+        // The sender is this handle's own.
+        let _ = self.reports().wait_for(|report| report.epoch > epoch.0).await;
+    }
+
+    /// The cluster's first committee, and the proofs that lead from there to the present one.
+    #[must_use]
+    pub fn lineage(&self) -> Arc<Lineage> {
+        Arc::clone(&self.state.identity().lineage)
+    }
+
+    /// This replica's index in the present committee; `None` if it is no member yet, or any more.
+    #[must_use]
+    pub fn place(&self) -> Option<ReplicaId> {
+        self.member().map(|identity| identity.me)
+    }
+
+    /// The same, and 65535 for no member.
     #[must_use]
     pub fn me(&self) -> ReplicaId {
-        self.state.identity.me
+        self.state.identity().me
     }
 
-    /// The committee and the members' addresses.
+    /// The present committee and the members' addresses. [`NodeHandle::reports`] wakes when that is
+    /// another one.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
-        &self.state.identity.committee
+        &self.state.identity().committee
     }
 
     /// The committees before this one, the latest first, and what their members signed of it. A
     /// cluster's first committee has none.
     #[must_use]
     pub fn handovers(&self) -> &[Handover] {
-        &self.state.identity.handovers
+        &self.state.identity().handovers
     }
 
     /// Where the application's numbering of blocks begins, which the messages between replicas and
     /// clients do not know.
     #[must_use]
     pub fn origin(&self) -> Origin {
-        self.state.identity.origin()
+        self.state.identity().origin()
     }
 
     /// This replica's folder.
     #[must_use]
     pub fn home(&self) -> &Path {
-        &self.state.identity.home
+        &self.state.identity().home
     }
 
     /// The cluster as this replica sees it.
@@ -124,7 +204,7 @@ impl NodeHandle {
     /// What this replica says of itself now, signed. `None` where no replica runs.
     #[must_use]
     pub fn statement(&self, challenge: Challenge) -> Option<SignedStatement> {
-        let signer = self.state.identity.word(self.scheme.as_ref()?);
+        let signer = self.member()?.word(self.scheme.as_ref()?);
         Some((&signer.on_itself(status_statement(&self.state, challenge))).into())
     }
 
@@ -140,13 +220,13 @@ impl NodeHandle {
     /// every other replica.
     #[must_use]
     pub fn falsified(&self, answered: &Answered) -> Option<Answered> {
-        Lies::are_possible(&self.state.identity).ok()?;
+        Lies::are_possible(self.state.identity()).ok()?;
         let me = self.me();
         let behaviour = self.state.status.read(|report| {
             let own = report.replicas.get(me.index()).filter(|own| own.behaviour != "honest");
             own.map(|own| own.behaviour.clone())
         })?;
-        let mut lies = Lies::new(&self.state.identity, self.scheme.as_ref()?);
+        let mut lies = Lies::new(self.state.identity(), self.scheme.as_ref()?);
         lies.switch(&behaviour).ok()?;
         let mut proof = answered.proof.clone();
         let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);

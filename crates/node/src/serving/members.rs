@@ -3,8 +3,9 @@
 //! Their links carry what is agreed on, and nothing else. So they are asked as clients ask them,
 //! which released versions answer, too.
 
+use super::ServingState;
 use super::clocks::{ClockReading, Compared, compare};
-use crate::process::{Clock, Identity, Report, StatusBoard};
+use crate::process::{Clock, Identity, Report};
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
 use outvote_types::{Blob, ReplicaId, ToClient, ToReplica, decode, encode};
 use serde::Deserialize;
@@ -50,8 +51,9 @@ struct Connection {
     writer: FrameWriter,
 }
 
-/// Asks them all, one after the other, for as long as the replica runs.
-pub(crate) async fn ask_members(identity: Arc<Identity>, status: Arc<StatusBoard>) {
+/// Asks them all, one after the other, for as long as the epoch lasts.
+pub(crate) async fn ask_members(state: Arc<ServingState>) {
+    let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
     let mut members = vec![Member::default(); n];
@@ -67,8 +69,10 @@ pub(crate) async fn ask_members(identity: Arc<Identity>, status: Arc<StatusBoard
             let (member, connection) = (&mut members[id.index()], &mut connections[id.index()]);
             let mut answer = None;
             if status.reaches(id) {
-                answer =
-                    tokio::time::timeout(PATIENCE, asked(&identity, id, connection)).await.ok().flatten();
+                answer = tokio::time::timeout(PATIENCE, asked(state.identity(), id, connection))
+                    .await
+                    .ok()
+                    .flatten();
             }
             if answer.is_none() {
                 // Half a question may be on its way there.

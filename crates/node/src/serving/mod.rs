@@ -3,26 +3,31 @@
 //!
 //! It hands requests to an [`Orderer`], and questions to the ledger's thread.
 
+mod changes;
 pub mod clocks;
 mod executed_blocks;
 mod gateway;
 mod handle;
 mod members;
 mod orderer;
+mod outside;
 pub mod recorder;
 mod replies;
 mod state;
 mod statement;
 
+pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Standing, Teller, keep_telling};
+pub use changes::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedResult};
 pub(crate) use gateway::{
-    ClientPorts, ConnectionContext, Gateway, GatewayJob, GatewaySender, Listening, LookupJob, Lookups,
-    QueueLatency, accept, answerers,
+    ClientPorts, ConnectionContext, GatewayJob, GatewaySender, Listening, LookupJob, QueueLatency, accept,
+    answerers,
 };
 pub use handle::NodeHandle;
 pub(crate) use members::ask_members;
 pub(crate) use orderer::Orderer;
+pub(crate) use outside::serve_outside;
 pub(crate) use recorder::Recorder;
 pub(crate) use replies::{Replies, reply_on};
 pub(crate) use state::ServingState;

@@ -1,7 +1,7 @@
-//! Tells clients, and applications in this process, what came of executed blocks.
+//! Tells clients what came of executed blocks.
 
+use super::ServingState;
 use super::gateway::{GatewayJob, GatewaySender};
-use super::{ExecutedSender, ServingState};
 use outvote_crypto::Scheme;
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::ReplySigner;
@@ -13,30 +13,21 @@ pub(crate) struct Replies {
     state: Arc<ServingState>,
     word: ReplySigner,
     gateway: GatewaySender,
-    /// For applications in this process.
-    executed: ExecutedSender,
 }
 
 impl Replies {
-    pub(crate) fn new(
-        state: &Arc<ServingState>,
-        scheme: &Arc<dyn Scheme>,
-        gateway: GatewaySender,
-        executed: ExecutedSender,
-    ) -> Self {
-        Self { state: Arc::clone(state), word: state.identity.word(scheme), gateway, executed }
+    pub(crate) fn new(state: &Arc<ServingState>, scheme: &Arc<dyn Scheme>, gateway: GatewaySender) -> Self {
+        Self { state: Arc::clone(state), word: state.identity().word(scheme), gateway }
     }
 
-    /// Gives clients this replica's word on an archived block, and then tells applications in this
-    /// process of it.
-    pub(crate) fn tell(&mut self, block: &Arc<ArchivedBlock>) {
+    /// Gives clients this replica's word on an archived block.
+    pub(crate) fn tell(&self, block: &Arc<ArchivedBlock>) {
         // Before that word is out: a client that repeats a request, and is too late to hear it,
         // finds the request here, and its answer in the archive. Noted later, it would count as new
         // for a moment, and its client would wait until it asks again.
         let results = block.results.iter().map(|result| (&result.leaf, &result.answer));
         self.state.recent_requests.note(results);
         self.reply(block);
-        self.executed.send(block);
     }
 
     /// R1: gives clients this replica's word on a block, if it may be given (C4, D17).

@@ -1,17 +1,22 @@
 //! What all who serve clients look at.
 
-use super::Recorder;
 use super::gateway::{
     Listeners, PendingReplies, QuestionBudget, QueueLatency, RecentRequests, SessionOwners,
 };
-use crate::process::{Activity, Identity, ReplyPolicy, StatusBoard};
+use super::{Board, Recorder};
+use crate::process::{Activity, Identities, Identity, ReplyPolicy, StatusBoard};
 use outvote_ledger::ArchivedBlock;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 /// Each part has a lock of its own, held for a moment only.
 #[derive(Debug)]
 pub(crate) struct ServingState {
-    pub(crate) identity: Arc<Identity>,
+    pub(crate) identities: Identities,
+    /// What is known of changes of the members.
+    pub(crate) changes: Board,
+    /// The number of the next client's connection. None is given twice, in whichever epoch.
+    pub(crate) next_connection: AtomicU64,
     pub(crate) status: Arc<StatusBoard>,
     pub(crate) policy: Arc<ReplyPolicy>,
     pub(crate) activity: Arc<Activity>,
@@ -32,9 +37,11 @@ pub(crate) struct ServingState {
 }
 
 impl ServingState {
-    pub(crate) fn new(identity: &Arc<Identity>) -> Self {
+    pub(crate) fn new(identity: &Arc<Identity>, changes: Board) -> Self {
         Self {
-            identity: Arc::clone(identity),
+            identities: Identities::new(Arc::clone(identity)),
+            changes,
+            next_connection: AtomicU64::new(1),
             status: Arc::new(StatusBoard::new(identity)),
             policy: Arc::default(),
             activity: Arc::default(),
@@ -46,5 +53,10 @@ impl ServingState {
             queue_latency: Arc::default(),
             recorder: identity.committee.committee.demo.then(Arc::default),
         }
+    }
+
+    /// Who this node is now.
+    pub(crate) fn identity(&self) -> &Arc<Identity> {
+        self.identities.present()
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// Where it stands now.
 pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
     // The clock first: at that time it had executed no more than what is read next.
-    let (replica, time) = (state.identity.me, Clock::wall());
+    let (replica, time) = (state.identity().me, Clock::wall());
     let executed = *state.status.executed().borrow();
     let (policy, unknown) = (&state.policy, ReplicaReport::default());
     state.status.read(|report| {

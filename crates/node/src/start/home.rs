@@ -3,11 +3,13 @@
 use super::atomic_file;
 use super::config::NodeConfig;
 use super::new_folder::NewFolder;
-use super::text_file::read_of_home;
+use super::roster::Roster;
+use super::text_file::{self, read_of_home};
 use crate::process::NodeError;
-use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
+use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Lineage};
 use outvote_replica::Promise;
 use outvote_session::CommitteeFile;
+use outvote_session::borders::{self, lineage_in, with_lineage};
 use outvote_session::handovers::{handovers_in, with_handovers};
 use outvote_storage::{DataFolder, Log, LogOptions};
 use outvote_types::{Digest, Epoch, Handovers, PublicKey, Rank, Sequence, View, encode};
@@ -15,6 +17,7 @@ use std::fs;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// A replica's own folder, its home, and where the files in it are.
 #[derive(Clone, Debug)]
@@ -44,6 +47,21 @@ impl Home {
     #[must_use]
     pub fn committee(&self) -> PathBuf {
         self.root.join("config/committee.toml")
+    }
+
+    /// The file that has the present committee and its proofs: `data/committee.toml` once the members
+    /// or their addresses have changed, and [`Home::committee`] before.
+    #[must_use]
+    pub fn present_committee(&self) -> PathBuf {
+        Roster::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
+    }
+
+    /// The cluster's first committee, and the proofs that lead from there to the present one.
+    ///
+    /// # Errors
+    /// When the committee file is missing or unsound.
+    pub fn lineage(&self) -> Result<Arc<Lineage>, NodeError> {
+        Ok(Arc::clone(&Roster::load(self)?.board.known().lineage))
     }
 
     /// `keys/consensus.key`.
@@ -175,11 +193,17 @@ impl Home {
     pub fn install(&self, committee: &CommitteeFile) -> Result<(), NodeError> {
         // What it says of the committees before stays: without that a replica does not go on.
         let mut handovers = self.handovers().unwrap_or_default();
-        if handovers.first().is_none_or(|latest| latest.record.digest().0 != committee.committee.genesis_salt)
-        {
+        let lineage = committee_text(&self.committee()).ok().and_then(|text| lineage_in(&text).ok());
+        let lineage = lineage.filter(|lineage| *lineage.present() == committee.committee);
+        let first = lineage.as_ref().map_or(&committee.committee, Lineage::first);
+        if handovers.first().is_none_or(|latest| latest.record.digest().0 != first.genesis_salt) {
             handovers = Handovers::default();
         }
-        write(&self.committee(), &with_handovers(&committee.to_toml(), &handovers))
+        let text = with_handovers(&committee.to_toml(), &handovers);
+        write(
+            &self.committee(),
+            &lineage.map_or_else(|| text.clone(), |lineage| with_lineage(&text, &lineage)),
+        )
     }
 
     /// The committees before the installed one, and what their members signed of it. A cluster's
@@ -188,9 +212,7 @@ impl Home {
     /// # Errors
     /// When the committee file cannot be read.
     pub fn handovers(&self) -> Result<Handovers, NodeError> {
-        let path = self.committee();
-        let text = read_of_home(&path, |source| NodeError::NoCommittee { path: path.clone(), source })?;
-        Ok(handovers_in(&text))
+        Ok(handovers_in(&committee_text(&self.committee())?))
     }
 
     /// Reads the keys.
@@ -219,8 +241,17 @@ pub struct HomeKeys {
 /// When the file is missing or unsound.
 pub fn load_committee(path: &Path) -> Result<CommitteeFile, NodeError> {
     let path = if path.is_dir() { &path.join("committee.toml") } else { path };
-    let text = read_of_home(path, |source| NodeError::NoCommittee { path: path.into(), source })?;
-    CommitteeFile::parse(&text).map_err(|error| NodeError::Committee { path: path.into(), error })
+    CommitteeFile::parse(&committee_text(path)?)
+        .map_err(|error| NodeError::Committee { path: path.into(), error })
+}
+
+/// The text of a committee file. One with proofs may be longer than any other file of a home.
+pub(super) fn committee_text(path: &Path) -> Result<String, NodeError> {
+    read_of_home(path, |source| NodeError::NoCommittee { path: path.into(), source }).or_else(|error| {
+        let is_long = matches!(error, NodeError::TooLong { .. });
+        let whole = is_long.then(|| text_file::read(path, borders::MAX_CHARACTERS as u64).ok()).flatten();
+        whole.filter(|text| borders::has_borders(text)).ok_or(error)
+    })
 }
 
 fn generate() -> Result<KeyPair, NodeError> {

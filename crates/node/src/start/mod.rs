@@ -1,28 +1,38 @@
-//! What a replica starts from, the start itself, and the end: configuration, keys and folders.
+//! What a replica starts from, the start itself, each further epoch, and the end: configuration,
+//! keys and folders.
 
 pub mod atomic_file;
 mod config;
 mod config_keys;
+mod copied;
+mod copying;
 mod disk;
 mod environment;
+mod epochs;
 mod founding;
 mod home;
 mod home_application;
 mod liar_limit;
+mod logs;
 pub mod new_folder;
 mod node;
 mod only_copy;
+mod operator;
+mod roster;
 mod running;
 mod start_over;
 mod stopped;
+mod term;
 pub mod text_file;
+mod upkeep;
 
 pub use config::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig, Timeouts};
 pub use founding::{FoundingError, found_homes};
 pub use home::{Home, HomeKeys, load_committee};
 pub use liar_limit::{LiarRefusal, demo_folder, liar_refusal, liar_turn};
 pub use node::{Listeners, Node};
+pub use operator::Operator;
 pub use running::RunningNode;
-pub(crate) use running::{Ports, queues};
 pub use start_over::{START_OVER_FILE, StartOver};
 pub use stopped::StoppedReplica;
+pub(crate) use term::{Ports, queues};

@@ -2,27 +2,21 @@
 
 use super::config::NodeConfig;
 use super::disk::Disk;
+use super::epochs::Epochs;
 use super::home::{Home, HomeKeys};
-use super::running::{Bodies, Ends, Ports, RunningNode, queues};
-use crate::execution::{ExecutionThread, LeadingQuestions};
+use super::roster::Roster;
+use super::running::{EndOnDrop, Ends, RunningNode};
+use super::term::Seat;
+use crate::execution::{Asker, ExecutionJob, ExecutionThread, LeadingQuestions, NoReplica};
 use crate::http::{self, AppRoutes};
-use crate::ordering::{
-    CoreOutlets, CoreParts, CoreReport, CoreRuntime, CoreThread, LedgerOutlets, LogQueue, LogThread,
-    start_links,
-};
-use crate::process::{Clock, DiskWatch, Identity, NodeError, Workers};
-use crate::serving::{
-    ClientPorts, ConnectionContext, ExecutedSender, NodeHandle, Replies, ServingState, accept, answerers,
-    ask_members,
-};
-use outvote_crypto::{Ed25519, Scheme};
-use outvote_ledger::Application;
-use outvote_replica::Tunables;
-use outvote_session::CommitteeFile;
-use outvote_transport::{PeerSender, bind};
-use outvote_types::ReplicaId;
+use crate::process::{Clock, DiskWatch, Identity, NO_PLACE, NodeError, Workers};
+use crate::serving::{Desk, ExecutedSender, NodeHandle, ServingState, keep_telling};
+use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
+use outvote_ledger::{Application, Ledger};
+use outvote_transport::{LinkKey, bind};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use tokio::net::TcpListener;
 
@@ -108,6 +102,9 @@ impl Node {
     /// Starts the threads and tasks. Must be called inside a tokio runtime, which then drives links
     /// and clients: it has to last as long as the replica, and nothing may block its threads.
     ///
+    /// A home that its committee does not name starts, too. It waits until a member proposes it,
+    /// copies the state, and is a member once the change has happened.
+    ///
     /// What ails a replica it says through `tracing`, and nowhere else: a program without a
     /// subscriber, such as `tracing_subscriber::fmt().init()`, keeps it to itself.
     ///
@@ -127,70 +124,69 @@ impl Node {
     async fn begin(self) -> Result<RunningNode, NodeError> {
         let Self { home, config, application, routes, listeners } = self;
         check(&config)?;
-        let file = home.load_committee()?;
-        let keys = home.keys()?;
-        let me = membership(&home, &file, &keys)?;
+        let roster = Roster::load(&home)?;
+        let keys = keys_of(&home, &roster)?;
+        let identity = Arc::new(roster.identity(&home, &keys.consensus.public_key()));
+        check_link_key(&home, &identity, &keys)?;
         // The sockets first: a port in use is found before anything is written.
         let sockets = Listeners::or_bind(listeners, &config).await?;
         let http_runtime = http::HttpRuntime::new()?;
         let http_socket = http_runtime.adopt(sockets.http)?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
-        let (handovers, root) = (home.handovers()?, home.root().into());
-        let identity = Arc::new(Identity { me, committee: file, handovers, home: root });
-        let (disk, mut released) = Disk::open(&home, &config, &identity, &keys, application, &watch)?;
-        let state = Arc::new(ServingState::new(&identity));
+        let (Disk { logs, log, ledger }, released) =
+            Disk::open(&home, &config, &identity, &keys, application, &watch)?;
+        let state = Arc::new(ServingState::new(&identity, roster.board));
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
-        let (ports, receivers) = queues();
-        let (handle, executed) = handle(&state, &ports, &scheme);
-        let core_runtime = CoreRuntime::new()?;
-        let (urgent, clients_max) = (core_runtime.handle(), config.limits.client_connections);
-        let started =
-            start_links(&identity, keys.link, clients_max, sockets.links, ports.core.clone(), urgent)?;
-        let links = started.links.sender();
-        let (ends, failures) = Ends::new(ports.clone(), started.links);
-        let workers = Workers::start(&scheme, verify_threads(), &ends.supervisor())?;
-        ends.add_workers(workers.clone());
-        let (archive, pace) = (disk.ledger.archive().clone(), config.limits.client_signatures_per_second);
-        let context = ConnectionContext::new(client_ports(&ports), &state, &scheme, &workers, &archive, pace);
-        ends.add_task(accept(started.clients, context));
-        ends.add_task(ask_members(identity, Arc::clone(&state.status)));
-        let parts = CoreParts {
-            outlets: outlets(&ports, links, workers),
-            report: report(&state),
-            recorder: state.recorder.clone(),
-            disk: Arc::clone(&watch),
-            clock,
+        let (execution, jobs) = channel();
+        let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, identity.origin());
+        let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
+        let (ends, mut failures) = Ends::new(execution.clone(), sockets.links.into());
+        // Also where this is given up, or the application's routes panic.
+        let guard = EndOnDrop(ends.clone());
+        let (hosts, key) = (config.network.http_hosts.clone(), scheme.public_key());
+        let (link, archive) = (LinkKey::new(keys.link), ledger.archive().clone());
+        let desk = Arc::new(Desk::new(&state, execution.clone(), archive.clone(), link.public_key()));
+        let starting = async {
+            let (ends, state) = (ends.clone(), Arc::clone(&state));
+            let workers = Workers::start(&scheme, verify_threads(), &ends.supervisor())?;
+            ends.add_workers(workers.clone());
+            let seat = Seat {
+                home,
+                config,
+                state,
+                scheme,
+                link,
+                logs,
+                execution,
+                archive,
+                desk,
+                workers,
+                clock,
+                watch,
+                ends,
+            };
+            start_execution(&seat, ledger, executed, jobs)?;
+            let mut epochs = Epochs::new(seat, log, roster.away);
+            epochs.begin_term(true).await.map(|()| epochs)
         };
-        let (core_thread, first) = CoreThread::recover(tunables(&config), disk.recovered, &scheme, parts);
-        let Ports { core, log, gateway, lookups, questions, .. } = ports;
-        let log_thread = LogThread::new(disk.log, core.clone(), watch);
-        let replies = Replies::new(&state, &scheme, gateway.clone(), executed);
-        let execution_thread = ExecutionThread {
-            ledger: disk.ledger,
-            clock,
-            status: Arc::clone(&state.status),
-            policy: Arc::clone(&state.policy),
-            activity: Arc::clone(&state.activity),
-            outlets: Box::new(LedgerOutlets::new(replies, core, log)),
-            questions,
-            leading: LeadingQuestions::default(),
+        let started = tokio::select! {
+            biased;
+            started = starting => started,
+            Some(error) = failures.recv() => Err(error),
         };
-        let (gateway_task, lookup_thread) = answerers(&state, &scheme, archive, (gateway, lookups));
-        let bodies = Bodies {
-            core_runtime,
-            core_thread,
-            first,
-            log_thread,
-            execution_thread,
-            gateway_task,
-            lookup_thread,
-        };
-        let threads = bodies.start(&ends, receivers, disk.folder, &mut released).await?;
-        // It ends with this one, also where the application's routes panic.
-        let node = RunningNode::new(handle, ends.clone(), threads, (failures, released));
-        let (routes, hosts) = (routes(node.handle()), config.network.http_hosts);
-        let router = http::router(node.handle(), routes, &hosts, http::ANSWER_TIMEOUT);
+        match started {
+            Ok(epochs) => ends.add_task(epochs.run()),
+            Err(error) => {
+                ends.stop().await;
+                // It ends with an error, which is what is waited for: the folder is free again.
+                let _ = released.await;
+                return Err(error);
+            }
+        }
+        ends.add_task(keep_telling(state, key));
+        let node = RunningNode::new(handle, guard, (failures, released));
+        let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
         ends.add_http(http_runtime, http::serve(http_socket, router));
         Ok(node)
     }
@@ -205,76 +201,69 @@ fn check(config: &NodeConfig) -> Result<(), NodeError> {
     config.check().map_err(NodeError::Unsound)
 }
 
-/// What routes and tests hold of the node, and where the blocks come from that it shows.
-fn handle(
-    state: &Arc<ServingState>,
-    ports: &Ports,
-    scheme: &Arc<dyn Scheme>,
-) -> (NodeHandle, ExecutedSender) {
-    let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, state.identity.origin());
-    let handle = NodeHandle::new(Arc::clone(state), ports.execution.clone(), &executed);
-    (handle.signing_with(scheme), executed)
-}
-
-/// Where the core's actions go.
-fn outlets(ports: &Ports, links: PeerSender, workers: Workers) -> CoreOutlets {
-    CoreOutlets {
-        log: LogQueue::new(ports.log.clone()),
-        execution: ports.execution.clone(),
-        questions: Arc::clone(&ports.questions),
-        gateway: ports.gateway.clone(),
-        links,
-        has_urgent: false,
-        workers,
-        core: ports.core.clone(),
-    }
-}
-
-/// What the core says of itself, where all who serve clients look.
-fn report(state: &ServingState) -> CoreReport {
-    CoreReport {
-        identity: Arc::clone(&state.identity),
-        status: Arc::clone(&state.status),
-        policy: Arc::clone(&state.policy),
-        latency: Arc::clone(&state.queue_latency),
-    }
-}
-
-/// Where what clients say goes.
-fn client_ports(ports: &Ports) -> ClientPorts {
-    ClientPorts {
-        orderer: Arc::new(ports.core.clone()),
-        gateway: ports.gateway.clone(),
-        lookups: ports.lookups.clone(),
-        execution: ports.execution.clone(),
-    }
-}
-
-pub(super) fn membership(home: &Home, file: &CommitteeFile, keys: &HomeKeys) -> Result<ReplicaId, NodeError> {
-    let consensus = keys.consensus.public_key();
-    let found =
-        file.committee.members.iter().zip(0u16..).find(|(member, _)| member.consensus_key == consensus);
-    let Some((member, id)) = found else {
-        return Err(NodeError::NotAMember { key: consensus.to_hex(), committee: home.committee() });
+/// The thread that has the ledger, in all epochs.
+fn start_execution(
+    seat: &Seat,
+    ledger: Ledger<Asker>,
+    mut executed: ExecutedSender,
+    jobs: Receiver<ExecutionJob>,
+) -> Result<(), NodeError> {
+    let thread = ExecutionThread {
+        ledger,
+        clock: seat.clock,
+        status: Arc::clone(&seat.state.status),
+        policy: Arc::clone(&seat.state.policy),
+        activity: Arc::clone(&seat.state.activity),
+        outlets: Box::new(NoReplica(None)),
+        questions: Arc::default(),
+        leading: LeadingQuestions::default(),
+        on_executed: Box::new(move |block| executed.send(block)),
     };
-    let (member, link, id) = (member.link_key, keys.link.public_key(), ReplicaId(id));
-    if member != link {
-        let (expected, found) = (member.to_hex(), link.to_hex());
-        return Err(NodeError::WrongLinkKey { member: id, expected, found, committee: home.committee() });
-    }
-    Ok(id)
+    // The folder's lock goes last.
+    let own = (thread, Arc::clone(&seat.logs.folder));
+    seat.ends.add_execution(
+        seat.ends.supervisor().thread_of("execution", own, move |(thread, _)| thread.run(&jobs))?,
+    );
+    Ok(())
 }
 
-fn tunables(config: &NodeConfig) -> Tunables {
-    Tunables {
-        batch_count_max: config.batch.count_max,
-        batch_growth: config.batch.growth,
-        batch_bytes_max: config.batch.bytes_max,
-        linger_us: config.batch.linger_us,
-        timeout_base_us: config.timeouts.view_ms.saturating_mul(1000),
-        pool_requests_max: config.limits.pool_requests,
-        ..Tunables::default()
+/// The keys, or that one of them was deleted on purpose (H21).
+fn keys_of(home: &Home, roster: &Roster) -> Result<HomeKeys, NodeError> {
+    home.keys().map_err(|error| {
+        let lineage = Arc::clone(&roster.board.known().lineage);
+        let link = KeyFile::load(&home.link_key(), KeyRole::Link).ok().map(|key| key.public_key());
+        let has_left =
+            |key| lineage.base().former_keys.contains(&key) && lineage.present().keys().all(|own| own != key);
+        if link.is_some_and(has_left) { NodeError::Left { home: home.root().into() } } else { error }
+    })
+}
+
+/// A member's two keys belong together.
+pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
+    let (link, committee) = (keys.link.public_key(), &identity.committee.committee);
+    match committee.member(identity.me) {
+        Some(member) if member.link_key != link => {
+            let (expected, found) = (member.link_key.to_hex(), link.to_hex());
+            Err(NodeError::WrongLinkKey {
+                member: identity.me,
+                expected,
+                found,
+                committee: home.present_committee(),
+            })
+        }
+        // Half of a member's keys make no newcomer.
+        None if committee.keys().any(|key| key == link) => check_member(home, identity, keys),
+        _ => Ok(()),
     }
+}
+
+/// For what members alone can do.
+pub(super) fn check_member(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
+    if identity.me == NO_PLACE {
+        let key = keys.consensus.public_key().to_hex();
+        return Err(NodeError::NotAMember { key, committee: home.present_committee() });
+    }
+    Ok(())
 }
 
 /// Half of the cores, since the other threads need theirs too.

@@ -5,7 +5,9 @@
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_replica::{Promise, Record, Recovered, Voting};
 use outvote_storage::{DataFolder, StorageError};
-use outvote_types::{BoundedVec, Certificate, Committee, Origin, Phase, Rank, ReplicaId, Sequence, Vote};
+use outvote_types::{
+    BoundedVec, Certificate, Committee, Epoch, Origin, Phase, Rank, ReplicaId, Sequence, Vote,
+};
 use std::collections::BTreeMap;
 
 /// What is to be done where something is lost for good.
@@ -34,6 +36,7 @@ pub(super) fn check_log(
 /// Whether the log goes on from the state, and has all that followed.
 pub(super) fn check_state(
     folder: &DataFolder,
+    epoch: Epoch,
     recovered: &Recovered,
     is_first_state_lost: bool,
 ) -> Result<(), StorageError> {
@@ -47,7 +50,7 @@ pub(super) fn check_state(
     }
     // D17: one that lost its promises agrees on nothing more, and still shows what it has.
     let gap = gap_in(recovered).filter(|_| !matches!(recovered.voting, Voting::Observer { .. }));
-    let file = folder.path().join("log").display().to_string();
+    let file = folder.log_path(epoch.0).display().to_string();
     gap.map_or(Ok(()), |what| Err(StorageError::OnlyCopy { file, what, cure: LATEST_COPY.into() }))
 }
 

@@ -1,16 +1,14 @@
-//! A replica that runs: its queues, its threads, and how all of them end, in order or at the first
-//! failure.
+//! A node that runs, and how all of it ends: in order, or at the first failure.
 
-use crate::execution::{ExecutionJob, ExecutionThread, Questions};
+use super::term::Term;
+use crate::execution::ExecutionJob;
 use crate::http::HttpRuntime;
-use crate::ordering::{
-    CoreEvent, CoreRuntime, CoreSender, CoreThread, Inbox, LogJob, LogThread, inbox, tell_core,
-};
-use crate::process::{DataLock, NodeError, Released, Supervisor, Workers};
-use crate::serving::{Gateway, GatewayJob, GatewaySender, LookupJob, Lookups, NodeHandle};
-use outvote_replica::Action;
-use outvote_transport::Links;
-use std::sync::mpsc::{Receiver, Sender, channel};
+use crate::ordering::{CoreEvent, CoreSender};
+use crate::process::{NodeError, Released, Supervisor, Workers};
+use crate::serving::NodeHandle;
+use outvote_transport::{PeerSender, Port};
+use std::io;
+use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -25,210 +23,168 @@ const FAREWELL: Duration = Duration::from_millis(10);
 /// How long a behaviour's switch may take.
 const BEHAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The senders of all threads' queues.
+/// What ends a node, from any thread.
 #[derive(Clone)]
-pub(crate) struct Ports {
-    pub(crate) core: CoreSender,
-    pub(crate) log: Sender<LogJob>,
-    pub(crate) execution: Sender<ExecutionJob>,
-    pub(crate) gateway: GatewaySender,
-    pub(crate) lookups: Sender<LookupJob>,
-    pub(crate) questions: Arc<Questions>,
-}
-
-/// The other ends.
-pub(crate) struct Receivers {
-    pub(crate) core: Inbox,
-    pub(crate) log: Receiver<LogJob>,
-    pub(crate) execution: Receiver<ExecutionJob>,
-    pub(crate) gateway: mpsc::UnboundedReceiver<GatewayJob>,
-    pub(crate) lookups: Receiver<LookupJob>,
-}
-
-/// Queues of all threads.
-pub(crate) fn queues() -> (Ports, Receivers) {
-    let (core, core_inbox) = inbox();
-    let (log, log_jobs) = channel();
-    let (execution, execution_jobs) = channel();
-    let (gateway, gateway_jobs) = mpsc::unbounded_channel();
-    let (lookups, lookup_jobs) = channel();
-    let receivers = Receivers {
-        core: core_inbox,
-        log: log_jobs,
-        execution: execution_jobs,
-        gateway: gateway_jobs,
-        lookups: lookup_jobs,
-    };
-    (Ports { core, log, execution, gateway, lookups, questions: Arc::default() }, receivers)
-}
-
-/// The threads of a replica.
-pub(crate) struct Threads {
-    pub(crate) core: JoinHandle<()>,
-    pub(crate) execution: JoinHandle<()>,
-    pub(crate) answers: JoinHandle<()>,
-    pub(crate) lookups: JoinHandle<()>,
-    pub(crate) log: JoinHandle<()>,
-}
-
-/// What the threads run, and one task.
-pub(crate) struct Bodies {
-    pub(crate) core_runtime: CoreRuntime,
-    pub(crate) core_thread: CoreThread,
-    pub(crate) first: Vec<Action>,
-    pub(crate) log_thread: LogThread,
-    pub(crate) execution_thread: ExecutionThread,
-    pub(crate) gateway_task: Gateway,
-    pub(crate) lookup_thread: Lookups,
-}
-
-impl Bodies {
-    /// Starts them all. Where the system has no thread left for one, the others end, and the ports
-    /// and the folder are free again.
-    pub(crate) async fn start(
-        self,
-        ends: &Ends,
-        receivers: Receivers,
-        folder: Arc<DataLock>,
-        released: &mut Released,
-    ) -> Result<Threads, NodeError> {
-        match self.spawn(ends, receivers, folder) {
-            Ok(threads) => Ok(threads),
-            Err(error) => {
-                ends.end();
-                ends.closed().await;
-                // It ends with an error, which is what is waited for.
-                let _ = released.await;
-                Err(error)
-            }
-        }
-    }
-
-    fn spawn(self, ends: &Ends, receivers: Receivers, folder: Arc<DataLock>) -> Result<Threads, NodeError> {
-        let Receivers { core, log, execution, gateway, lookups } = receivers;
-        // Each writer holds the lock: the next process that opens the folder finds all of them
-        // gone.
-        let (execution_lock, log_lock) = (Arc::clone(&folder), folder);
-        let supervisor = ends.supervisor();
-        let (logged, core_sender) = (self.log_thread.logged_blocks(), ends.ports.core.clone());
-        let tell = move |told| tell_core(&core_sender, told);
-        let answer_thread = self.execution_thread.answer_thread(logged, tell);
-        let threads = Threads {
-            // The folder's lock goes last.
-            execution: supervisor.thread_of(
-                "execution",
-                (self.execution_thread, execution_lock),
-                move |(thread, _)| thread.run(&execution),
-            )?,
-            answers: supervisor.thread("answers", move || answer_thread.run())?,
-            lookups: supervisor.thread("lookups", move || self.lookup_thread.run(&lookups))?,
-            log: supervisor.thread("log", move || {
-                let _locked = log_lock;
-                self.log_thread.run(&log)
-            })?,
-            // Last: the others hear of this replica only when all that it needs is there.
-            core: supervisor
-                .thread("core", move || self.core_runtime.run(self.core_thread, core, self.first))?,
-        };
-        ends.add_task(self.gateway_task.run(gateway));
-        Ok(threads)
-    }
-}
-
-/// What ends a replica, from any thread.
-#[derive(Clone)]
-pub(crate) struct Ends {
-    ports: Ports,
-    outside: Arc<Mutex<Outside>>,
+pub(super) struct Ends {
+    execution: Sender<ExecutionJob>,
+    parts: Arc<Mutex<Parts>>,
     failure: mpsc::UnboundedSender<NodeError>,
 }
 
-/// What lets others reach the replica.
+/// What ends with it.
 #[derive(Default)]
-struct Outside {
-    links: Option<Links>,
+struct Parts {
+    /// `None` once it ends.
+    port: Option<Port>,
+    term: Option<Term>,
     http: Option<HttpRuntime>,
     workers: Option<Workers>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
+    execution: Option<JoinHandle<()>>,
 }
 
 impl Ends {
-    pub(crate) fn new(ports: Ports, links: Links) -> (Self, mpsc::UnboundedReceiver<NodeError>) {
+    pub(super) fn new(
+        execution: Sender<ExecutionJob>,
+        port: Port,
+    ) -> (Self, mpsc::UnboundedReceiver<NodeError>) {
         let (failure, failures) = mpsc::unbounded_channel();
-        let outside = Arc::new(Mutex::new(Outside { links: Some(links), ..Outside::default() }));
-        (Self { ports, outside, failure }, failures)
+        let parts = Arc::new(Mutex::new(Parts { port: Some(port), ..Parts::default() }));
+        (Self { execution, parts, failure }, failures)
     }
 
     /// Starts whatever works for this replica; when one of them fails or panics, the whole replica
     /// ends.
-    pub(crate) fn supervisor(&self) -> Supervisor {
+    pub(super) fn supervisor(&self) -> Supervisor {
         let ends = self.clone();
-        Supervisor::new(move |error| {
-            tracing::error!(%error, "the replica stops");
-            ends.end();
-            let _ = ends.failure.send(error);
-        })
+        Supervisor::new(move |error| ends.on_failure(error))
     }
 
-    /// Starts a task that ends with the replica.
-    pub(crate) fn add_task(&self, work: impl Future<Output = ()> + Send + 'static) {
+    fn on_failure(&self, error: NodeError) {
+        tracing::error!(%error, "the replica stops");
+        self.end();
+        let _ = self.failure.send(error);
+    }
+
+    /// Ends the node for this reason, unless it is one of its ending.
+    pub(super) fn fail(&self, error: NodeError) {
+        if self.parts().port.is_some() {
+            self.on_failure(error);
+        }
+    }
+
+    /// Starts a task that ends with the node.
+    pub(super) fn add_task(&self, work: impl Future<Output = ()> + Send + 'static) {
         let task = self.supervisor().task(&Handle::current(), work);
-        self.outside().tasks.push(task);
+        let mut parts = self.parts();
+        if parts.port.is_none() {
+            task.abort();
+        }
+        parts.tasks.push(task);
     }
 
     /// The same on the HTTP side's own threads.
-    pub(crate) fn add_http(&self, runtime: HttpRuntime, work: impl Future<Output = ()> + Send + 'static) {
+    pub(super) fn add_http(&self, runtime: HttpRuntime, work: impl Future<Output = ()> + Send + 'static) {
         let task = runtime.handle().map(|handle| self.supervisor().task(handle, work));
-        let mut outside = self.outside();
-        outside.tasks.extend(task);
-        outside.http = Some(runtime);
+        let mut parts = self.parts();
+        parts.tasks.extend(task);
+        parts.http = Some(runtime);
     }
 
-    fn outside(&self) -> MutexGuard<'_, Outside> {
-        // Each of its parts is put in or taken out whole.
-        self.outside.lock().unwrap_or_else(PoisonError::into_inner)
+    fn parts(&self) -> MutexGuard<'_, Parts> {
+        // Each of them is put in or taken out whole.
+        self.parts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// These end with the replica.
-    pub(crate) fn add_workers(&self, workers: Workers) {
-        self.outside().workers = Some(workers);
+    /// These end with the node.
+    pub(super) fn add_workers(&self, workers: Workers) {
+        self.parts().workers = Some(workers);
+    }
+
+    /// So does the thread that executes blocks.
+    pub(super) fn add_execution(&self, thread: JoinHandle<()>) {
+        self.parts().execution = Some(thread);
+    }
+
+    /// Lends the port for replicas and clients.
+    pub(super) fn with_port<T>(
+        &self,
+        listen: impl FnOnce(&Port) -> Result<T, NodeError>,
+    ) -> Result<T, NodeError> {
+        self.parts()
+            .port
+            .as_ref()
+            .map_or_else(|| Err(NodeError::Socket(io::ErrorKind::NotConnected.into())), listen)
+    }
+
+    /// This runs from now on, unless the node has ended meanwhile.
+    pub(super) fn set_term(&self, mut term: Term) {
+        let mut parts = self.parts();
+        if parts.port.is_none() {
+            term.end();
+        }
+        parts.term = Some(term);
+    }
+
+    pub(super) fn take_term(&self) -> Option<Term> {
+        self.parts().term.take()
+    }
+
+    /// The core, if a replica runs.
+    pub(super) fn core(&self) -> Option<CoreSender> {
+        self.parts().term.as_ref()?.core()
+    }
+
+    pub(super) fn links(&self) -> Option<PeerSender> {
+        self.parts().term.as_ref()?.links()
     }
 
     /// Nothing comes in and nothing goes out from here on. The tasks that were told to end stay,
     /// for a caller that waits for them.
-    fn close(&self) -> MutexGuard<'_, Outside> {
-        let mut outside = self.outside();
-        if let Some(links) = outside.links.take() {
-            outside.tasks.push(links.close());
-        }
-        if let Some(workers) = outside.workers.take() {
+    fn close(&self) -> MutexGuard<'_, Parts> {
+        let mut parts = self.parts();
+        parts.term.iter_mut().for_each(Term::close);
+        drop(parts.port.take());
+        if let Some(workers) = parts.workers.take() {
             workers.end();
         }
-        outside.tasks.iter().for_each(tokio::task::JoinHandle::abort);
-        drop(outside.http.take());
-        outside
+        parts.tasks.iter().for_each(tokio::task::JoinHandle::abort);
+        drop(parts.http.take());
+        parts
     }
 
     /// Tells everything to end, without waiting. What was not made durable is lost, as in a crash,
     /// and nothing that was sent rests on it. A later stop can still wait until the sockets are
     /// closed.
-    fn end(&self) {
-        drop(self.close());
-        // Threads that are gone already need no telling.
-        let _ = self.ports.core.send(CoreEvent::Stop);
-        let _ = self.ports.execution.send(ExecutionJob::Stop);
-        self.ports.questions.end();
-        let _ = self.ports.lookups.send(LookupJob::Stop);
-        let _ = self.ports.log.send(LogJob::Stop);
+    pub(super) fn end(&self) {
+        self.close().term.iter_mut().for_each(Term::end);
+        // A thread that is gone already needs no telling.
+        let _ = self.execution.send(ExecutionJob::Stop);
     }
 
-    /// Closes, and waits until nobody listens on the ports.
-    async fn closed(&self) {
+    /// Ends everything in order, and waits until nobody listens on the ports.
+    pub(super) async fn stop(&self) {
         let tasks = std::mem::take(&mut self.close().tasks);
         for task in tasks {
             // It was told to end; how it ended does not matter.
             let _ = task.await;
         }
+        if let Some(term) = self.take_term() {
+            term.stop().await;
+        }
+        let _ = self.execution.send(ExecutionJob::Stop);
+        let thread = self.parts().execution.take();
+        // Its panic was reported when it happened.
+        let _ = tokio::task::spawn_blocking(move || thread.map(JoinHandle::join)).await;
+    }
+}
+
+/// Ends a node when it is dropped.
+pub(super) struct EndOnDrop(pub(super) Ends);
+
+impl Drop for EndOnDrop {
+    fn drop(&mut self) {
+        self.0.end();
     }
 }
 
@@ -240,8 +196,7 @@ impl Ends {
 #[must_use = "the replica stops when this is dropped"]
 pub struct RunningNode {
     handle: NodeHandle,
-    ends: Ends,
-    threads: Option<Threads>,
+    ends: EndOnDrop,
     failures: mpsc::UnboundedReceiver<NodeError>,
     released: Released,
 }
@@ -253,13 +208,12 @@ impl std::fmt::Debug for RunningNode {
 }
 
 impl RunningNode {
-    pub(crate) fn new(
+    pub(super) fn new(
         handle: NodeHandle,
-        ends: Ends,
-        threads: Threads,
+        ends: EndOnDrop,
         (failures, released): (mpsc::UnboundedReceiver<NodeError>, Released),
     ) -> Self {
-        Self { handle, ends, threads: Some(threads), failures, released }
+        Self { handle, ends, failures, released }
     }
 
     /// A handle for routes and tests.
@@ -275,7 +229,8 @@ impl RunningNode {
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         let (sender, verdict) = channel();
         let answer = Box::new(move |said: Result<(), String>| drop(sender.send(said)));
-        if !self.ends.ports.core.send(CoreEvent::Behave { behaviour: behaviour.into(), answer }) {
+        let core = self.ends.0.core().ok_or("no replica runs here: this node is no member, or is behind")?;
+        if !core.send(CoreEvent::Behave { behaviour: behaviour.into(), answer }) {
             return Err("the replica is stopping".into());
         }
         verdict.recv_timeout(BEHAVE_TIMEOUT).unwrap_or_else(|_| Err("the replica does not answer".into()))
@@ -291,46 +246,30 @@ impl RunningNode {
     }
 
     /// Stops in order: a farewell to the peers; no more input, and no more clients; then the core;
-    /// then what it gave to execution is finished; then the log, which is synced and sealed. Once
+    /// then the log, which is synced and sealed; then what was given to execution is finished. Once
     /// this returns, nobody has a file of the data folder open or listens on its ports.
     pub async fn stop(mut self) {
         self.take_leave().await;
-        self.ends.closed().await;
-        let Some(threads) = self.threads.take() else { return };
-        let ports = self.ends.ports.clone();
-        let ending = move || {
-            // A thread that is gone already needs no telling, and its panic was reported when it
-            // happened.
-            let _ = ports.core.send(CoreEvent::Stop);
-            let _ = threads.core.join();
-            let _ = ports.execution.send(ExecutionJob::Stop);
-            let _ = threads.execution.join();
-            ports.questions.end();
-            let _ = threads.answers.join();
-            let _ = ports.lookups.send(LookupJob::Stop);
-            let _ = threads.lookups.join();
-            let _ = ports.log.send(LogJob::Stop);
-            let _ = threads.log.join();
-        };
-        let _ = tokio::task::spawn_blocking(ending).await;
+        self.ends.0.stop().await;
         // Connections were told to end, and a verdict may just be looking something up: they let go
         // within a moment. It ends with an error, which is what is waited for.
         let _ = (&mut self.released).await;
+    }
+
+    /// Ends as dropping does, at whatever it is doing, and waits until the folder and the ports are
+    /// free. For tests.
+    pub async fn kill(self) {
+        self.ends.0.end();
+        self.stop().await;
     }
 
     /// D10: a leader hands over, any other replica says that it will sit out, and its word gets a
     /// moment to leave. Without it the others see the link end, and wait a little.
     async fn take_leave(&self) {
         let (said, farewell) = oneshot::channel();
-        let sent = self.ends.ports.core.send(CoreEvent::Leave(said));
+        let sent = self.ends.0.core().is_some_and(|core| core.send(CoreEvent::Leave(said)));
         if sent && tokio::time::timeout(FAREWELL_MAX, farewell).await.is_ok_and(|said| said.is_ok()) {
             tokio::time::sleep(FAREWELL).await;
         }
-    }
-}
-
-impl Drop for RunningNode {
-    fn drop(&mut self) {
-        self.ends.end();
     }
 }

@@ -3,7 +3,8 @@
 use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{Home, HomeKeys};
-use super::node::membership;
+use super::node::{check_link_key, check_member};
+use super::roster::Roster;
 use crate::execution::Asker;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
@@ -41,13 +42,14 @@ impl StoppedReplica {
     /// When the replica runs, or could not start from there.
     pub fn open(home: &Home, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let config = NodeConfig::load_with(&home.config(), [])?;
-        let (committee, handovers, keys) = (home.load_committee()?, home.handovers()?, home.keys()?);
-        let me = membership(home, &committee, &keys)?;
-        let identity = Identity { me, committee, handovers, home: home.root().into() };
+        let (roster, keys) = (Roster::load(home)?, home.keys()?);
+        let identity = roster.identity(home, &keys.consensus.public_key());
+        check_member(home, &identity, &keys)?;
+        check_link_key(home, &identity, &keys)?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch)?;
-        let Disk { folder, ledger, recovered, .. } = disk;
+        let (folder, ledger, recovered) = (disk.logs.folder, disk.ledger, disk.log.recovered);
         let found = Found::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
         let mut replica = Self { identity, keys, found, clock, ledger, _folder: folder };

@@ -4,6 +4,7 @@
 mod skipped;
 mod support;
 
+mod changes;
 mod counting;
 mod damage;
 mod disks;

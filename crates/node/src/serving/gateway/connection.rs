@@ -11,7 +11,7 @@ use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
 use crate::process::{Lies, OnBehaved, Workers};
-use crate::serving::{Orderer, ServingState, status_statement};
+use crate::serving::{Desk, Orderer, ServingState, status_statement};
 use outvote_bounds::TokenBucket;
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
@@ -21,6 +21,7 @@ use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
 use outvote_types::client::{MAX_LEAD, id_and_lead};
 use outvote_types::{Blob, Challenge, Digest, PublicKey, Sequence, ToClient, ToReplica, decode};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -35,7 +36,7 @@ const BURST: Duration = Duration::from_millis(250);
 /// How long a connection that brought a bad signature is not read before it is closed. It keeps its
 /// place among the bounded number of connections meanwhile, so a flood of bad signatures is slow;
 /// others behind its address are not hurt.
-const BAD_SIGNATURE_PAUSE: Duration = Duration::from_secs(2);
+pub(crate) const BAD_SIGNATURE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Where what clients say goes.
 #[derive(Clone)]
@@ -44,6 +45,7 @@ pub(crate) struct ClientPorts {
     pub(crate) gateway: GatewaySender,
     pub(crate) lookups: LookupSender,
     pub(crate) execution: Sender<ExecutionJob>,
+    pub(crate) desk: Arc<Desk>,
 }
 
 /// What every connection needs.
@@ -70,7 +72,7 @@ impl ConnectionContext {
         archive: &Archive,
         signatures_per_second: u32,
     ) -> Self {
-        let identity = &state.identity;
+        let identity = state.identity();
         Self {
             ports,
             checker: RequestChecker::new(identity.committee.committee.clone(), Arc::clone(scheme)),
@@ -89,11 +91,11 @@ impl ConnectionContext {
 /// Takes over clients as they connect, as many as the transport lets in. When this ends, so do all
 /// connections.
 pub(crate) async fn accept(mut clients: mpsc::Receiver<ClientConnection>, context: ConnectionContext) {
-    let (mut next, context): (ConnectionId, _) = (1, Arc::new(context));
+    let context = Arc::new(context);
     let mut serving = JoinSet::new();
     while let Some(connection) = clients.recv().await {
-        serving.spawn(serve(next, connection, Arc::clone(&context)));
-        next += 1;
+        let id = context.state.next_connection.fetch_add(1, Ordering::Relaxed);
+        serving.spawn(serve(id, connection, Arc::clone(&context)));
         // Those that ended are forgotten.
         while serving.try_join_next().is_some() {}
     }
@@ -167,6 +169,15 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
                 let now = Instant::now();
                 wait = pace.charge(now, 1).max(submitter.ask(now, session, nonce));
             }
+            about @ (ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_)) => {
+                wait = pace.charge(Instant::now(), LOOKUP_COST);
+                let Ok(answer) = context.ports.desk.answer(about).await else {
+                    return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
+                };
+                let _ = answer.map(|answer| {
+                    context.ports.gateway.send(GatewayJob::Send { id, message: answer.into() })
+                });
+            }
             other => {
                 if matches!(other, ToReplica::Watch(_) | ToReplica::Follow { .. }) {
                     listening.get_or_insert_with(|| context.state.listeners.join());
@@ -182,7 +193,11 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
 fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
     let ask = match message {
         // Dealt with where the connection is read.
-        ToReplica::Submit(_) | ToReplica::Ask { .. } => return,
+        ToReplica::Submit(_)
+        | ToReplica::Ask { .. }
+        | ToReplica::AskNews { .. }
+        | ToReplica::Bring(_)
+        | ToReplica::Copy(_) => return,
         ToReplica::Watch(sessions) => {
             let _ =
                 context.ports.gateway.send(GatewayJob::Watch { id, sessions: sessions.into_inner(), turn });
@@ -270,7 +285,7 @@ fn switch(
     });
     // B3: anybody may ask for it. The core hears of it in demonstrations alone, and nothing waits
     // for its word.
-    if let Err(why) = Lies::are_possible(&context.state.identity) {
+    if let Err(why) = Lies::are_possible(context.state.identity()) {
         return answer(Err(why));
     }
     let behaviour = String::from_utf8_lossy(behaviour).into_owned();

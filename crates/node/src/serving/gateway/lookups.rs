@@ -107,12 +107,12 @@ impl Lookups {
         Self {
             connections: Connections::new(
                 common.waiting_bytes,
-                Lies::new(&state.identity, scheme),
+                Lies::new(state.identity(), scheme),
                 state.recorder.clone(),
             ),
             followers: Followers::new(common.follower_count),
             archive,
-            word: state.identity.word(scheme),
+            word: state.identity().word(scheme),
             throttle: Throttle::new(),
             lines: FairQueue::default(),
             new_blocks: common.new_blocks,

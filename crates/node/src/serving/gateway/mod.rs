@@ -29,7 +29,7 @@ mod signature_credit;
 mod subscriptions;
 mod throttle;
 
-pub(crate) use connection::{ClientPorts, ConnectionContext, accept};
+pub(crate) use connection::{BAD_SIGNATURE_PAUSE, ClientPorts, ConnectionContext, accept};
 pub(crate) use listeners::{Listeners, Listening};
 pub(crate) use lookups::{LookupJob, LookupSender, Lookups};
 pub(crate) use pending_replies::PendingReplies;
@@ -121,7 +121,7 @@ impl Gateway {
         Self {
             connections: Connections::new(
                 common.waiting_bytes,
-                Lies::new(&state.identity, scheme),
+                Lies::new(state.identity(), scheme),
                 state.recorder.clone(),
             ),
             subscriptions: Subscriptions::default(),
@@ -141,7 +141,7 @@ impl Gateway {
         match job {
             GatewayJob::Open { id, frames } => {
                 self.connections.open(id, frames);
-                let committee = &self.state.identity.committee.committee;
+                let committee = &self.state.identity().committee.committee;
                 let executed = Sequence(self.state.status.own_executed());
                 let (cluster, hint) = (committee.cluster_id(), self.state.policy.hint());
                 self.send(id, ToClient::Welcome { cluster, hint, executed });

@@ -8,8 +8,8 @@ use outvote_ledger::ArchivedBlock;
 use outvote_types::client::{MAX_PROOF_HEADERS, ReceiptParts};
 use outvote_types::merkle::Tree;
 use outvote_types::{
-    Blob, BoundedVec, Certificate, Nonce, Operation, PayloadLeaf, PublicKey, ResultLeaf, Sequence,
-    SignedHeader,
+    Blob, BoundedVec, Certificate, Digest, Nonce, Operation, PayloadLeaf, PublicKey, ResultLeaf, Sequence,
+    Signature, SignedHeader,
 };
 
 /// Which operation a receipt is about.
@@ -102,9 +102,22 @@ impl Lookups {
             if let Some(certificate) = self.archive.certificate(at)? {
                 return Ok(Some((BoundedVec::truncated(headers), certificate)));
             }
+            if block.header().is_change() {
+                return Ok(self.through_border(headers, block.id()));
+            }
             at = at.next();
         }
         Ok(None)
+    }
+
+    /// H24: a block is proven in its own epoch. Above a border that has no certificate of its own
+    /// the border proof goes on, whose headers nobody signs for.
+    fn through_border(&self, mut headers: Vec<SignedHeader>, border: Digest) -> Option<Proof> {
+        let mut proofs = self.state.identity().lineage.proofs().iter();
+        let proof = proofs.find(|proof| proof.border().is_some_and(|header| header.id() == border))?;
+        let above = proof.headers.iter().skip(1).cloned();
+        headers.extend(above.map(|body| SignedHeader { body, signature: Signature::default() }));
+        Some((BoundedVec::new(headers)?, proof.certificate.clone()))
     }
 }
 

@@ -1,0 +1,312 @@
+//! All that this node knows of changes, for every task that hears or tells of them.
+
+use super::open::OpenChanges;
+use super::{AddressBook, Forged};
+use crate::process::{Clock, ForkReport};
+use outvote_crypto::{Keyring, Lineage, Verifier, check_checkpoint};
+use outvote_types::news::{MAX_BORDERS_PER_MESSAGE, Tidings};
+use outvote_types::{
+    BorderError, BorderProof, BoundedVec, CheckpointCertificate, Committee, Control, Domain, Epoch, Member,
+    PublicKey, Sequence, WallTime, encode,
+};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+
+/// Bytes of proofs after which a message takes no further one.
+const BORDER_BYTES: usize = 1 << 20;
+/// H20: how long all are asked before a border is followed of whose change nothing was heard here.
+const ASKED_FOR: Duration = Duration::from_secs(2);
+/// How long another's word on itself counts.
+const HEARD_FOR: Duration = Duration::from_secs(5);
+
+/// What a node says of itself.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Standing {
+    pub(crate) may_vote: bool,
+    /// The epoch that it has entered, if it runs as a member.
+    pub(crate) entered: Option<Epoch>,
+}
+
+/// What was heard from the holder of a member's or a newcomer's link key.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Heard {
+    pub(crate) at: Instant,
+    pub(crate) standing: Standing,
+    pub(crate) executed: Sequence,
+    pub(crate) has_caught_up: bool,
+}
+
+/// H20: two borders of one epoch.
+#[derive(Debug)]
+pub(crate) struct Fork {
+    pub(crate) report: ForkReport,
+    pub(crate) proofs: [BorderProof; 2],
+}
+
+/// Each signature in here was checked.
+#[derive(Debug)]
+pub(crate) struct Known {
+    pub(crate) lineage: Arc<Lineage>,
+    /// The epoch up to which this node has followed the lineage. It never goes back behind that.
+    pub(crate) followed: Epoch,
+    /// Not before this are later proofs followed.
+    pub(crate) follows_at: Instant,
+    /// The earliest one that is known.
+    pub(crate) fork: Option<Fork>,
+    pub(crate) open: OpenChanges,
+    pub(crate) addresses: AddressBook,
+    /// The present committee's latest stable checkpoint.
+    pub(crate) stable: Option<CheckpointCertificate>,
+    pub(crate) own: Standing,
+    heard: BTreeMap<PublicKey, Heard>,
+}
+
+impl Known {
+    /// The committee before the present one.
+    pub(crate) fn previous(&self) -> Option<&Committee> {
+        self.lineage.committee(Epoch(self.lineage.epoch().0.checked_sub(1)?))
+    }
+
+    /// H17: whether the present committee has made the last border's state its own.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.lineage.epoch() == Epoch(0) || self.stable.is_some()
+    }
+
+    pub(crate) fn newcomers(&self) -> impl Iterator<Item = &Member> {
+        self.open.wanted().flat_map(|entry| entry.change.come.iter())
+    }
+
+    /// Who has to do with this node, by consensus key: members, newcomers, and the members before
+    /// as long as they may be needed (H21).
+    pub(crate) fn peers(&self) -> BTreeMap<PublicKey, Member> {
+        let previous = self.previous().filter(|_| !self.is_settled());
+        let committees = [Some(self.lineage.present()), self.lineage.committee(self.followed), previous];
+        let members = committees.into_iter().flatten().flat_map(|committee| committee.members.iter());
+        // A member's own link key counts, whatever a change says.
+        self.newcomers().chain(members).map(|member| (member.consensus_key, *member)).collect()
+    }
+
+    /// What this one said of itself a moment ago.
+    pub(crate) fn heard(&self, of: &PublicKey) -> Option<&Heard> {
+        self.heard.get(of).filter(|heard| heard.at.elapsed() < HEARD_FOR)
+    }
+
+    /// What is known, with the proofs that end the epochs from this one on.
+    pub(crate) fn tidings(&self, from: Epoch) -> Tidings {
+        let wanted = self.lineage.proofs().iter().skip(usize::try_from(from.0).unwrap_or(usize::MAX));
+        let mut bytes = 0;
+        let has_room = |proof: &&BorderProof| {
+            let before = bytes;
+            bytes += encode(*proof).len();
+            before < BORDER_BYTES
+        };
+        let borders = wanted.take(MAX_BORDERS_PER_MESSAGE).take_while(has_room);
+        Tidings {
+            committee: self.lineage.present().config_digest(),
+            borders: BoundedVec::truncated(borders.cloned().collect()),
+            changes: BoundedVec::truncated(self.open.told()),
+            addresses: BoundedVec::truncated(self.addresses.told()),
+            stable: self.stable.clone(),
+        }
+    }
+
+    fn take(&mut self, verifier: &Verifier, told: &Tidings, is_news: &mut bool) -> Result<(), Forged> {
+        for proof in &told.borders {
+            if !self.take_border(verifier, proof, is_news)? {
+                break;
+            }
+        }
+        let (lineage, now) = (Arc::clone(&self.lineage), Clock::wall());
+        let present = lineage.present();
+        // H2: approvals end with their epoch.
+        if told.committee == present.config_digest() {
+            for change in &told.changes {
+                self.open.take((verifier, &lineage, now), change, is_news)?;
+            }
+            if let Some(stable) = told.stable.as_ref().filter(|stable| self.is_later(stable)) {
+                check_checkpoint(verifier, &Keyring::new(present.clone()), stable)
+                    .then_some(())
+                    .ok_or(Forged)?;
+                *is_news |= self.set_stable(stable.clone());
+            }
+        }
+        let (peers, clients) = (self.peers(), Domain::clients(&present.cluster_id()));
+        for signed in &told.addresses {
+            let (of, by) = (signed.body.of, signed.body.by);
+            let is_by = |(id, _)| present.member(id).is_some_and(|member| member.consensus_key == by);
+            let is_proposer =
+                || self.open.wanted().any(|entry| entry.brings(&of) && entry.approvals().any(is_by));
+            if peers.contains_key(&of) && (by == of || is_proposer()) {
+                *is_news |= self.addresses.take((verifier, &clients, now), signed)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the proofs behind this one can be judged.
+    fn take_border(
+        &mut self,
+        verifier: &Verifier,
+        proof: &BorderProof,
+        is_news: &mut bool,
+    ) -> Result<bool, Forged> {
+        let border = proof.border().ok_or(Forged)?;
+        let at = usize::try_from(border.epoch.0).unwrap_or(usize::MAX);
+        let held = self.lineage.proofs().get(at).cloned();
+        if held.as_ref().is_some_and(|held| held.border() == Some(border)) {
+            return Ok(true);
+        }
+        let is_forked = self.fork.as_ref().is_some_and(|fork| fork.report.epoch == border.epoch.0);
+        if is_forked || border.epoch > self.lineage.epoch() {
+            return Ok(false);
+        }
+        let mut lineage = Lineage::clone(&self.lineage);
+        match (lineage.take(verifier, proof.clone()), held) {
+            (Ok(_), _) => {
+                let change = Control::of(border).map(|control| control.change.id());
+                if change.is_none_or(|change| self.open.get(&change).is_none()) {
+                    self.follows_at = Instant::now() + ASKED_FOR;
+                }
+                self.go_to(lineage);
+                *is_news = true;
+                Ok(true)
+            }
+            (Err(error @ BorderError::TwoBorders { .. }), Some(held)) => {
+                *is_news |= self.on_fork(verifier, &error, [held, proof.clone()]);
+                Ok(false)
+            }
+            (Err(_), _) => Err(Forged),
+        }
+    }
+
+    /// H20: neither border is followed. One that was followed before stands: otherwise the keys of
+    /// machines that were thrown away could stop a cluster for good.
+    fn on_fork(&mut self, verifier: &Verifier, error: &BorderError, proofs: [BorderProof; 2]) -> bool {
+        let BorderError::TwoBorders { epoch, signers } = error else { return false };
+        let is_open = *epoch >= self.followed;
+        // One that halts this node is not forgotten for one that does not.
+        if !is_open && self.fork.is_some() {
+            return false;
+        }
+        tracing::error!("{error}");
+        let before = self.lineage.proofs().iter().take_while(|proof| proof.epoch() < Some(*epoch)).cloned();
+        if is_open && let Ok(common) = Lineage::of(verifier, self.lineage.first().clone(), before) {
+            self.go_to(common);
+        }
+        let report = ForkReport { epoch: epoch.0, signed_both: signers.iter().map(|id| id.0).collect() };
+        self.fork = Some(Fork { report, proofs });
+        true
+    }
+
+    fn go_to(&mut self, lineage: Lineage) {
+        (self.lineage, self.open, self.stable) = (Arc::new(lineage), OpenChanges::default(), None);
+    }
+
+    fn is_later(&self, stable: &CheckpointCertificate) -> bool {
+        match &self.stable {
+            Some(held) => stable.sequence > held.sequence,
+            None => stable.sequence >= self.lineage.base().sequence,
+        }
+    }
+
+    /// Whether others wait to hear of it.
+    fn set_stable(&mut self, stable: CheckpointCertificate) -> bool {
+        let is_news = !self.is_settled();
+        self.stable = Some(stable);
+        is_news
+    }
+}
+
+/// What is known, and word of news.
+#[derive(Debug)]
+pub(crate) struct Board {
+    known: Mutex<Known>,
+    pub(crate) verifier: Verifier,
+    /// Rises with all that others should hear of.
+    version: watch::Sender<u64>,
+    /// Says that another node was heard.
+    heard: watch::Sender<()>,
+}
+
+impl Board {
+    /// Of a node that has followed this lineage.
+    pub(crate) fn new(lineage: Arc<Lineage>, addresses: AddressBook) -> Self {
+        let known = Known {
+            followed: lineage.epoch(),
+            follows_at: Instant::now(),
+            lineage,
+            fork: None,
+            open: OpenChanges::default(),
+            addresses,
+            stable: None,
+            own: Standing::default(),
+            heard: BTreeMap::new(),
+        };
+        let (version, heard) = (watch::Sender::new(0), watch::Sender::new(()));
+        Self { known: Mutex::new(known), verifier: Verifier::default(), version, heard }
+    }
+
+    pub(crate) fn known(&self) -> MutexGuard<'_, Known> {
+        // Each part is put in whole: a panic elsewhere leaves nothing unchecked here.
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn versions(&self) -> watch::Receiver<u64> {
+        self.version.subscribe()
+    }
+
+    pub(crate) fn hearings(&self) -> watch::Receiver<()> {
+        self.heard.subscribe()
+    }
+
+    fn change<T>(&self, change: impl FnOnce(&mut Known, &mut bool) -> T) -> T {
+        let mut is_news = false;
+        let outcome = change(&mut self.known(), &mut is_news);
+        if is_news {
+            self.version.send_modify(|version| *version += 1);
+        }
+        outcome
+    }
+
+    /// Takes what is new and holds of what anybody has brought. What is known already is not checked
+    /// again, so a stranger costs one bad signature at most.
+    pub(crate) fn take(&self, told: &Tidings) -> Result<(), Forged> {
+        self.change(|known, is_news| known.take(&self.verifier, told, is_news))
+    }
+
+    /// This node's own replica has seen its epoch end.
+    pub(crate) fn on_ended(&self, proof: &BorderProof) {
+        self.change(|known, is_news| {
+            let follows_at = known.follows_at;
+            // The replica has checked it, and a fork is noted.
+            let _ = known.take_border(&self.verifier, proof, is_news);
+            known.follows_at = follows_at;
+        });
+    }
+
+    /// This node's own replica, of this epoch, has a stable checkpoint.
+    pub(crate) fn on_stable(&self, epoch: Epoch, stable: CheckpointCertificate) {
+        self.change(|known, is_news| {
+            if epoch == known.lineage.epoch() && known.is_later(&stable) {
+                *is_news = known.set_stable(stable);
+            }
+        });
+    }
+
+    pub(super) fn on_heard(&self, of: PublicKey, heard: Heard) {
+        self.known().heard.insert(of, heard);
+        self.heard.send_replace(());
+    }
+
+    /// Forgets changes that have lapsed, and those who came with them.
+    pub(crate) fn tidy(&self, now: WallTime) {
+        self.change(|known, is_news| {
+            *is_news = known.open.lapse(now);
+            let peers = known.peers();
+            known.addresses.retain(|key| peers.contains_key(key));
+            known.heard.retain(|key, _| peers.contains_key(key));
+        });
+    }
+}

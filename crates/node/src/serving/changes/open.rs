@@ -1,0 +1,187 @@
+//! The changes that are proposed in the present epoch, and what was signed of each.
+
+use super::Forged;
+use outvote_crypto::{Check, Lineage, Verifier, check_approval, check_change, check_consent};
+use outvote_types::news::{MAX_CHANGES_PER_MEMBER, OpenChange, Word};
+use outvote_types::{
+    BoundedVec, Change, Committee, Control, Digest, Domain, PublicKey, ReplicaId, Signature, WallTime,
+};
+use std::collections::BTreeMap;
+
+const DAY_US: u64 = 24 * 60 * 60 * 1_000_000;
+/// H2: how long a change is open.
+pub(super) const OPEN_FOR_US: u64 = 7 * DAY_US;
+
+/// One change. Each signature here was checked.
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    pub(crate) change: Change,
+    /// For the sake of whose approval it is kept (B1).
+    kept_for: ReplicaId,
+    approvals: BTreeMap<ReplicaId, Signature>,
+    withdrawals: BTreeMap<ReplicaId, Signature>,
+    consents: BTreeMap<PublicKey, Signature>,
+}
+
+impl Entry {
+    /// The approvals that were not withdrawn, ascending.
+    pub(crate) fn approvals(&self) -> impl Iterator<Item = (ReplicaId, Signature)> {
+        let shown = self.approvals.iter().filter(|(id, _)| !self.withdrawals.contains_key(id));
+        shown.map(|(id, signature)| (*id, *signature))
+    }
+
+    /// Whether anybody still wants it. One that nobody does is kept, or it would be heard of anew.
+    fn is_wanted(&self) -> bool {
+        self.approvals().next().is_some()
+    }
+
+    pub(crate) fn has_withdrawn(&self, member: ReplicaId) -> bool {
+        self.withdrawals.contains_key(&member)
+    }
+
+    pub(crate) fn has_consent(&self, newcomer: &PublicKey) -> bool {
+        self.consents.contains_key(newcomer)
+    }
+
+    pub(crate) fn brings(&self, newcomer: &PublicKey) -> bool {
+        self.change.come.iter().any(|member| member.consensus_key == *newcomer)
+    }
+
+    /// H5: what a block carries, once all of it is there.
+    pub(crate) fn control(&self, quorum: usize) -> Option<Control> {
+        let approvals: Vec<_> = self.approvals().take(quorum).collect();
+        let consents =
+            self.change.come.iter().map(|member| self.consents.get(&member.consensus_key).copied());
+        let consents = BoundedVec::truncated(consents.collect::<Option<_>>()?);
+        let (change, is_agreed) = (self.change.clone(), approvals.len() == quorum);
+        is_agreed.then(|| Control { change, approvals: BoundedVec::truncated(approvals), consents })
+    }
+
+    /// For people: with the approvals that count.
+    pub(crate) fn shown(&self) -> OpenChange {
+        OpenChange { approvals: BoundedVec::truncated(self.approvals().collect()), ..self.told() }
+    }
+
+    fn told(&self) -> OpenChange {
+        OpenChange {
+            change: self.change.clone(),
+            approvals: BoundedVec::truncated(self.approvals.clone().into_iter().collect()),
+            withdrawals: BoundedVec::truncated(self.withdrawals.clone().into_iter().collect()),
+            consents: BoundedVec::truncated(self.consents.clone().into_iter().collect()),
+        }
+    }
+
+    fn signatures(&self) -> usize {
+        self.approvals.len() + self.withdrawals.len() + self.consents.len()
+    }
+
+    /// Takes the signatures that are new. Those that are known cost nothing.
+    fn take(&mut self, verifier: &Verifier, committee: &Committee, told: &OpenChange) -> Result<(), Forged> {
+        let change = &self.change;
+        add(&mut self.approvals, &told.approvals, |id, signature| {
+            check_approval(verifier, committee, change, *id, signature)
+        })?;
+        add(&mut self.withdrawals, &told.withdrawals, |id, signature| {
+            let (bytes, signature) = (withdrawal_bytes(committee, change), *signature);
+            let check =
+                committee.member(*id).map(|member| Check { key: member.consensus_key, bytes, signature });
+            check.is_some_and(|check| verifier.verify_one(&check))
+        })?;
+        add(&mut self.consents, &told.consents, |key, signature| {
+            check_consent(verifier, committee, change, key, signature)
+        })
+    }
+}
+
+fn add<K: Copy + Ord>(
+    held: &mut BTreeMap<K, Signature>,
+    told: &[(K, Signature)],
+    holds: impl Fn(&K, &Signature) -> bool,
+) -> Result<(), Forged> {
+    for (signer, signature) in told {
+        if !held.contains_key(signer) {
+            holds(signer, signature).then_some(()).ok_or(Forged)?;
+            held.insert(*signer, *signature);
+        }
+    }
+    Ok(())
+}
+
+/// What a member signs that takes its approval back.
+pub(super) fn withdrawal_bytes(committee: &Committee, change: &Change) -> [u8; 65] {
+    let word = Word::Withdrawal { committee: committee.config_digest(), change: change.id() };
+    word.signing_bytes(&Domain::clients(&committee.cluster_id()))
+}
+
+/// All of them, by their identities.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OpenChanges(BTreeMap<Digest, Entry>);
+
+impl OpenChanges {
+    /// Those that somebody wants.
+    pub(crate) fn wanted(&self) -> impl Iterator<Item = &Entry> {
+        self.0.values().filter(|entry| entry.is_wanted())
+    }
+
+    pub(crate) fn get(&self, id: &Digest) -> Option<&Entry> {
+        self.0.get(id)
+    }
+
+    pub(super) fn told(&self) -> Vec<OpenChange> {
+        self.0.values().map(Entry::told).collect()
+    }
+
+    /// H2: forgets those whose time is over; whether there were any.
+    pub(super) fn lapse(&mut self, now: WallTime) -> bool {
+        self.0.extract_if(.., |_, entry| entry.change.expires <= now).count() > 0
+    }
+
+    /// Takes what is new of a change of the lineage's present committee, and sets `is_news` if
+    /// anything is.
+    pub(super) fn take(
+        &mut self,
+        (verifier, lineage, now): (&Verifier, &Lineage, WallTime),
+        told: &OpenChange,
+        is_news: &mut bool,
+    ) -> Result<(), Forged> {
+        let (id, committee, change) = (told.change.id(), lineage.present(), &told.change);
+        // A day is for clocks that differ. Nobody keeps a place for longer.
+        if change.expires <= now || change.expires.0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
+            return Ok(());
+        }
+        if !self.0.contains_key(&id) {
+            // B1: only a member's signature makes room here, and each member has its own places.
+            let is_wanted = |(id, _): &(ReplicaId, _)| told.withdrawals.iter().all(|(gone, _)| gone != id);
+            let has_room = |approval: &&(ReplicaId, Signature)| {
+                let kept =
+                    self.kept_for(approval.0).filter(|entry| entry.is_wanted() || !is_wanted(approval));
+                kept.count() < MAX_CHANGES_PER_MEMBER
+            };
+            let Some(&(member, signature)) = told.approvals.iter().find(has_room) else { return Ok(()) };
+            if !check_approval(verifier, committee, change, member, &signature) {
+                return Err(Forged);
+            }
+            // H1, H4
+            check_change(verifier, committee, &lineage.base(), change).map_err(|_| Forged)?;
+            if self.kept_for(member).count() >= MAX_CHANGES_PER_MEMBER {
+                let unwanted = self.kept_for(member).filter(|entry| !entry.is_wanted());
+                let oldest = unwanted.min_by_key(|entry| entry.change.expires).map(|entry| entry.change.id());
+                self.0.retain(|id, _| Some(*id) != oldest);
+            }
+            let (approvals, withdrawals, consents) = ([(member, signature)].into(), [].into(), [].into());
+            self.0.insert(
+                id,
+                Entry { change: change.clone(), kept_for: member, approvals, withdrawals, consents },
+            );
+            *is_news = true;
+        }
+        let Some(entry) = self.0.get_mut(&id) else { return Ok(()) };
+        let (before, taken) = (entry.signatures(), entry.take(verifier, committee, told));
+        *is_news |= entry.signatures() > before;
+        taken
+    }
+
+    fn kept_for(&self, member: ReplicaId) -> impl Iterator<Item = &Entry> {
+        self.0.values().filter(move |entry| entry.kept_for == member)
+    }
+}

@@ -1,0 +1,269 @@
+//! What a member's operator says, and a newcomer: each is signed here, and taken like anybody's word.
+
+use super::open::{OPEN_FOR_US, withdrawal_bytes};
+use super::{Board, Place};
+use crate::process::Clock;
+use outvote_crypto::{Scheme, check_change, sign_body};
+use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, OpenChange, SignedAddress, Tidings};
+use outvote_types::{
+    Blob, BoundedVec, Change, ChangeError, Committee, Digest, Domain, Member, Mode, PublicKey, QuorumError,
+    ReplicaId, WallTime,
+};
+
+/// A machine that is to become a member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Newcomer {
+    /// Its public keys.
+    pub member: Member,
+    /// Where it listens, `host:port`.
+    pub address: String,
+    /// Where its page is; may be empty.
+    pub http: String,
+    /// Whose machine it is; may be empty.
+    pub name: String,
+}
+
+/// What is to change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Wish {
+    /// The next mode; `None` keeps it.
+    pub mode: Option<Mode>,
+    /// Who leaves.
+    pub leave: Vec<ReplicaId>,
+    /// Who comes. They take the places of those who leave, and more are appended.
+    pub come: Vec<Newcomer>,
+}
+
+/// A wish that the rules allow. Nothing of it is signed yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proposal {
+    /// What operators approve.
+    pub change: Change,
+    /// Whose members it numbers.
+    committee: Digest,
+    come: Vec<Newcomer>,
+}
+
+/// Why a change was not proposed, approved or withdrawn, or an address not announced.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ChangeRefusal {
+    /// The rules do not allow it.
+    #[error(transparent)]
+    Forbidden(#[from] ChangeError),
+    /// This home's key has no say.
+    #[error("this home is no member of the present committee: do this on a member's machine")]
+    NoMember,
+    /// An address or a name cannot stand in a committee file.
+    #[error(
+        "`{0}` cannot be used: an address is host:port, such as dee.example.org:4100, and a name one line of at most 64 bytes"
+    )]
+    BadAddress(String),
+    /// There is no such change.
+    #[error(
+        "no change {0} is open: it has lapsed, or the members have changed since. Look at the open ones again"
+    )]
+    Unknown(Digest),
+    /// The committee is another one by now.
+    #[error("the members have changed meanwhile: look at the committee, and propose it anew")]
+    Outdated,
+    /// An approval does not come back.
+    #[error("this member has withdrawn from the change, and that stays: propose it anew")]
+    Withdrawn,
+    /// There is nothing to withdraw.
+    #[error("this member has not approved the change")]
+    NotApproved,
+    /// This member's places are taken.
+    #[error("{MAX_CHANGES_PER_MEMBER} changes that this member proposed are open: withdraw one first")]
+    TooMany,
+    /// Addresses follow each other too quickly.
+    #[error("this member has announced an address a moment ago: try again in a few seconds")]
+    TooSoon,
+    /// Nobody else knows of it.
+    #[error("no member has answered or taken it ({0}): check that they run a program that knows changes")]
+    Unheard(String),
+}
+
+fn place_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRefusal> {
+    let found =
+        (0..).map(ReplicaId).zip(committee.members.iter()).find(|(_, member)| member.consensus_key == *key);
+    found.map(|(id, _)| id).ok_or(ChangeRefusal::NoMember)
+}
+
+fn unsigned(change: &Change) -> OpenChange {
+    let (approvals, withdrawals, consents) = Default::default();
+    OpenChange { change: change.clone(), approvals, withdrawals, consents }
+}
+
+impl Board {
+    fn present(&self) -> Committee {
+        self.known().lineage.present().clone()
+    }
+
+    /// The place of the member with this key.
+    pub(crate) fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRefusal> {
+        place_in(&self.present(), &key.public_key())
+    }
+
+    fn take_own(&self, committee: &Committee, changes: Vec<OpenChange>, addresses: Vec<SignedAddress>) {
+        let (changes, addresses) = (BoundedVec::truncated(changes), BoundedVec::truncated(addresses));
+        // Whether it was taken, the caller looks up.
+        let _ = self.take(&Tidings {
+            committee: committee.config_digest(),
+            changes,
+            addresses,
+            ..Tidings::default()
+        });
+    }
+
+    fn sign_address(
+        &self,
+        key: &dyn Scheme,
+        of: PublicKey,
+        place: &Place,
+    ) -> Result<SignedAddress, ChangeRefusal> {
+        let time = self.known().addresses.next_time(&of, Clock::wall());
+        let body = || {
+            let (address, http) =
+                (Blob::new(place.address.clone().into())?, Blob::new(place.http.clone().into())?);
+            Some(Address {
+                of,
+                by: key.public_key(),
+                time,
+                address,
+                http,
+                name: Blob::new(place.name.clone().into())?,
+            })
+        };
+        let body = body().filter(|_| place.is_sound()).ok_or_else(|| bad_address(place))?;
+        let signature = key.sign(&body.signing_bytes(&Domain::clients(&self.present().cluster_id())));
+        Ok(SignedAddress { body, signature })
+    }
+
+    /// H1, H4: the change that a wish comes to.
+    pub(crate) fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
+        let Wish { mode, mut leave, come } = wish;
+        if let Some(place) = come.iter().map(place_of).find(|place| !place.is_sound()) {
+            return Err(bad_address(&place));
+        }
+        let lineage = std::sync::Arc::clone(&self.known().lineage);
+        let (present, too_many) = (lineage.present(), ChangeError::from(QuorumError::TooMany(come.len())));
+        leave.sort_unstable();
+        let change = Change {
+            mode: mode.unwrap_or(present.mode),
+            expires: WallTime(Clock::wall().0.saturating_add(OPEN_FOR_US)),
+            leave: BoundedVec::new(leave).ok_or(ChangeError::Strangers)?,
+            come: BoundedVec::new(come.iter().map(|newcomer| newcomer.member).collect()).ok_or(too_many)?,
+        };
+        check_change(&self.verifier, present, &lineage.base(), &change)?;
+        Ok(Proposal { change, committee: present.config_digest(), come })
+    }
+
+    /// Opens a change with this member's approval, and says where its newcomers are.
+    pub(crate) fn propose(&self, key: &dyn Scheme, proposal: &Proposal) -> Result<Digest, ChangeRefusal> {
+        let present = self.present();
+        if present.config_digest() != proposal.committee {
+            return Err(ChangeRefusal::Outdated);
+        }
+        let address =
+            |newcomer: &Newcomer| self.sign_address(key, newcomer.member.consensus_key, &place_of(newcomer));
+        let addresses = proposal.come.iter().map(address).collect::<Result<_, _>>()?;
+        self.take_own(&present, vec![approved(key, &present, &proposal.change)?], addresses);
+        let id = proposal.change.id();
+        self.known().open.get(&id).map(|_| id).ok_or(ChangeRefusal::TooMany)
+    }
+
+    /// An open change with its committee, and this member's place there.
+    fn find(
+        &self,
+        key: &dyn Scheme,
+        id: Digest,
+    ) -> Result<(super::open::Entry, Committee, ReplicaId), ChangeRefusal> {
+        let known = self.known();
+        let present = known.lineage.present().clone();
+        let me = place_in(&present, &key.public_key())?;
+        Ok((known.open.get(&id).cloned().ok_or(ChangeRefusal::Unknown(id))?, present, me))
+    }
+
+    /// H2: says yes in this member's name.
+    pub(crate) fn approve(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+        let (entry, present, me) = self.find(key, id)?;
+        if entry.has_withdrawn(me) {
+            return Err(ChangeRefusal::Withdrawn);
+        }
+        self.take_own(&present, vec![approved(key, &present, &entry.change)?], Vec::new());
+        Ok(())
+    }
+
+    /// Correct members stop counting this member's approval. Whoever has kept it can still use it.
+    pub(crate) fn withdraw(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+        let (entry, present, me) = self.find(key, id)?;
+        if !entry.has_withdrawn(me) && entry.approvals().all(|(member, _)| member != me) {
+            return Err(ChangeRefusal::NotApproved);
+        }
+        let withdrawals =
+            BoundedVec::truncated(vec![(me, key.sign(&withdrawal_bytes(&present, &entry.change)))]);
+        self.take_own(&present, vec![OpenChange { withdrawals, ..unsigned(&entry.change) }], Vec::new());
+        Ok(())
+    }
+
+    /// H25: says where this member or newcomer is from now on. Without `http` its page stays.
+    pub(crate) fn announce(
+        &self,
+        key: &dyn Scheme,
+        address: &str,
+        http: Option<&str>,
+    ) -> Result<SignedAddress, ChangeRefusal> {
+        let of = key.public_key();
+        let before = {
+            let known = self.known();
+            known.peers().get(&of).ok_or(ChangeRefusal::NoMember)?;
+            known.addresses.place(&of).cloned().unwrap_or_default()
+        };
+        let place =
+            Place { address: address.into(), http: http.map_or(before.http, Into::into), name: before.name };
+        let signed = self.sign_address(key, of, &place)?;
+        self.take_own(&self.present(), Vec::new(), vec![signed.clone()]);
+        let is_taken = self.known().addresses.place(&of) == Some(&place);
+        if is_taken { Ok(signed) } else { Err(ChangeRefusal::TooSoon) }
+    }
+
+    /// H3: this newcomer has the state, and consents to each open change that brings it. H25: it
+    /// signs its address as well, which clients believe of nobody else.
+    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member) {
+        let of = own.consensus_key;
+        let (present, changes, place) = {
+            let known = self.known();
+            let waiting = known
+                .open
+                .wanted()
+                .filter(|entry| entry.change.come.contains(&own) && !entry.has_consent(&of));
+            let changes: Vec<Change> = waiting.map(|entry| entry.change.clone()).collect();
+            (known.lineage.present().clone(), changes, known.addresses.unconfirmed(&of).cloned())
+        };
+        let consent = |change: &Change| {
+            let consents =
+                BoundedVec::truncated(vec![(of, key.sign(&change.consent_bytes(&present.domain(), &of)))]);
+            OpenChange { consents, ..unsigned(change) }
+        };
+        let address = place.and_then(|place| self.sign_address(key, of, &place).ok());
+        self.take_own(&present, changes.iter().map(consent).collect(), address.into_iter().collect());
+    }
+}
+
+fn approved(key: &dyn Scheme, present: &Committee, change: &Change) -> Result<OpenChange, ChangeRefusal> {
+    let me = place_in(present, &key.public_key())?;
+    let signature = sign_body(key, &present.domain(), change.approval_of(me)).signature;
+    Ok(OpenChange { approvals: BoundedVec::truncated(vec![(me, signature)]), ..unsigned(change) })
+}
+
+fn place_of(newcomer: &Newcomer) -> Place {
+    let Newcomer { address, http, name, .. } = newcomer.clone();
+    Place { address, http, name }
+}
+
+fn bad_address(place: &Place) -> ChangeRefusal {
+    let parts = [&place.address, &place.http, &place.name].into_iter().filter(|part| !part.is_empty());
+    let parts: Vec<String> = parts.map(|part| part.escape_debug().to_string()).collect();
+    ChangeRefusal::BadAddress(parts.join(", "))
+}

@@ -1,0 +1,158 @@
+//! Tells the others what is known of changes, and asks them (H19, H20). While all members are
+//! linked and nothing is open, nothing is said.
+
+use super::board::Heard;
+use super::{Board, Line, Standing};
+use crate::serving::ServingState;
+use outvote_types::news::News;
+use outvote_types::{Epoch, Member, PublicKey, Sequence, ToClient, ToReplica};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::task::{AbortHandle, JoinSet};
+
+/// How often one is asked as long as there is a reason to.
+const ASK_EVERY: Duration = Duration::from_secs(1);
+/// How often while a change waits for machines alone, or has just happened.
+const ASK_SOON: Duration = Duration::from_millis(100);
+/// For how long after news that is so.
+const SOON_FOR: Duration = Duration::from_secs(10);
+/// The pause between two exchanges at least, whatever news a liar makes (B3).
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+/// How long an answer is waited for.
+const PATIENCE: Duration = Duration::from_secs(4);
+/// H6: by so many blocks one may lag behind where this node was a moment ago, and has caught up.
+const LAG_BLOCKS: u64 = 64;
+
+/// Speaks with whoever is at one address.
+#[derive(Debug, Default)]
+pub(crate) struct Teller {
+    line: Line,
+    /// The epoch that it was in.
+    epoch: Option<Epoch>,
+}
+
+impl Teller {
+    /// Tells and asks until both know the same, or one takes nothing more. Gives its last word,
+    /// which shows what it has taken, and its link key.
+    pub(crate) async fn exchange(
+        &mut self,
+        board: &Board,
+        address: &str,
+    ) -> Result<(News, PublicKey), String> {
+        loop {
+            let ours = board.known().lineage.epoch();
+            let from = self.epoch.unwrap_or(Epoch(ours.0.saturating_sub(1))).min(ours);
+            let (news, shown) = self.once(board, address, from, ours).await?;
+            self.epoch = Some(news.epoch);
+            let lineage = Arc::clone(&board.known().lineage);
+            let is_ours = lineage
+                .committee(news.epoch)
+                .is_some_and(|ours| ours.config_digest() == news.tidings.committee);
+            // A liar may claim another epoch each time: the caller's patience ends that.
+            if (news.epoch > lineage.epoch() && lineage.epoch() > ours)
+                || (is_ours && news.epoch < ours && news.epoch != from)
+            {
+                continue;
+            }
+            if !is_ours {
+                // H20: it has come another way. Where that began, both are to know.
+                for epoch in (0..ours.0).map(Epoch).take_while(|_| board.known().fork.is_none()) {
+                    self.once(board, address, epoch, epoch).await?;
+                }
+            }
+            return Ok((news, shown));
+        }
+    }
+
+    async fn once(
+        &mut self,
+        board: &Board,
+        address: &str,
+        told: Epoch,
+        from: Epoch,
+    ) -> Result<(News, PublicKey), String> {
+        let messages = [ToReplica::Bring(Box::new(board.known().tidings(told))), ToReplica::AskNews { from }];
+        let (ToClient::News(news), shown) = self.line.ask((address, None), &messages, PATIENCE).await? else {
+            return Err(format!("{address} answers something else than it was asked"));
+        };
+        // What was good before it stays. After a fork its later proofs are bad ones here.
+        if board.take(&news.tidings).is_err() {
+            tracing::debug!(address, "news of changes with something that does not hold");
+        }
+        Ok((*news, shown))
+    }
+}
+
+/// Has one task speak with each of those who matter, for as long as the node runs.
+pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
+    let (mut tasks, mut running) = (JoinSet::new(), BTreeMap::<PublicKey, AbortHandle>::new());
+    let mut versions = state.changes.versions();
+    let mut is_first = true;
+    loop {
+        let peers = state.changes.known().peers();
+        running.extract_if(.., |key, _| !peers.contains_key(key)).for_each(|(_, task)| task.abort());
+        for (key, peer) in peers.into_iter().filter(|(key, _)| *key != me) {
+            running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), peer, is_first)));
+        }
+        is_first = false;
+        tokio::select! {
+            _ = versions.changed() => {}
+            Some(Err(error)) = tasks.join_next() => if let Ok(panic) = error.try_into_panic() {
+                std::panic::resume_unwind(panic);
+            },
+        }
+    }
+}
+
+async fn tell(state: Arc<ServingState>, peer: Member, is_start: bool) {
+    let (board, key) = (&state.changes, peer.consensus_key);
+    let (mut teller, mut versions) = (Teller::default(), board.versions());
+    let (mut told, mut news_at, mut before) = (None, Instant::now(), Sequence(0));
+    if is_start && board.known().own.entered.is_some() && *versions.borrow() == 0 {
+        // As a rule its link stands in a moment, and there is nothing to say.
+        told = Some(0);
+        let _ = tokio::time::timeout(ASK_EVERY, versions.changed()).await;
+    }
+    loop {
+        let version = *versions.borrow_and_update();
+        let (address, is_needed, is_urgent) = {
+            let known = board.known();
+            let is_changing = known.own.entered != Some(known.lineage.epoch()) || !known.is_settled();
+            let is_needed = is_changing || known.open.wanted().next().is_some() || !is_linked(&state, &key);
+            let address = known.addresses.place(&key).map(|place| place.address.clone());
+            (address, is_needed || told != Some(version), is_changing || known.has_agreed_change())
+        };
+        if let Some(address) = address.filter(|_| is_needed) {
+            let executed = *state.status.executed().borrow();
+            if let Ok(Ok((news, shown))) =
+                tokio::time::timeout(2 * PATIENCE, teller.exchange(board, &address)).await
+            {
+                told = Some(version);
+                if shown == peer.link_key {
+                    let standing =
+                        Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
+                    let goal = if before == Sequence(0) { executed } else { before };
+                    let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
+                    board.on_heard(
+                        key,
+                        Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
+                    );
+                }
+            }
+            before = executed;
+        } else {
+            (teller.line, before) = Default::default();
+        }
+        tokio::time::sleep(PAUSE_MIN).await;
+        let pause = if is_urgent && news_at.elapsed() < SOON_FOR { ASK_SOON } else { ASK_EVERY };
+        if tokio::time::timeout(pause, versions.changed()).await.is_ok() {
+            news_at = Instant::now();
+        }
+    }
+}
+
+/// Whether this is a member with a link to this replica: then both are in one epoch.
+fn is_linked(state: &ServingState, key: &PublicKey) -> bool {
+    state.identity().place_of(key).is_some_and(|id| state.status.reaches(id))
+}

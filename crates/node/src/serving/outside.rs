@@ -1,0 +1,61 @@
+//! The clients' port of a node where no replica runs: a newcomer, a member that is behind, or one
+//! that has left.
+
+use super::gateway::BAD_SIGNATURE_PAUSE;
+use super::{Desk, ServingState};
+use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
+use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+
+/// B3: the pause behind each message of a connection.
+const PAUSE: Duration = Duration::from_millis(1);
+
+/// Takes over clients as they connect. When this ends, so do all connections.
+pub(crate) async fn serve_outside(
+    mut clients: mpsc::Receiver<ClientConnection>,
+    state: Arc<ServingState>,
+    desk: Arc<Desk>,
+) {
+    let mut serving = JoinSet::new();
+    while let Some(ClientConnection { reader, writer, displaced, .. }) = clients.recv().await {
+        let (state, desk) = (Arc::clone(&state), Arc::clone(&desk));
+        serving.spawn(async move {
+            tokio::select! {
+                _ = serve(reader, writer, &state, &desk) => {}
+                _ = displaced => {}
+            }
+        });
+        while serving.try_join_next().is_some() {}
+    }
+}
+
+async fn serve(
+    mut reader: FrameReader,
+    mut writer: FrameWriter,
+    state: &ServingState,
+    desk: &Desk,
+) -> Option<()> {
+    loop {
+        // H21: nothing but proofs, and how this node itself stands. Otherwise two former members
+        // could keep a client in the past.
+        let answer = match decode(&reader.next().await.ok()??).ok()? {
+            ToReplica::Inspect { id, what } if *what == *b"status" => {
+                let json = serde_json::to_vec(&state.status.report()).ok().and_then(Blob::new);
+                Ok(json.map(|json| ToClient::Report { id, json }))
+            }
+            other => desk.answer(other).await,
+        };
+        match answer {
+            Ok(Some(answer)) => writer.send(&[encode(&answer)]).await.ok()?,
+            Ok(None) => {}
+            Err(_) => {
+                tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
+                return None;
+            }
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,303 @@
+//! Takes a node from epoch to epoch. A start from disk is the only way into one, with and without a
+//! crash: each time [`entry`] says what the home is to do (H13).
+
+use super::copying::{Copier, durable_state};
+use super::logs::{OpenLog, executed_in};
+use super::roster::{Away, identity_in, save_present};
+use super::term::{Seat, Term};
+use super::upkeep::Upkeep;
+use crate::execution::{Asker, ExecutionJob, with_ledger};
+use crate::ordering::{CoreEvent, EpochEvent};
+use crate::process::{Identity, NO_PLACE, NodeError, Report};
+use crate::serving::Standing;
+use outvote_ledger::{ExecutionError, Ledger};
+use outvote_replica::{Entry, Found, Record, entry};
+use outvote_types::{Epoch, ToLedger};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+/// How often what is due by the clock is looked at.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The pause behind each look, however much is heard (B3).
+const PAUSE: Duration = Duration::from_millis(2);
+
+/// What a node is to the present committee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Member,
+    /// A member that lacks the border's state, or proofs.
+    Behind,
+    Newcomer,
+    Former,
+}
+
+impl Role {
+    /// As long as no replica runs.
+    fn outside(seat: &Seat, identity: &Identity) -> Self {
+        match identity.me {
+            NO_PLACE if identity.lineage.base().former_keys.contains(&seat.own().consensus_key) => {
+                Self::Former
+            }
+            NO_PLACE => Self::Newcomer,
+            _ => Self::Behind,
+        }
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Member => "member",
+            Self::Behind => "behind",
+            Self::Newcomer => "newcomer",
+            Self::Former => "former",
+        }
+    }
+}
+
+/// The task that ends and starts terms.
+pub(super) struct Epochs {
+    seat: Arc<Seat>,
+    /// The newest log, while no replica has it.
+    log: Option<OpenLog>,
+    /// What the present term says.
+    events: mpsc::UnboundedReceiver<EpochEvent>,
+    upkeep: Upkeep,
+    /// How a demonstration's replica was told to behave.
+    behaviour: Option<String>,
+}
+
+impl Epochs {
+    pub(super) fn new(seat: Seat, log: OpenLog, away: Away) -> Self {
+        let (seat, events) = (Arc::new(seat), mpsc::unbounded_channel().1);
+        Self { upkeep: Upkeep::new(&seat, away), seat, log: Some(log), events, behaviour: None }
+    }
+
+    /// Runs from the first term on, until the node ends.
+    pub(super) async fn run(mut self) {
+        let error = loop {
+            if let Err(error) = self.next_term().await {
+                break error;
+            }
+        };
+        self.seat.ends.fail(error);
+    }
+
+    async fn next_term(&mut self) -> Result<(), NodeError> {
+        let later = self.until_term_ends().await?;
+        let seat = Arc::clone(&self.seat);
+        if let Some((identity, names)) = later.clone() {
+            // The proof first: it is what the next start goes by. Meanwhile the replica's last
+            // words leave.
+            blocking(&seat, move |seat| {
+                seat.logs.folder.raise_version()?;
+                save_present(&seat.home, &identity, &names)
+            })
+            .await?;
+        }
+        self.stop_term().await?;
+        if let Some((identity, _)) = later {
+            tracing::info!(epoch = identity.lineage.epoch().0, "the members have changed");
+            let standing = Role::outside(&seat, &identity).name();
+            let report = Report { standing, ..Report::initial(&identity.committee, identity.me) };
+            // Before the report: who is woken by that finds the committee.
+            seat.state.identities.push(identity);
+            seat.state.status.change(|old| {
+                *old = report;
+                true
+            });
+        }
+        self.begin_term(false).await
+    }
+
+    /// Looks after the present term. Tells who this node is next, and the names of the machines,
+    /// unless that stays.
+    async fn until_term_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
+        let seat = Arc::clone(&self.seat);
+        let (board, epoch) = (&seat.state.changes, seat.state.identity().lineage.epoch());
+        let (mut versions, mut hearings) = (board.versions(), board.hearings());
+        loop {
+            let mut wait = LOOK_EVERY;
+            {
+                let mut known = board.known();
+                if known.lineage.epoch() > epoch {
+                    wait = known.follows_at.saturating_duration_since(std::time::Instant::now());
+                    if wait.is_zero() {
+                        known.followed = known.lineage.epoch();
+                        let (key, handovers) =
+                            (seat.own().consensus_key, seat.state.identity().handovers.clone());
+                        let names = known.addresses.file_of(known.lineage.present()).1;
+                        return Ok(Some((Arc::new(identity_in(&known, &key, handovers, &seat.home)), names)));
+                    }
+                }
+            }
+            self.upkeep.look(&seat).await?;
+            tokio::select! {
+                biased;
+                Some(event) = self.events.recv() => match event {
+                    EpochEvent::Ended(proof) => board.on_ended(&proof),
+                    EpochEvent::Stable(certificate) => board.on_stable(epoch, certificate),
+                    EpochEvent::CaughtUp => return Ok(None),
+                },
+                _ = versions.changed() => {}
+                _ = hearings.changed() => tokio::time::sleep(PAUSE).await,
+                () = tokio::time::sleep(wait) => {}
+            }
+        }
+    }
+
+    /// H13: nothing of the old epoch leaves after this.
+    async fn stop_term(&mut self) -> Result<(), NodeError> {
+        let Seat { state, ends, .. } = &*self.seat;
+        let log = match ends.take_term() {
+            Some(term) => term.stop().await,
+            None => None,
+        };
+        state.policy.rest();
+        state.changes.known().own.entered = None;
+        if self.log.is_none() {
+            // Its thread has failed, and the node ends.
+            let Some(log) = log else { return std::future::pending().await };
+            let (epoch, recovered) = (state.identity().lineage.epoch(), log.legacy()?);
+            self.log = Some(OpenLog { epoch, log, recovered });
+            let own = |report: &Report| {
+                report.replicas.get(usize::from(report.me)).map(|own| own.behaviour.clone())
+            };
+            self.behaviour = state.status.read(own).filter(|behaviour| behaviour != "honest");
+            self.upkeep.note_absences(&self.seat);
+        }
+        Ok(())
+    }
+
+    /// Starts what the home is to run.
+    pub(super) async fn begin_term(&mut self, is_first: bool) -> Result<(), NodeError> {
+        let (seat, Some(log)) = (Arc::clone(&self.seat), self.log.take()) else { return Ok(()) };
+        let lineage = Arc::clone(&seat.state.identity().lineage);
+        let (epoch, base, key) = (lineage.epoch(), lineage.base(), seat.own().consensus_key);
+        if is_first {
+            let newest = log.epoch;
+            blocking(&seat, move |seat| seat.logs.close_before(newest)).await?;
+        }
+        let mut log = finish_from_log(&seat, log).await?;
+        let border = base.clone();
+        let (state, executed) = ledger(&seat, move |ledger| {
+            Ok((durable_state(ledger, &border)?, executed_in(ledger.executor())))
+        })
+        .await;
+        let (events, told) = mpsc::unbounded_channel();
+        self.events = told;
+        let mut term = Term::default();
+        let started = loop {
+            let found = Found { state, log: Some(log.epoch), may_vote: log.may_vote() };
+            match entry(lineage.present(), &base, &key, found) {
+                Entry::Enter { promise, .. } => {
+                    let executed = executed.clone();
+                    log =
+                        blocking(&seat, move |seat| seat.logs.enter(log, (epoch, promise), executed)).await?;
+                }
+                Entry::Run { .. } => break self.run_replica(&mut term, log, events),
+                other => {
+                    break self.stay_outside(&mut term, log, (other != Entry::LacksProofs).then_some(events));
+                }
+            }
+        };
+        // Also what has started only in part is ended with the node.
+        seat.ends.set_term(term);
+        started
+    }
+
+    fn run_replica(
+        &mut self,
+        term: &mut Term,
+        log: OpenLog,
+        events: mpsc::UnboundedSender<EpochEvent>,
+    ) -> Result<(), NodeError> {
+        for record in &log.recovered.records {
+            if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
+                self.seat.state.changes.on_stable(log.epoch, certificate.clone());
+            }
+        }
+        self.take_role(Role::Member, log.may_vote(), Some(log.epoch));
+        self.seat.start_replica(term, log, events)?;
+        if let Some((behaviour, core)) = self.behaviour.take().zip(term.core()) {
+            core.send(CoreEvent::Behave { behaviour, answer: Box::new(drop) });
+        }
+        Ok(())
+    }
+
+    /// Without `events` nothing is copied: the state may be further than the proofs.
+    fn stay_outside(
+        &mut self,
+        term: &mut Term,
+        log: OpenLog,
+        events: Option<mpsc::UnboundedSender<EpochEvent>>,
+    ) -> Result<(), NodeError> {
+        let seat = Arc::clone(&self.seat);
+        let role = if events.is_some() { Role::outside(&seat, seat.state.identity()) } else { Role::Behind };
+        match role {
+            Role::Former => {
+                tracing::info!("no member any more: serves the others until they have the state");
+                seat.logs.keep_evidence(&log)?;
+            }
+            Role::Newcomer => tracing::info!(
+                code = crate::serving::newcomer_code(&seat.own()),
+                "no member yet: waits to be proposed (`outvote committee add` or `replace`, on a member's machine)"
+            ),
+            _ => tracing::info!("the members have changed meanwhile: copies what it lacks"),
+        }
+        let may_vote = log.may_vote();
+        self.log = Some(log);
+        self.take_role(role, may_vote, None);
+        let Some(events) = events.filter(|_| role != Role::Former) else {
+            return seat.start_outside(term, None);
+        };
+        let (copier, told) = mpsc::unbounded_channel();
+        seat.start_outside(term, Some(copier))?;
+        term.add_task(&seat.ends, Copier::new(Arc::clone(&seat), told).run(events));
+        Ok(())
+    }
+
+    fn take_role(&mut self, role: Role, may_vote: bool, entered: Option<Epoch>) {
+        self.seat.state.changes.known().own = Standing { may_vote, entered };
+        self.seat.state.status.change(|report| {
+            (report.standing, report.entered) =
+                (role.name(), entered.map(|_| report.me).into_iter().collect());
+            true
+        });
+        self.upkeep.begin(&self.seat, role);
+    }
+}
+
+/// Executes what an old log holds up to the border that ends its epoch.
+async fn finish_from_log(seat: &Arc<Seat>, log: OpenLog) -> Result<OpenLog, NodeError> {
+    let lineage = &seat.state.identity().lineage;
+    let Some(proof) = lineage.proofs().iter().find(|proof| proof.epoch() == Some(log.epoch)).cloned() else {
+        return Ok(log);
+    };
+    let executed = ledger(seat, |ledger| Ok(ledger.executor().executed_id())).await;
+    let (blocks, log) = blocking(seat, move |_| Ok((log.blocks_to(&proof, executed), log))).await?;
+    for block in blocks.into_iter().flatten() {
+        // The thread is gone only when the node stops.
+        let _ = seat.execution.send(ExecutionJob::Step(ToLedger::Ordered(block).into()));
+    }
+    Ok(log)
+}
+
+/// Has the ledger do this. If that fails the node ends, and the caller with it.
+pub(super) async fn ledger<T: Send + 'static>(
+    seat: &Seat,
+    work: impl FnOnce(&mut Ledger<Asker>) -> Result<T, ExecutionError> + Send + 'static,
+) -> T {
+    match with_ledger(&seat.execution, work).await {
+        Some(found) => found,
+        None => std::future::pending().await,
+    }
+}
+
+/// Waits for the disk on a thread that may. The folder stays locked meanwhile.
+pub(super) async fn blocking<T: Send + 'static>(
+    seat: &Arc<Seat>,
+    work: impl FnOnce(&Seat) -> Result<T, NodeError> + Send + 'static,
+) -> Result<T, NodeError> {
+    let seat = Arc::clone(seat);
+    tokio::task::spawn_blocking(move || work(&seat)).await.unwrap_or(Err(NodeError::Panicked))
+}

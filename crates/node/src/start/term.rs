@@ -1,0 +1,292 @@
+//! What runs from one border to the next: a replica with its log, links and clients, or the clients'
+//! port alone.
+
+use super::config::NodeConfig;
+use super::home::Home;
+use super::logs::{Logs, OpenLog};
+use super::running::Ends;
+use crate::execution::{AnswerThread, ExecutionJob, NoReplica, Outlets, Questions, Run};
+use crate::ordering::{
+    CoreEvent, CoreOutlets, CoreParts, CoreReport, CoreRuntime, CoreSender, CoreThread, EpochEvent, Inbox,
+    LedgerOutlets, LogJob, LogQueue, LogThread, inbox, start_links, tell_core,
+};
+use crate::process::{Clock, DiskWatch, NodeError, Workers};
+use crate::serving::{
+    ClientPorts, ConnectionContext, Desk, GatewayJob, GatewaySender, LookupJob, Replies, ServingState,
+    accept, answerers, ask_members, serve_outside,
+};
+use outvote_crypto::Scheme;
+use outvote_ledger::Archive;
+use outvote_replica::Tunables;
+use outvote_storage::RealDisk;
+use outvote_transport::{ClientConnection, LinkKey, Links, PeerSender};
+use outvote_types::{FromLedger, Member};
+use outvote_wal::ReplicaLog;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::thread::JoinHandle;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot};
+
+/// What stays from epoch to epoch.
+pub(super) struct Seat {
+    pub(super) home: Home,
+    pub(super) config: NodeConfig,
+    pub(super) state: Arc<ServingState>,
+    pub(super) scheme: Arc<dyn Scheme>,
+    pub(super) link: LinkKey,
+    pub(super) logs: Logs,
+    pub(super) execution: Sender<ExecutionJob>,
+    pub(super) archive: Archive,
+    pub(super) desk: Arc<Desk>,
+    pub(super) workers: Workers,
+    pub(super) clock: Clock,
+    pub(super) watch: Arc<DiskWatch>,
+    pub(super) ends: Ends,
+}
+
+/// The senders of the queues of one replica's threads.
+#[derive(Clone)]
+pub(crate) struct Ports {
+    pub(crate) core: CoreSender,
+    pub(crate) log: Sender<LogJob>,
+    pub(crate) gateway: GatewaySender,
+    pub(crate) lookups: Sender<LookupJob>,
+    pub(crate) questions: Arc<Questions>,
+}
+
+/// The other ends.
+pub(crate) struct Receivers {
+    pub(crate) core: Inbox,
+    pub(crate) log: Receiver<LogJob>,
+    pub(crate) gateway: mpsc::UnboundedReceiver<GatewayJob>,
+    pub(crate) lookups: Receiver<LookupJob>,
+}
+
+/// Queues of all these threads.
+pub(crate) fn queues() -> (Ports, Receivers) {
+    let (core, core_inbox) = inbox();
+    let (log, log_jobs) = channel();
+    let (gateway, gateway_jobs) = mpsc::unbounded_channel();
+    let (lookups, lookup_jobs) = channel();
+    let receivers =
+        Receivers { core: core_inbox, log: log_jobs, gateway: gateway_jobs, lookups: lookup_jobs };
+    (Ports { core, log, gateway, lookups, questions: Arc::default() }, receivers)
+}
+
+/// All of it is told to end when this is dropped.
+#[derive(Default)]
+pub(super) struct Term {
+    links: Option<Links>,
+    tasks: Vec<tokio::task::JoinHandle<()>>,
+    ports: Option<Ports>,
+    core: Option<JoinHandle<()>>,
+    threads: Vec<JoinHandle<()>>,
+    /// The log, once its thread has ended in order.
+    log: Option<oneshot::Receiver<ReplicaLog<RealDisk>>>,
+}
+
+impl Term {
+    pub(super) fn core(&self) -> Option<CoreSender> {
+        self.ports.as_ref().map(|ports| ports.core.clone())
+    }
+
+    pub(super) fn links(&self) -> Option<PeerSender> {
+        self.links.as_ref().map(Links::sender)
+    }
+
+    /// Starts a task that ends with it.
+    pub(super) fn add_task(&mut self, ends: &Ends, work: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.push(ends.supervisor().task(&Handle::current(), work));
+    }
+
+    /// Nothing comes in and nothing goes out from here on.
+    pub(super) fn close(&mut self) {
+        self.tasks.extend(self.links.take().map(Links::close));
+        self.tasks.iter().for_each(tokio::task::JoinHandle::abort);
+    }
+
+    /// Tells everything to end, without waiting. What was not made durable is lost, as in a crash,
+    /// and nothing that was sent rests on it.
+    pub(super) fn end(&mut self) {
+        self.close();
+        if let Some(ports) = &self.ports {
+            // Threads that are gone already need no telling.
+            let _ = ports.core.send(CoreEvent::Stop);
+            ports.questions.end();
+            let _ = ports.lookups.send(LookupJob::Stop);
+            let _ = ports.log.send(LogJob::Stop);
+        }
+    }
+
+    /// Stops in order: no more input, and no more clients; then the core; then the log, which is
+    /// synced and sealed, and given back.
+    pub(super) async fn stop(mut self) -> Option<ReplicaLog<RealDisk>> {
+        self.close();
+        for task in std::mem::take(&mut self.tasks) {
+            // It was told to end; how it ended does not matter.
+            let _ = task.await;
+        }
+        let ending = move || {
+            // A thread's panic was reported when it happened.
+            let _ = self.core().map(|core| core.send(CoreEvent::Stop));
+            let _ = self.core.take().map(JoinHandle::join);
+            self.end();
+            self.threads.drain(..).for_each(|thread| drop(thread.join()));
+            self.log.take()?.try_recv().ok()
+        };
+        tokio::task::spawn_blocking(ending).await.ok()?
+    }
+}
+
+impl Drop for Term {
+    fn drop(&mut self) {
+        self.end();
+    }
+}
+
+impl Seat {
+    /// This home's public keys.
+    pub(super) fn own(&self) -> Member {
+        Member { consensus_key: self.scheme.public_key(), link_key: self.link.public_key() }
+    }
+
+    /// Where the system has no thread left for one part, `term` holds those that were started.
+    pub(super) fn start_replica(
+        &self,
+        term: &mut Term,
+        log: OpenLog,
+        epoch: mpsc::UnboundedSender<EpochEvent>,
+    ) -> Result<(), NodeError> {
+        let Self { state, scheme, ends, .. } = self;
+        let (ports, receivers) = queues();
+        term.ports = Some(ports.clone());
+        let runtime = CoreRuntime::new()?;
+        let (links, clients) = self.listen(term, Some((ports.core.clone(), runtime.handle())))?;
+        let pace = self.config.limits.client_signatures_per_second;
+        let context = ConnectionContext::new(
+            self.client_ports(&ports),
+            state,
+            scheme,
+            &self.workers,
+            &self.archive,
+            pace,
+        );
+        let parts = self.core_parts(&ports, links, epoch);
+        let (core_thread, first) = CoreThread::recover(tunables(&self.config), log.recovered, scheme, parts);
+        let Ports { core, log: log_jobs, gateway, lookups, questions } = ports;
+        let log_thread = LogThread::new(log.log, core.clone(), Arc::clone(&self.watch));
+        let outlets =
+            LedgerOutlets::new(Replies::new(state, scheme, gateway.clone()), core.clone(), log_jobs);
+        self.begin_run(Box::new(outlets), Arc::clone(&questions))?;
+        let answer_thread = AnswerThread {
+            logged: log_thread.logged_blocks(),
+            archive: self.archive.clone(),
+            questions,
+            activity: Arc::clone(&state.activity),
+            tell: Box::new(move |told| tell_core(&core, told)),
+        };
+        let (gateway_task, lookup_thread) =
+            answerers(state, scheme, self.archive.clone(), (gateway, lookups));
+        let Receivers { core: inbox, log: log_jobs, gateway, lookups } = receivers;
+        let (supervisor, folder, (give_back, given_back)) =
+            (ends.supervisor(), Arc::clone(&self.logs.folder), oneshot::channel());
+        term.log = Some(given_back);
+        term.threads.push(supervisor.thread("answers", move || answer_thread.run())?);
+        term.threads.push(supervisor.thread("lookups", move || lookup_thread.run(&lookups))?);
+        term.threads.push(supervisor.thread("log", move || {
+            // Each writer holds the lock: the next process that opens the folder finds all gone.
+            let _locked = folder;
+            log_thread.run(&log_jobs).map(|log| drop(give_back.send(log)))
+        })?);
+        // Last: the others hear of this replica only when all that it needs is there.
+        term.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
+        term.add_task(ends, gateway_task.run(gateway));
+        term.add_task(ends, accept(clients, context));
+        term.add_task(ends, ask_members(Arc::clone(state)));
+        Ok(())
+    }
+
+    /// The clients' port without a replica. Tells what the ledger says of a state that it fetches.
+    pub(super) fn start_outside(
+        &self,
+        term: &mut Term,
+        copier: Option<mpsc::UnboundedSender<FromLedger>>,
+    ) -> Result<(), NodeError> {
+        let (_, clients) = self.listen(term, None)?;
+        term.add_task(&self.ends, serve_outside(clients, Arc::clone(&self.state), Arc::clone(&self.desk)));
+        self.begin_run(Box::new(NoReplica(copier)), Arc::default())
+    }
+
+    fn listen(
+        &self,
+        term: &mut Term,
+        core: Option<(CoreSender, Option<Handle>)>,
+    ) -> Result<(PeerSender, mpsc::Receiver<ClientConnection>), NodeError> {
+        let (identity, clients_max) = (self.state.identity(), self.config.limits.client_connections);
+        let started =
+            self.ends.with_port(|port| start_links(identity, &self.link, clients_max, port, core))?;
+        Ok((term.links.insert(started.links).sender(), started.clients))
+    }
+
+    fn begin_run(&self, outlets: Box<dyn Outlets>, questions: Arc<Questions>) -> Result<(), NodeError> {
+        let identity = self.state.identity();
+        let quorum = identity.committee.committee.quorum().map_err(NodeError::Size)?;
+        let run =
+            Run { outlets, questions, me: identity.me, quorum, committees: identity.lineage.committees() };
+        // The thread is gone only when the node stops.
+        let _ = self.execution.send(ExecutionJob::Begin(Box::new(run)));
+        Ok(())
+    }
+
+    /// Where the core's actions go, and what it says of itself.
+    fn core_parts(
+        &self,
+        ports: &Ports,
+        links: PeerSender,
+        epoch: mpsc::UnboundedSender<EpochEvent>,
+    ) -> CoreParts {
+        let outlets = CoreOutlets {
+            log: LogQueue::new(ports.log.clone()),
+            execution: self.execution.clone(),
+            questions: Arc::clone(&ports.questions),
+            gateway: ports.gateway.clone(),
+            links,
+            has_urgent: false,
+            workers: self.workers.clone(),
+            core: ports.core.clone(),
+            epoch,
+        };
+        let report = CoreReport {
+            identity: Arc::clone(self.state.identity()),
+            status: Arc::clone(&self.state.status),
+            policy: Arc::clone(&self.state.policy),
+            latency: Arc::clone(&self.state.queue_latency),
+        };
+        let (recorder, disk) = (self.state.recorder.clone(), Arc::clone(&self.watch));
+        CoreParts { outlets, report, recorder, disk, clock: self.clock }
+    }
+
+    /// Where what clients say goes.
+    fn client_ports(&self, ports: &Ports) -> ClientPorts {
+        ClientPorts {
+            orderer: Arc::new(ports.core.clone()),
+            gateway: ports.gateway.clone(),
+            lookups: ports.lookups.clone(),
+            execution: self.execution.clone(),
+            desk: Arc::clone(&self.desk),
+        }
+    }
+}
+
+fn tunables(config: &NodeConfig) -> Tunables {
+    Tunables {
+        batch_count_max: config.batch.count_max,
+        batch_growth: config.batch.growth,
+        batch_bytes_max: config.batch.bytes_max,
+        linger_us: config.batch.linger_us,
+        timeout_base_us: config.timeouts.view_ms.saturating_mul(1000),
+        pool_requests_max: config.limits.pool_requests,
+        ..Tunables::default()
+    }
+}

@@ -1,0 +1,213 @@
+//! What is done about changes between two borders: the replica is given a complete one, the report
+//! and the home are kept up to date, and what is no longer needed goes.
+
+use super::epochs::{Role, blocking};
+use super::roster::{Away, Notes, save_present};
+use super::term::Seat;
+use crate::ordering::CoreEvent;
+use crate::process::{Clock, Identity, NodeError};
+use outvote_crypto::check_control;
+use outvote_replica::Event;
+use outvote_session::CommitteeFile;
+use outvote_types::{Control, ReplicaId, WallTime};
+use std::fs::{self, File};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// How often the notes are written at most, whatever news a liar makes (B3).
+const NOTED_EVERY: Duration = Duration::from_millis(200);
+/// An absence is noted on the disk once it has lasted so long, microseconds.
+const LONG_AWAY_US: u64 = 60_000_000;
+/// How often the committee that handles lend is renewed for an address at most: each one stays in
+/// memory (B1). The links and the home follow beyond that.
+const RENEWALS_MAX: usize = 4096;
+
+/// What it has done so far.
+pub(super) struct Upkeep {
+    role: Role,
+    /// What the replica was given last.
+    given: Option<Control>,
+    /// Whether what the last border has left behind is gone.
+    is_cleared: bool,
+    /// The addresses that the links and the home have.
+    filed: CommitteeFile,
+    renewals: usize,
+    away: Away,
+    /// What the notes on the disk are of, and when they were written.
+    noted: (u64, Away),
+    noted_at: Option<Instant>,
+}
+
+impl Upkeep {
+    pub(super) fn new(seat: &Seat, away: Away) -> Self {
+        let (filed, version) =
+            (seat.state.identity().committee.clone(), *seat.state.changes.versions().borrow());
+        let noted = (version, away.clone());
+        Self {
+            role: Role::Behind,
+            given: None,
+            is_cleared: false,
+            filed,
+            renewals: 0,
+            away,
+            noted,
+            noted_at: None,
+        }
+    }
+
+    /// A term begins. Who was away before it still is, until it is heard.
+    pub(super) fn begin(&mut self, seat: &Seat, role: Role) {
+        (self.role, self.given, self.is_cleared) = (role, None, false);
+        self.filed = seat.state.identity().committee.clone();
+        for (id, member) in (0..).map(ReplicaId).zip(self.filed.committee.members.iter()) {
+            let since = self.away.get(&member.consensus_key).map(|since| since.0);
+            seat.state.status.change_entry(id, |entry| entry.away_since_us = since);
+        }
+    }
+
+    pub(super) fn note_absences(&mut self, seat: &Seat) {
+        let members = self.filed.committee.members.iter();
+        self.away = seat.state.status.read(|report| {
+            let since = report.replicas.iter().map(|entry| entry.away_since_us.map(WallTime));
+            members.zip(since).filter_map(|(member, since)| Some((member.consensus_key, since?))).collect()
+        });
+    }
+
+    pub(super) async fn look(&mut self, seat: &Arc<Seat>) -> Result<(), NodeError> {
+        let board = &seat.state.changes;
+        board.tidy(Clock::wall());
+        if self.role == Role::Member {
+            let me = seat.state.identity().me.index();
+            let is_observer =
+                seat.state.status.read(|report| report.replicas.get(me).is_some_and(|own| own.observer));
+            board.known().own.may_vote &= !is_observer;
+            self.give_change(seat);
+            self.note_absences(seat);
+        }
+        self.show(seat);
+        self.follow_addresses(seat).await?;
+        self.clear(seat).await;
+        self.keep_notes(seat).await;
+        Ok(())
+    }
+
+    /// H6: the replica has a change for as long as it is complete. All members are told of it at
+    /// the same time, the leader among them (H7).
+    fn give_change(&mut self, seat: &Seat) {
+        let (board, lineage) = (&seat.state.changes, &seat.state.identity().lineage);
+        let complete = {
+            let known = board.known();
+            known
+                .complete_change(&seat.own().consensus_key)
+                .filter(|_| known.lineage.epoch() == lineage.epoch())
+        };
+        if complete != self.given {
+            self.given.clone_from(&complete);
+            let check =
+                |control| check_control(&board.verifier, lineage.present(), &lineage.base(), control).ok();
+            // The core is gone only when the node stops.
+            let _ = seat
+                .ends
+                .core()
+                .map(|core| core.send(CoreEvent::replica(Event::Change(complete.and_then(check)))));
+        }
+    }
+
+    fn show(&self, seat: &Seat) {
+        let (state, executed) = (&seat.state, *seat.state.status.executed().borrow());
+        let known = state.changes.known();
+        let changes = known.change_reports(&seat.own().consensus_key, executed);
+        let forks: Vec<_> = known.fork.iter().map(|fork| fork.report.clone()).collect();
+        let (committee, epoch) = (&self.filed.committee, Some(self.filed.committee.epoch()));
+        let has_entered = |key| known.heard(key).is_some_and(|heard| heard.standing.entered == epoch);
+        let entered =
+            (0..).zip(committee.members.iter()).filter(|(_, member)| has_entered(&member.consensus_key));
+        let entered: Vec<u16> = entered.map(|(id, _)| id).collect();
+        drop(known);
+        state.status.change(|report| {
+            let before = report.entered.len();
+            report.entered.extend(entered);
+            report.entered.sort_unstable();
+            report.entered.dedup();
+            let is_news = report.entered.len() > before || report.changes != changes || report.forks != forks;
+            (report.changes, report.forks) = (changes, forks);
+            is_news
+        });
+    }
+
+    /// H25: the newest address counts, from now on and after a restart.
+    async fn follow_addresses(&mut self, seat: &Arc<Seat>) -> Result<(), NodeError> {
+        let (file, names) = seat.state.changes.known().addresses.file_of(&self.filed.committee);
+        if file == self.filed {
+            return Ok(());
+        }
+        self.filed = file.clone();
+        let identity = Arc::new(Identity { committee: file, ..Identity::clone(seat.state.identity()) });
+        if self.renewals < RENEWALS_MAX {
+            self.renewals += 1;
+            seat.state.identities.push(Arc::clone(&identity));
+        }
+        let links = seat.ends.links();
+        for (id, (address, http)) in
+            (0..).map(ReplicaId).zip(self.filed.addresses.iter().zip(&self.filed.http))
+        {
+            links.iter().for_each(|links| links.set_address(id, address));
+            seat.state
+                .status
+                .change_entry(id, |entry| (entry.address, entry.http) = (address.clone(), http.clone()));
+        }
+        blocking(seat, move |seat| save_present(&seat.home, &identity, &names)).await
+    }
+
+    /// Once the present committee has a stable checkpoint, the old logs go (H17), and the key of a
+    /// member that has left (H21). What cannot be deleted does no harm that a stop would mend.
+    async fn clear(&mut self, seat: &Arc<Seat>) {
+        let (epoch, role) = (self.filed.committee.epoch(), self.role);
+        let is_due = {
+            let known = seat.state.changes.known();
+            epoch.0 > 0 && known.lineage.epoch() == epoch && known.is_settled()
+        };
+        if self.is_cleared || !is_due {
+            return;
+        }
+        self.is_cleared = true;
+        let cleared = blocking(seat, move |seat| match role {
+            Role::Member => seat.logs.delete_before(epoch),
+            Role::Former => delete_key(seat),
+            Role::Behind | Role::Newcomer => Ok(()),
+        });
+        if let Err(error) = cleared.await {
+            tracing::error!(%error, "what the last change has left behind cannot be deleted: delete it by hand");
+        }
+    }
+
+    async fn keep_notes(&mut self, seat: &Arc<Seat>) {
+        let now = Clock::wall();
+        let long = self.away.iter().filter(|(_, since)| now.since(**since) >= LONG_AWAY_US);
+        let due =
+            (*seat.state.changes.versions().borrow(), long.map(|(key, since)| (*key, *since)).collect());
+        if due == self.noted || self.noted_at.is_some_and(|at| at.elapsed() < NOTED_EVERY) {
+            return;
+        }
+        (self.noted, self.noted_at) = (due, Some(Instant::now()));
+        let notes = Notes::of(&seat.state.changes.known(), self.noted.1.clone());
+        if let Err(error) = blocking(seat, move |seat| notes.save(&seat.home)).await {
+            tracing::warn!(%error, "open changes are asked of the others after a restart");
+        }
+    }
+}
+
+/// H21: it would sign for the old epoch for ever.
+fn delete_key(seat: &Seat) -> Result<(), NodeError> {
+    let path = seat.home.consensus_key();
+    if !path.exists() {
+        return Ok(());
+    }
+    let deleted =
+        fs::remove_file(&path).and_then(|()| File::open(path.parent().unwrap_or(&path))?.sync_all());
+    deleted.map_err(|source| NodeError::Write { path, source })?;
+    tracing::info!(
+        "the others have the state: this home's consensus key is deleted, and it may be switched off"
+    );
+    Ok(())
+}

@@ -1,0 +1,9 @@
+//! What a program needs to change the members of its cluster.
+
+pub use outvote_crypto::Lineage;
+pub use outvote_node::{
+    ChangeRefusal, ChangeReport, ForkReport, Newcomer, NewcomerReport, Operator, Proposal, Wish,
+    newcomer_code,
+};
+pub use outvote_types::news::OpenChange;
+pub use outvote_types::{Change, ChangeError, Epoch};

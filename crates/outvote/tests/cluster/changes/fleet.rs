@@ -1,0 +1,304 @@
+//! A cluster whose members change, with writers that remember what they were told.
+
+use crate::support::{PATIENCE, until};
+use outvote::{
+    Answer, Application, Blob, BoundedVec, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest,
+    Domain, KeyPair, Mode, Newcomer, NodeHandle, Nonce, Operation, Outcome, ReplicaId, Report, RequestBody,
+    StateReader, StateWriter, Wish, sign_request,
+};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+/// Notes for each operation the how-manieth it was, in which block, and under which members.
+pub(super) struct Journal;
+
+impl Application for Journal {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        let count =
+            state.get(b"count").map_or(0, |bytes| u64::from_le_bytes(bytes[..].try_into().unwrap())) + 1;
+        let epoch = state.reader().members().unwrap().committee.epoch().0;
+        let line = [count, context.sequence.0, epoch].map(u64::to_le_bytes).concat();
+        state.put(b"count", &count.to_le_bytes());
+        state.put(operation, &line);
+        Answer::done(line)
+    }
+
+    fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
+        Answer::done(state.get(question).map(|line| line.to_vec()).unwrap_or_default())
+    }
+}
+
+/// An operation, and the answer that enough members gave.
+type Told = (Vec<u8>, Answer);
+
+pub(super) struct Fleet {
+    pub(super) cluster: Cluster,
+    machines: u16,
+    /// The latest committee, for the writers.
+    committee: watch::Sender<CommitteeFile>,
+    writers: Vec<JoinHandle<(Vec<Told>, Duration)>>,
+    is_writing: Arc<AtomicBool>,
+    written: Arc<AtomicU64>,
+    told: Vec<Told>,
+}
+
+impl Fleet {
+    pub(super) async fn of(count: u16, mode: Mode) -> Self {
+        Self::start(count, Cluster::of(count.into()).mode(mode)).await
+    }
+
+    pub(super) async fn start(machines: u16, builder: ClusterBuilder) -> Self {
+        if std::env::var_os("OUTVOTE_TEST_LOG").is_some() {
+            let _ = tracing_subscriber::fmt().with_test_writer().try_init();
+        }
+        let cluster = builder.start(|| Journal).await.expect("started");
+        let committee = watch::Sender::new(cluster.committee().clone());
+        let (writers, is_writing, written, told) = Default::default();
+        let fleet = Self { cluster, machines, committee, writers, is_writing, written, told };
+        fleet.running().for_each(|machine| fleet.watch(machine));
+        fleet
+    }
+
+    /// Writers hear of each committee that this machine follows.
+    fn watch(&self, machine: u16) {
+        let (handle, latest) = (self.handle(machine).clone(), self.committee.clone());
+        tokio::spawn(async move {
+            loop {
+                let file = handle.committee();
+                latest.send_if_modified(|known| {
+                    let is_later = file.committee.epoch() > known.committee.epoch();
+                    is_later.then(|| known.clone_from(file)).is_some()
+                });
+                handle.until_after(file.committee.epoch()).await;
+            }
+        });
+    }
+
+    pub(super) fn handle(&self, machine: u16) -> &NodeHandle {
+        self.cluster.handle(ReplicaId(machine)).expect("running")
+    }
+
+    pub(super) fn report(&self, machine: u16) -> Report {
+        self.handle(machine).report()
+    }
+
+    pub(super) fn data(&self, machine: u16) -> PathBuf {
+        self.cluster.home(ReplicaId(machine)).unwrap().join("data")
+    }
+
+    pub(super) fn has_key(&self, machine: u16) -> bool {
+        self.data(machine).with_file_name("keys/consensus.key").exists()
+    }
+
+    /// What a member says of its own vote.
+    pub(super) fn may_vote(&self, machine: u16) -> Option<bool> {
+        let report = self.report(machine);
+        report.replicas.get(usize::from(report.me)).filter(|_| report.standing == "member")?.may_vote
+    }
+
+    fn running(&self) -> impl Iterator<Item = u16> {
+        (0..self.machines).filter(|machine| self.cluster.handle(ReplicaId(*machine)).is_some())
+    }
+
+    /// The running machines that the latest committee names.
+    pub(super) fn members(&self) -> Vec<u16> {
+        self.running().filter(|machine| self.place_of(*machine).is_some()).collect()
+    }
+
+    fn place_of(&self, machine: u16) -> Option<ReplicaId> {
+        let key =
+            outvote::Home::new(self.cluster.home(ReplicaId(machine))?).keys().ok()?.consensus.public_key();
+        let members = &self.cluster.committee().committee.members;
+        Some(ReplicaId(members.iter().position(|member| member.consensus_key == key)?.try_into().unwrap()))
+    }
+
+    pub(super) async fn add_machine(&mut self) -> (u16, Newcomer) {
+        let (id, newcomer) = self.cluster.add_machine().await.expect("a newcomer starts");
+        self.machines += 1;
+        assert_eq!((self.report(id.0).standing, self.handle(id.0).place()), ("newcomer", None));
+        self.watch(id.0);
+        (id.0, newcomer)
+    }
+
+    pub(super) async fn kill(&mut self, machine: u16) {
+        self.cluster.kill_replica(ReplicaId(machine)).await.unwrap();
+    }
+
+    pub(super) async fn restart(&mut self, machine: u16) {
+        self.kill(machine).await;
+        self.cluster.start_replica(ReplicaId(machine)).await.expect("starts again");
+        self.watch(machine);
+    }
+
+    /// Just as many operators as it takes say yes. Tells the epoch that is to follow.
+    pub(super) async fn agree(&self, mode: Option<Mode>, leave: &[u16], come: Vec<Newcomer>) -> u64 {
+        let members = self.members();
+        let epoch = self.cluster.committee().committee.epoch().0;
+        self.until_entered(&members, epoch).await;
+        let leave = leave.iter().map(|machine| self.place_of(*machine).unwrap()).collect();
+        let id = self.handle(members[0]).propose_change(Wish { mode, leave, come }).expect("allowed");
+        for machine in &members[1..self.report(members[0]).quorum] {
+            until("the change is known", || self.handle(*machine).approve_change(id).is_ok()).await;
+        }
+        epoch + 1
+    }
+
+    /// These machines leave, and so many new ones come, whose numbers are told.
+    pub(super) async fn change(&mut self, mode: Option<Mode>, leave: &[u16], count: usize) -> Vec<u16> {
+        let (mut machines, mut come) = (Vec::new(), Vec::new());
+        for _ in 0..count {
+            let (machine, newcomer) = self.add_machine().await;
+            machines.push(machine);
+            come.push(newcomer);
+        }
+        let epoch = self.agree(mode, leave, come).await;
+        self.until_changed(epoch).await;
+        machines
+    }
+
+    /// Until all its members that run have entered this epoch.
+    pub(super) async fn until_changed(&self, epoch: u64) {
+        self.until("the members change", || self.cluster.committee().committee.epoch().0 >= epoch).await;
+        self.until_entered(&self.members(), epoch).await;
+    }
+
+    pub(super) async fn until_entered(&self, machines: &[u16], epoch: u64) {
+        let has_entered =
+            |machine: &u16| self.report(*machine).epoch == epoch && self.may_vote(*machine).is_some();
+        self.until(&format!("{machines:?} enter epoch {epoch}"), || machines.iter().all(has_entered)).await;
+    }
+
+    /// Says how all stand if it does not come.
+    pub(super) async fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
+        let begun = Instant::now();
+        while !holds() {
+            if begun.elapsed() > 2 * PATIENCE {
+                for report in self.running().map(|machine| self.report(machine)) {
+                    let own = report.replicas.get(usize::from(report.me));
+                    println!("{} in {}: {:?}\n  {own:?}", report.standing, report.epoch, report.changes);
+                }
+                panic!("not in time: {what}");
+            }
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    }
+
+    pub(super) fn begin_writing(&mut self, writers: usize) {
+        self.is_writing.store(true, Ordering::SeqCst);
+        for _ in 0..writers {
+            let (goes_on, written) = (Arc::clone(&self.is_writing), Arc::clone(&self.written));
+            self.writers.push(tokio::spawn(write(self.committee.subscribe(), goes_on, written)));
+        }
+    }
+
+    /// Until so many more operations are acknowledged.
+    pub(super) async fn until_written(&self, more: u64) {
+        let goal = self.written.load(Ordering::SeqCst) + more;
+        self.until("operations are acknowledged", || self.written.load(Ordering::SeqCst) >= goal).await;
+    }
+
+    /// Tells the longest time that a writer has waited.
+    pub(super) async fn end_writing(&mut self) -> Duration {
+        self.is_writing.store(false, Ordering::SeqCst);
+        self.until("the writers end", || self.writers.iter().all(JoinHandle::is_finished)).await;
+        let mut longest = Duration::ZERO;
+        for writer in std::mem::take(&mut self.writers) {
+            let (told, pause) = writer.await.unwrap();
+            self.told.extend(told);
+            longest = longest.max(pause);
+        }
+        longest
+    }
+
+    /// A few operations, one after the other.
+    pub(super) async fn write(&mut self, count: u64) {
+        self.begin_writing(1);
+        self.until_written(count).await;
+        self.end_writing().await;
+    }
+
+    /// Every member has each acknowledged operation, once, and where its writer was told.
+    pub(super) async fn assert_nothing_lost(mut self) {
+        self.end_writing().await;
+        let count = Answer::done((self.told.len() as u64).to_le_bytes().to_vec());
+        let last = self.told.iter().map(|(_, answer)| field(answer, 1)).max().unwrap();
+        for machine in self.members() {
+            let handle = self.handle(machine);
+            self.until("all have executed all", || handle.last_executed().borrow().0 >= last).await;
+            for (operation, answer) in self.told.iter().chain([&(b"count".to_vec(), count.clone())]) {
+                let found = handle.query(operation.clone()).await.expect("answers").1;
+                assert_eq!(found, *answer, "{} at machine {machine}", String::from_utf8_lossy(operation));
+            }
+        }
+        self.cluster.stop().await;
+    }
+}
+
+fn field(answer: &Answer, index: usize) -> u64 {
+    let Answer::Done(line) = answer else { panic!("refused: {answer:?}") };
+    u64::from_le_bytes(line[8 * index..][..8].try_into().unwrap())
+}
+
+/// Submits one operation after the other. What waits at a border goes to the next members as it is.
+async fn write(
+    mut committees: watch::Receiver<CommitteeFile>,
+    goes_on: Arc<AtomicBool>,
+    written: Arc<AtomicU64>,
+) -> (Vec<Told>, Duration) {
+    let key = Arc::new(KeyPair::generate().unwrap());
+    let (session, domain) = (key.public_key(), Domain::clients(&committees.borrow().committee.cluster_id()));
+    let (mut told, mut longest, mut client) = (Vec::new(), Duration::ZERO, None::<Client>);
+    for nonce in (1..).map(Nonce).take_while(|_| goes_on.load(Ordering::SeqCst)) {
+        let payload = format!("{:.8} {}", Digest(session.0).to_hex(), nonce.0).into_bytes();
+        let operation =
+            Operation { author: None, query: false, payload: Blob::new(payload.clone()).unwrap() };
+        let operations = BoundedVec::new(vec![operation]).unwrap();
+        let request = sign_request(&*key, &domain, RequestBody { session, nonce, operations });
+        let begun = Instant::now();
+        let answer = loop {
+            let file = committees.borrow_and_update().clone();
+            let asking = async {
+                if client.as_ref().is_none_or(|client| client.committee().committee != file.committee) {
+                    let builder =
+                        Client::builder(file).identity_at(key.clone(), nonce).patience(Duration::MAX);
+                    client = Some(builder.connect().await.unwrap());
+                }
+                client.as_ref().unwrap().start_signed(request.clone()).finished().await.unwrap().outcome
+            };
+            tokio::select! {
+                outcome = asking => match outcome {
+                    Outcome::Committed(done) => break done.answer().unwrap().clone(),
+                    Outcome::Pending => client = None,
+                    Outcome::Rejected(why) => panic!("rejected: {why:?}"),
+                },
+                _ = committees.changed() => {}
+            }
+        };
+        if !told.is_empty() {
+            longest = longest.max(begun.elapsed());
+        }
+        told.push((payload, answer));
+        written.fetch_add(1, Ordering::SeqCst);
+        // The machine is for the replicas.
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    (told, longest)
+}
+
+/// Puts a copy of a folder in the place of another.
+pub(super) fn copy_folder(from: &Path, to: &Path) {
+    let _ = std::fs::remove_dir_all(to);
+    std::fs::create_dir_all(to).unwrap();
+    for entry in std::fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let target = to.join(entry.file_name());
+        if entry.path().is_dir() {
+            copy_folder(&entry.path(), &target);
+        } else {
+            std::fs::copy(entry.path(), target).unwrap();
+        }
+    }
+}

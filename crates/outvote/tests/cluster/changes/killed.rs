@@ -1,0 +1,103 @@
+//! Killed on the way into an epoch (H13). Something that lies in the way of one step ends a node
+//! exactly there.
+
+use super::fleet::{Fleet, copy_folder};
+use outvote::{Mode, ReplicaId};
+use std::fs;
+
+/// Waits until each of these has failed, and takes away what was in its way.
+async fn until_failed(fleet: &mut Fleet, machines: &[u16], obstacle: &str) {
+    for machine in machines {
+        let failure =
+            tokio::time::timeout(2 * crate::support::PATIENCE, fleet.cluster.failure(ReplicaId(*machine)));
+        let error = failure.await.expect("it comes that far").unwrap().to_string();
+        assert!(error.contains(obstacle), "{error}");
+        fleet.kill(*machine).await;
+        let path = fleet.data(*machine).join(obstacle);
+        fs::remove_dir(&path).or_else(|_| fs::remove_file(&path)).unwrap();
+    }
+}
+
+// H13, H21: the last blocks are in one log alone.
+// Faults: F-O15
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_is_alone_enters_from_wherever_it_was_killed() {
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    fleet.write(3).await;
+    fleet.kill(0).await;
+    let (data, old_state) = (fleet.data(0), tempfile::NamedTempFile::new().unwrap());
+    fs::copy(data.join("state.redb"), &old_state).unwrap();
+    fleet.restart(0).await;
+    fleet.write(3).await;
+    // Before the proof is durable: the old epoch ends once more.
+    fs::create_dir(data.join("committee.toml")).unwrap();
+    let (new, newcomer) = fleet.add_machine().await;
+    for machine in [0, new] {
+        fs::write(fleet.data(machine).join("log.new"), "").unwrap();
+    }
+    fleet.agree(None, &[], vec![newcomer]).await;
+    until_failed(&mut fleet, &[0], "committee.toml").await;
+    fleet.kill(new).await;
+    fs::remove_file(fleet.data(new).join("log.new")).unwrap();
+    // Before the new log is there.
+    fleet.restart(0).await;
+    until_failed(&mut fleet, &[0], "log.new").await;
+    assert!(data.join("committee.toml").is_file() && !data.join("log-1").exists());
+    // Before the border's state is durable, and with half of a new log.
+    fs::copy(&old_state, data.join("state.redb")).unwrap();
+    copy_folder(&data.join("log"), &data.join("log.new"));
+    fleet.restart(0).await;
+    fleet.until_entered(&[0], 1).await;
+    fleet.restart(new).await;
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H13, H14, H16
+// Faults: F-O15
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn all_are_killed_before_their_new_logs_and_one_that_loses_its_own_votes_no_more() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(3).await;
+    for machine in 0..4 {
+        fs::write(fleet.data(machine).join("log.new"), "").unwrap();
+        // The old logs stay.
+        fs::write(fleet.data(machine).join("log.old"), "").unwrap();
+    }
+    let (_, newcomer) = fleet.add_machine().await;
+    fleet.agree(None, &[], vec![newcomer]).await;
+    until_failed(&mut fleet, &[0, 1, 2, 3], "log.new").await;
+    let open_log = tempfile::tempdir().unwrap();
+    copy_folder(&fleet.data(3).join("log"), open_log.path());
+    for machine in 0..4 {
+        fleet.restart(machine).await;
+    }
+    fleet.until_changed(1).await;
+    fleet.write(3).await;
+    for machine in 0..5 {
+        fleet.kill(machine).await;
+    }
+    // Machine 3 was killed before it closed the old log.
+    copy_folder(open_log.path(), &fleet.data(3).join("log"));
+    fleet.restart(3).await;
+    fleet.until_entered(&[3], 1).await;
+    assert_eq!(fleet.may_vote(3), Some(true));
+    fleet.kill(3).await;
+    // Nobody runs who could remind these two.
+    let new_log = tempfile::tempdir().unwrap();
+    for machine in [2, 3] {
+        let path = fleet.data(machine).join("log-1");
+        copy_folder(&path, new_log.path());
+        fs::remove_dir_all(&path).unwrap();
+        fleet.restart(machine).await;
+        fleet.until_entered(&[machine], 1).await;
+        assert_eq!(fleet.may_vote(machine), Some(false), "machine {machine}");
+        fleet.kill(machine).await;
+        copy_folder(new_log.path(), &path);
+    }
+    for machine in 0..5 {
+        fleet.restart(machine).await;
+    }
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}

@@ -1,0 +1,8 @@
+//! The members change while the cluster runs.
+
+mod fleet;
+
+mod absent;
+mod killed;
+mod proposals;
+mod under_load;
