@@ -103,7 +103,7 @@ pub enum Output {
     /// A later COMMIT certificate for already emitted blocks: archive it (receipts walk to it).
     Certified(Certificate),
     /// The last block that was committed is the border, and the epoch is over. COMMITs in the proof
-    /// may be unchecked (M8); each higher certificate brings another one.
+    /// may be unchecked (M8); each further certificate brings another one.
     Ended(Box<BorderProof>),
     /// A peer asks for what only the archive or the executor holds: answer it from there.
     Serve {

@@ -12,6 +12,10 @@ const NOTICE_US: u64 = 2_000;
 impl World {
     /// Something goes wrong, or right again.
     pub fn strike(&mut self, fault: &Fault) {
+        // Its disks are elsewhere.
+        if fault.damaged().is_some_and(|id| self.machines[id.index()].is_away) {
+            return;
+        }
         *self.faults.entry(fault.word()).or_default() += 1;
         let before = match fault {
             Fault::Behave(id, _) => Some(self.machines[id.index()].adversary.behaviour()),
@@ -70,7 +74,7 @@ impl World {
     pub(crate) fn start(&mut self, id: ReplicaId) {
         let now_us = self.now_us;
         let machine = &mut self.machines[id.index()];
-        if machine.replica.is_some() {
+        if machine.replica.is_some() || machine.is_away {
             return;
         }
         let Some(actions) = machine.start(now_us) else {
@@ -121,7 +125,7 @@ impl World {
 
     /// Power returns.
     pub fn restart(&mut self, id: ReplicaId) {
-        if self.machines[id.index()].replica.is_some() {
+        if self.machines[id.index()].replica.is_some() || self.machines[id.index()].is_away {
             return;
         }
         self.start(id);

@@ -93,7 +93,8 @@ impl World {
     /// nothing more becomes stable before it has one: then one of them must be able to serve the
     /// last stable checkpoint, whoever starts anew meanwhile.
     fn is_state_elsewhere(&self, machine: &Machine) -> bool {
-        let is_other = |other: &&Machine| other.id != machine.id && !self.plan.lies(other.id);
+        let is_other =
+            |other: &&Machine| other.id != machine.id && !self.plan.lies(other.id) && !other.is_away;
         let others = self.machines.iter().filter(is_other).count();
         if others == 0 {
             return false;

@@ -90,6 +90,12 @@ impl Client {
         }
     }
 
+    /// The cluster has another committee. What former members said of what waits counts no more.
+    pub(crate) fn follow(&mut self, committee: &Committee, quorum: Quorum) {
+        (self.committee, self.replicas, self.quorum) = (committee.clone(), committee.domain(), quorum);
+        self.pending.values_mut().for_each(|pending| pending.words.clear());
+    }
+
     /// Its session.
     #[must_use]
     pub fn key(&self) -> PublicKey {

@@ -173,6 +173,14 @@ impl Fault {
         }
     }
 
+    /// Whose log or state this copies, or changes at once.
+    pub(crate) const fn damaged(&self) -> Option<ReplicaId> {
+        match self {
+            Self::Rot(id, _) | Self::LoseState(id) | Self::CopyDisk(id) => Some(*id),
+            _ => self.victim(),
+        }
+    }
+
     /// Whose disk this takes promises from: that replica counts among the faulty, although it means
     /// well.
     #[must_use]

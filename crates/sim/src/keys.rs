@@ -69,6 +69,9 @@ impl Scheme for TagScheme {
     fn is_usable_key(&self, key: &PublicKey) -> bool {
         key.0[31] == 1
     }
+    fn is_member_key(&self, key: &PublicKey) -> bool {
+        key.0[31] == 1
+    }
 }
 
 /// More signatures than these are judged anew each time.

@@ -69,7 +69,11 @@ impl World {
         let machine = &mut self.machines[at.index()];
         let now = machine.monotonic(self.now_us);
         let Some(ledger) = &mut machine.ledger else { return };
-        let started = ledger.start(now);
+        let started = if std::mem::take(&mut machine.is_entering) {
+            ledger.enter(at, self.quorum, Vec::new())
+        } else {
+            ledger.start(now)
+        };
         machine.ledger_wakes_at = ledger.wake_at();
         self.carry_out_of_ledger(at, started);
         self.arrange_wake(at);

@@ -59,6 +59,7 @@ pub mod outcome;
 pub mod shrink;
 
 pub mod arena;
+pub mod epochs;
 pub mod mutation;
 pub mod twins;
 

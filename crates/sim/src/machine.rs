@@ -18,7 +18,8 @@ use outvote_ledger::{
 use outvote_replica::{Action, Config, Recovered, Replica, ReplySigner, Voting};
 use outvote_types::client::Hint;
 use outvote_types::{
-    Committee, Data, Fetch, Instant, Nonce, PublicKey, ReplicaId, ResultKind, Sequence, WallTime,
+    Base, BorderProof, Committee, Data, Fetch, Instant, Nonce, PublicKey, ReplicaId, ResultKind, Sequence,
+    WallTime,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -98,11 +99,18 @@ pub struct Machine {
     pub(crate) is_unreadable: bool,
     /// A copy of its disk.
     pub backup: Option<Backup>,
+    /// Whether its member is not in this epoch yet, or any more: then nothing starts it.
+    pub(crate) is_away: bool,
+    /// Whether its ledger has lived on from the epoch before, and has not heard of this one.
+    pub(crate) is_entering: bool,
+    /// The proof with which its replica has ended the epoch, until its home has kept that.
+    pub(crate) ended: Option<Box<BorderProof>>,
     gateway: RequestChecker,
     pub(crate) backend: MemoryBackend,
     /// Machines of one world hash the same states.
     memo: HashMemo,
     committee: Committee,
+    base: Base,
     tunables: outvote_replica::Tunables,
     flush_blocks: u64,
     flush_lasts_blocks: u32,
@@ -123,6 +131,18 @@ impl Machine {
     #[must_use]
     pub fn new(plan: &Plan, committee: &Committee, id: ReplicaId, memo: &HashMemo) -> Option<Self> {
         let scheme = keys::scheme(plan.seed, u64::from(id.0), plan.real_signatures);
+        Self::with_key(plan, committee, Base::genesis(committee), id, scheme, memo)
+    }
+
+    /// The same in any epoch.
+    pub(crate) fn with_key(
+        plan: &Plan,
+        committee: &Committee,
+        base: Base,
+        id: ReplicaId,
+        scheme: Arc<dyn Scheme>,
+        memo: &HashMemo,
+    ) -> Option<Self> {
         let behaviour =
             plan.liars.iter().find(|(liar, _)| *liar == id).map_or(Behaviour::Honest, |(_, b)| *b);
         let seed = plan.seed ^ u64::from(id.0) << 48;
@@ -163,6 +183,10 @@ impl Machine {
             is_full: false,
             is_unreadable: false,
             backup: None,
+            is_away: false,
+            is_entering: false,
+            ended: None,
+            base,
             backend,
             memo: memo.clone(),
             committee: committee.clone(),
@@ -198,7 +222,7 @@ impl Machine {
 
     /// Starts it from what its disk holds.
     pub fn start(&mut self, now_us: u64) -> Option<Vec<Action>> {
-        let mut ledger = self.open_ledger(self.backend.clone())?;
+        let mut ledger = self.ledger.take().or_else(|| self.open_ledger(self.backend.clone()))?;
         // A snapshot is served only under its certificate, which the log keeps.
         if let Some(certificate) = self.disk.stable() {
             ledger.recall_stable(certificate);
@@ -216,7 +240,7 @@ impl Machine {
         self.incarnation += 1;
         let config = Config {
             committee: self.committee.clone(),
-            base: outvote_types::Base::genesis(&self.committee),
+            base: self.base.clone(),
             me: self.id,
             tunables: self.tunables.clone(),
         };
@@ -254,7 +278,7 @@ impl Machine {
     /// Power loss.
     pub fn crash(&mut self, random: &mut crate::random::Random, torn: bool, scattered: bool) {
         self.replica = None;
-        self.inbox = None;
+        (self.inbox, self.ended) = (None, None);
         (self.ledger, self.ledger_wakes_at) = (None, None);
         self.inputs.clear();
         self.watched.clear();
@@ -280,6 +304,8 @@ impl Machine {
         self.archive = archive_of(&self.backend);
         self.installed.clear();
         self.applied.clear();
+        // H13: no replica starts below its epoch's border.
+        self.is_away |= self.base.sequence.0 > 0;
     }
 
     /// Answers a peer that asks for blocks, from archive or log.

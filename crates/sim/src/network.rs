@@ -206,6 +206,11 @@ impl Links {
         self.cuts.insert((from, to));
     }
 
+    /// Whether `to` hears nothing of `from`.
+    pub(crate) fn is_cut(&self, from: ReplicaId, to: ReplicaId) -> bool {
+        self.is_silent || self.cuts.contains(&(from, to))
+    }
+
     /// `to` hears `from` again.
     pub fn uncut(&mut self, from: ReplicaId, to: ReplicaId) {
         self.cuts.remove(&(from, to));
@@ -286,7 +291,7 @@ impl Links {
                 RuleEffect::DropFirst => {}
             }
         }
-        if self.is_silent || self.cuts.contains(&(from, to)) || random.chance(self.mood.loss) {
+        if self.is_cut(from, to) || random.chance(self.mood.loss) {
             self.lost += 1;
             return Fate::Arrives([None, None]);
         }

@@ -105,8 +105,9 @@ impl World {
                 self.accused.push((at, charge.accused, charge.rule));
                 self.checkers.on_accused(at, charge.accused, charge.rule.in_words());
             }
-            Action::Ended(_) => {
-                self.checkers.report("border", format!("{at} ends an epoch without a change"))
+            Action::Ended(proof) => {
+                self.checkers.on_ended(at, &proof);
+                self.machines[at.index()].ended = Some(proof);
             }
             Action::Refuse { session, nonce, busy } => self.refuse(at, session, nonce, busy),
             Action::Note(note) => self.on_note(at, note),

@@ -14,6 +14,17 @@ use std::collections::BTreeSet;
 pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 
 impl World {
+    /// The scripted clients follow to the next committee, and what is on its way to them is lost.
+    pub(crate) fn hand_clients_to(&mut self, next: &mut Self) {
+        self.agenda.retain(|it| !matches!(it, Happening::Answer { .. } | Happening::ClientWake { .. }));
+        next.clients = std::mem::take(&mut self.clients);
+        next.client_wakes = vec![None; next.clients.len()];
+        for client in 0..next.clients.len() {
+            next.clients[client].follow(&next.committee, next.quorum);
+            next.wake(client);
+        }
+    }
+
     /// A client's request reaches a replica's gateway.
     pub(crate) fn on_submit(&mut self, to: ReplicaId, request: Request) {
         self.trace.note(self.now_us, &"client", to.0, "SUBMIT", &request.signature.0);

@@ -62,7 +62,7 @@ pub struct World {
     pub(crate) spare: Vec<Action>,
     /// Whether a process was ever stopped: only then does anything wait at one.
     pub(crate) has_paused: bool,
-    client_wakes: Vec<Option<u64>>,
+    pub(crate) client_wakes: Vec<Option<u64>>,
     pub(crate) session_wakes: Vec<Option<u64>>,
 }
 
@@ -77,7 +77,6 @@ impl World {
     #[must_use]
     pub fn prepared(plan: Plan, prepare: impl FnMut(&mut Machine)) -> Self {
         let (committee, quorum) = plan.committee();
-        let liars = plan.liars.iter().map(|(liar, _)| *liar).collect();
         let memo = HashMemo::shared();
         let ids = quorum.members().chain(plan.twins.iter().copied());
         let mut machines: Vec<Machine> =
@@ -86,11 +85,18 @@ impl World {
         // Its clock is a little ahead, so the first blocks of two instances of a leader differ.
         machines[plan.replicas..].iter_mut().for_each(|second| second.clock_us = 1);
         machines.iter_mut().for_each(prepare);
+        Self::assembled(plan, committee, machines, START_US)
+    }
+
+    /// Of these machines, from this time on.
+    pub(crate) fn assembled(plan: Plan, committee: Committee, machines: Vec<Machine>, now_us: u64) -> Self {
+        let Ok(quorum) = committee.quorum() else { unreachable!("each member has a machine") };
+        let liars = plan.liars.iter().map(|(liar, _)| *liar).collect();
         let mut world = Self {
             checkers: Checkers::new(plan.trust, plan.replicas, committee.genesis_id(), liars, &plan.tunables),
             links: Links::new(plan.network, plan.zones.clone(), plan.clog_max),
             random: Random::new(plan.seed),
-            now_us: START_US,
+            now_us,
             machines,
             clients: Vec::new(),
             sessions: Vec::new(),

@@ -4,6 +4,8 @@
 
 #![allow(clippy::print_stdout, reason = "what caught the bug is what is wanted")]
 
+#[path = "changes/planted.rs"]
+mod changes;
 #[path = "world/stage/mod.rs"]
 mod stage;
 

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use outvote_types::block::MAX_CONTROL_BYTES;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
-    Blob, BorderProof, BoundedVec, Certificate, Control, Digest, Header, Instant, Message, Rank, ReplicaId,
+    Blob, BorderProof, BoundedVec, Certificate, Control, Digest, Header, Instant, Message, ReplicaId,
     WallTime,
 };
 
@@ -19,8 +19,8 @@ use outvote_types::{
 pub(crate) struct Ending {
     /// The complete change that waits to be ordered.
     wanted: Option<Box<Wanted>>,
-    /// The rank of the last certificate that a proof was made of.
-    proven: Option<Rank>,
+    /// The last certificate that a proof was made of.
+    proven: Option<Box<Certificate>>,
 }
 
 #[derive(Debug)]
@@ -80,7 +80,7 @@ impl Replica {
     /// H10: the border is committed, and this certificate is for it or for a held block above it.
     pub(crate) fn try_end(&mut self, certificate: &Certificate) {
         let Some(border) = self.chain.border.as_deref() else { return };
-        if certificate.sequence < border.sequence || self.ending.proven >= Some(certificate.rank()) {
+        if certificate.sequence < border.sequence || self.ending.proven.as_deref() == Some(certificate) {
             return;
         }
         let above = self.chain.way_down(certificate.id).map(|(_, entry)| entry.header.body.clone());
@@ -88,9 +88,10 @@ impl Replica {
         let mut headers: Vec<Header> = above.chain([border.clone()]).collect();
         headers.reverse();
         let Some(headers) = BoundedVec::new(headers) else { return };
-        self.ending.proven = Some(certificate.rank());
-        // This run ends now, and with it all that would be sent again (T5, T6).
-        self.send_ready(Recipients::Others, Message::Certificate(certificate.clone()));
+        if self.ending.proven.replace(certificate.clone().into()).is_none() {
+            // This run ends now, and with it all that would be sent again (T5, T6).
+            self.send_ready(Recipients::Others, Message::Certificate(certificate.clone()));
+        }
         self.out
             .push_back(Output::Ended(Box::new(BorderProof { headers, certificate: certificate.clone() })));
     }

@@ -51,6 +51,7 @@ impl Replica {
             self.promise_anew();
         }
         self.take_view(first_start, None, None);
+        self.check_sitting_out();
         for (from, message) in early {
             self.act_on(from, message);
         }

@@ -12,7 +12,8 @@ const COUNTS_WINDOWS: u64 = 4;
 impl Replica {
     /// V10: says that another leader would be better; binds to nothing.
     pub(crate) fn suspect(&mut self, reason: Suspicion) {
-        if !self.may_vote() || planted::is_on(Bug::NeverSuspects) {
+        // H16, D2: the view is not this process's before it has entered.
+        if !self.may_vote() || self.entering.is_some() || planted::is_on(Bug::NeverSuspects) {
             return;
         }
         if let Some(held) = &mut self.view_change.reason {

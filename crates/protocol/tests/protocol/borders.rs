@@ -234,6 +234,16 @@ fn the_next_epoch_begins_on_the_border_once_a_quorum_has_spoken() {
     }
 }
 
+// H16, D2
+#[test]
+fn a_replica_suspects_nobody_before_it_has_entered() {
+    let mut cluster = next_epoch(false);
+    cluster.start(0, true);
+    cluster.input(0, Input::Disk { is_stuck: true });
+    cluster.run_ms(3_000);
+    assert!(cluster.nodes[0].sent.iter().all(|message| matches!(message, Message::Status(_))));
+}
+
 // H16, D22, Scenario 58
 #[test]
 fn a_copy_from_before_the_border_is_reminded_before_it_votes() {

@@ -7,6 +7,7 @@ use crate::digest_tables::id_of;
 use outvote_ledger::ArchivedBlock;
 use outvote_types::{Certificate, Digest, Ordered, Phase, ReplicaId, Sequence, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::swap;
 
 /// The tolerance into the future, and a little for blocks that count by microseconds while all
 /// clocks lag.
@@ -28,6 +29,8 @@ pub(super) struct Chain {
     latest_us: u64,
     /// The time of the highest block.
     time: WallTime,
+    /// How many changes of the members were committed.
+    borders: u64,
 }
 
 impl Chain {
@@ -43,7 +46,18 @@ impl Chain {
             certified: BTreeSet::new(),
             latest_us: 0,
             time: WallTime(0),
+            borders: 0,
         }
+    }
+
+    /// All but the committee and its certificates.
+    pub(super) const fn swap_history(&mut self, other: &mut Self) {
+        swap(&mut self.blocks, &mut other.blocks);
+        swap(&mut self.results, &mut other.results);
+        swap(&mut self.state_roots, &mut other.state_roots);
+        swap(&mut self.latest_us, &mut other.latest_us);
+        swap(&mut self.time, &mut other.time);
+        swap(&mut self.borders, &mut other.borders);
     }
 
     /// The least number of votes of which any two sets share more than `f` members; not the
@@ -103,6 +117,14 @@ impl Chain {
         if parent != Some(header.parent) {
             return Err(("agreement", format!("{replica} commits {id:?} at {sequence} on another parent")));
         }
+        // H9: each change ends an epoch, and nothing else does.
+        if header.epoch.0 != self.borders {
+            return Err((
+                "border",
+                format!("{sequence} is of epoch {}, after {} changes", header.epoch, self.borders),
+            ));
+        }
+        self.borders += u64::from(header.control.is_some());
         // W1: each block comes here once, right after its parent.
         let before = std::mem::replace(&mut self.time, header.time);
         if header.time <= before {

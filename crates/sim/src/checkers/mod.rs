@@ -1,10 +1,12 @@
 //! Judges of what the replicas do. They share no code with what they judge but the message types:
 //! quorum sizes, chains and orders are worked out here once more.
 
+mod border;
 mod bounds;
 mod chain;
 mod clients;
 mod disk;
+mod epochs;
 mod rollback;
 mod standing;
 mod terms;
@@ -36,6 +38,7 @@ pub struct Checkers {
     members: usize,
     liars: BTreeSet<ReplicaId>,
     now_us: u64,
+    border: border::Border,
     bounds: bounds::Bounds,
     chain: chain::Chain,
     votes: votes::Votes,
@@ -72,6 +75,7 @@ impl Checkers {
         let survived = if is_federated { 0 } else { (n - 1) / 3 };
         Self {
             members: n,
+            border: border::Border::default(),
             bounds: bounds::Bounds::new(n, tunables),
             chain: chain::Chain::new((n, survived), liars.len(), genesis),
             is_federated,
@@ -161,6 +165,8 @@ impl Checkers {
         }
         let verdict = self.votes.on_message(from, message);
         self.take(verdict);
+        let verdict = self.border.on_message(from, message);
+        self.take(verdict);
         if let (Some(terms), Message::Propose(propose)) = (&mut self.terms, message) {
             let verdict = terms.on_propose(&propose.header.body);
             self.take(verdict);
@@ -220,6 +226,8 @@ impl Checkers {
             return;
         }
         let verdict = self.chain.on_time(block);
+        self.take(verdict);
+        let verdict = self.border.on_commit(replica, block.header());
         self.take(verdict);
         let verdict = self.chain.on_commit(replica, block, holders);
         self.take(verdict);

@@ -1,0 +1,35 @@
+//! What checkers know of changes of the members, and carry from one epoch to the next.
+
+use super::Checkers;
+use outvote_types::{BorderProof, Digest, ReplicaId};
+
+impl Checkers {
+    /// Changes places with the checkers of another epoch for all that spans epochs: the chain, the
+    /// results, and what clients signed and were told.
+    pub(crate) fn swap_history(&mut self, other: &mut Self) {
+        self.chain.swap_history(&mut other.chain);
+        std::mem::swap(&mut self.clients, &mut other.clients);
+    }
+
+    /// A quorum's operators have approved this change.
+    pub(crate) fn on_approved(&mut self, change: Digest) {
+        self.border.on_approved(change);
+    }
+
+    /// H10: a replica ends its epoch by this proof.
+    pub(crate) fn on_ended(&mut self, replica: ReplicaId, proof: &BorderProof) {
+        if !self.is_correct(replica) {
+            return;
+        }
+        let committed = self.chain.blocks().last_key_value().map(|(sequence, _)| *sequence);
+        if proof.border().is_none_or(|it| self.chain.blocks().get(&it.sequence) != Some(&it.id())) {
+            self.report("border", format!("{replica} ends at no block of the chain up to {committed:?}"));
+        }
+        if self.is_federated {
+            let verdict = self.votes.on_certificate(replica, &proof.certificate);
+            self.take(verdict);
+        }
+        let verdict = self.chain.on_certificate(&proof.certificate, &self.votes, &self.liars);
+        self.take(verdict);
+    }
+}

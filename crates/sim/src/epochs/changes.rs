@@ -1,0 +1,169 @@
+//! Operators approve changes, and a proof begins the world of the next epoch.
+
+use super::Epochs;
+use super::home::Home;
+use crate::machine::Machine;
+use crate::plan::Plan;
+use crate::world::World;
+use outvote_crypto::{check_control, sign_body};
+use outvote_ledger::HashMemo;
+use outvote_replica::Event;
+use outvote_types::{
+    BoundedVec, Change, ChangeError, Control, Member, Mode, ReplicaId, Signable, Signed, Verified, WallTime,
+};
+
+/// Members are shown the changes once in so many turns: they may have restarted.
+const SHOWN_EVERY: u64 = 16;
+
+impl Epochs {
+    /// The home of a member.
+    fn home_of(&self, member: &Member) -> usize {
+        let home = self.homes.iter().position(|home| home.member == *member);
+        home.unwrap_or_else(|| unreachable!("each member has a home"))
+    }
+
+    /// The home of the member in this place of that epoch.
+    #[must_use]
+    pub fn home_at(&self, epoch: usize, place: usize) -> usize {
+        self.home_of(&self.worlds[epoch].committee.members[place])
+    }
+
+    /// Signs with a home's key, in the domain of an epoch.
+    #[must_use]
+    pub fn sign<B: Signable>(&self, home: usize, epoch: usize, body: B) -> Signed<B> {
+        sign_body(&*self.homes[home].scheme, &self.worlds[epoch].committee.domain(), body)
+    }
+
+    /// A change of the present committee, with new homes for so many newcomers, and with all the
+    /// signatures that it takes. Nobody is shown it, and no checker knows of it.
+    pub fn draft(&mut self, mode: Mode, leave: &[usize], come: usize) -> Control {
+        let (epoch, first) = (self.epoch(), self.homes.len());
+        for number in first..first + come {
+            self.homes.push(Home::new(&self.worlds[0].plan, number, &self.lineage));
+        }
+        let change = Change {
+            mode,
+            expires: WallTime(u64::MAX),
+            leave: BoundedVec::truncated(leave.iter().map(|place| ReplicaId(*place as u16)).collect()),
+            come: BoundedVec::truncated(self.homes[first..].iter().map(|home| home.member).collect()),
+        };
+        let World { quorum, committee, .. } = &self.worlds[epoch];
+        let approve = |id: ReplicaId| {
+            (id, self.sign(self.home_at(epoch, id.index()), epoch, change.approval_of(id)).signature)
+        };
+        let consent = |home: &Home| {
+            home.scheme.sign(&change.consent_bytes(&committee.domain(), &home.member.consensus_key))
+        };
+        let approvals = BoundedVec::truncated(quorum.members().take(quorum.quorum()).map(approve).collect());
+        let consents = BoundedVec::truncated(self.homes[first..].iter().map(consent).collect());
+        Control { change, approvals, consents }
+    }
+
+    /// The operators have approved this: it may be ordered, by whoever has it.
+    ///
+    /// # Errors
+    /// When the present committee may not make it.
+    pub fn approve(&mut self, control: Control) -> Result<Verified<Control>, ChangeError> {
+        let (present, base) = (self.lineage.present(), self.lineage.base());
+        let control = check_control(&*self.homes[0].scheme, present, &base, control)?;
+        self.present().checkers.on_approved(control.change.id());
+        Ok(control)
+    }
+
+    /// Drafts a change, approves it, and has it shown to the members. Where there are several, each
+    /// member is shown one of them.
+    ///
+    /// # Errors
+    /// When the present committee may not make it.
+    pub fn change(&mut self, mode: Mode, leave: &[usize], come: usize) -> Result<(), ChangeError> {
+        let control = self.draft(mode, leave, come);
+        let control = self.approve(control)?;
+        let epoch = self.epoch();
+        self.complete[epoch].push(control);
+        Ok(())
+    }
+
+    pub(super) fn show_changes(&mut self) {
+        if !self.turns.is_multiple_of(SHOWN_EVERY) {
+            return;
+        }
+        for epoch in 0..self.worlds.len() {
+            let complete = self.complete[epoch].clone();
+            self.within(epoch, |world| {
+                for (id, control) in world.quorum.members().zip(complete.iter().cycle()) {
+                    if world.machines[id.index()].inbox.is_none() {
+                        world.feed(id, Event::Change(Some(control.clone())));
+                    }
+                }
+            });
+        }
+    }
+
+    /// The lineage has one more proof.
+    pub(super) fn begin_epoch(&mut self) {
+        let (committee, base) = (self.lineage.present().clone(), self.lineage.base());
+        let homes: Vec<usize> = committee.members.iter().map(|member| self.home_of(member)).collect();
+        let plan = self.plan_for(committee.mode, &homes);
+        let (epoch, memo) = (self.worlds.len(), HashMemo::shared());
+        let machine = |(id, home): (u16, &usize)| {
+            let scheme = self.homes[*home].scheme.clone();
+            let mut machine =
+                Machine::with_key(&plan, &committee, base.clone(), ReplicaId(id), scheme, &memo)?;
+            machine.is_away = true;
+            Some(machine)
+        };
+        let machines = (0..).zip(&homes).filter_map(machine).collect();
+        for (liar, _) in &plan.liars {
+            self.homes[homes[liar.index()]].faulty_from.get_or_insert(epoch);
+        }
+        let mut world = World::assembled(plan, committee, machines, self.now_us());
+        self.present().hand_clients_to(&mut world);
+        self.present().checkers.swap_history(&mut world.checkers);
+        self.worlds.push(world);
+        self.complete.push(Vec::new());
+        self.judge_committee();
+    }
+
+    /// H1, H9, H11: it begins on a change, and is what that says.
+    fn judge_committee(&mut self) {
+        let (epoch, base) = (self.epoch(), self.lineage.base());
+        let border = self.lineage.proofs().last().and_then(|proof| proof.headers.first());
+        let change = border.filter(|border| border.id() == base.id).and_then(Control::of).map(|it| it.change);
+        let (before, after) = (&self.worlds[epoch - 1].committee, &self.worlds[epoch].committee);
+        let is_as_said = change.is_some_and(|change| {
+            let places = (0..).map(ReplicaId).zip(&before.members);
+            let stay = places.filter(|(id, _)| !change.leave.contains(id)).map(|(_, member)| member);
+            let mut meant: Vec<&Member> = stay.chain(&change.come).collect();
+            let count = meant.len();
+            meant.retain(|member| after.members.contains(member));
+            (after.mode, after.members.len(), meant.len()) == (change.mode, count, count)
+        });
+        if !is_as_said {
+            self.present().checkers.report("border", format!("epoch {epoch} is not what its border says"));
+        }
+    }
+
+    /// What befalls the epoch of these homes. What lies on their disks stays as it is.
+    fn plan_for(&mut self, mode: Mode, homes: &[usize]) -> Plan {
+        let seed = self.random.number();
+        let mut plan = if self.is_stormy {
+            Plan::among(mode, seed, homes.len())
+        } else {
+            Plan { trust: mode, ..Plan::quiet(seed, homes.len()) }
+        };
+        let first = &self.worlds[0].plan;
+        (plan.parameters, plan.real_signatures) = (first.parameters, first.real_signatures);
+        (plan.gives_up_blocks, plan.flush_lasts_blocks) = (first.gives_up_blocks, first.flush_lasts_blocks);
+        (plan.clients, plan.sessions) = (0, 0);
+        let before = &self.worlds[self.epoch()];
+        let stay =
+            (0..).map(ReplicaId).zip(homes).filter(|(_, home)| self.homes[**home].faulty_from.is_some());
+        let behaviour = |home: usize| {
+            let place = before.committee.members.iter().position(|member| *member == self.homes[home].member);
+            place.map(|place| before.machines[place].adversary.behaviour())
+        };
+        plan.keep_liars(stay.filter_map(|(id, home)| Some((id, behaviour(*home)?))).collect());
+        plan.begin_at(self.now_us());
+        plan
+    }
+}

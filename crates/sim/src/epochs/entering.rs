@@ -1,0 +1,285 @@
+//! What a home does beside its replica: it takes proofs, copies a state, and enters (H13 to H21).
+
+use super::Epochs;
+use super::home::Store;
+use crate::disk::Disk;
+use crate::ledger_driver::Asker;
+use crate::machine::Machine;
+use outvote_ledger::{Ledger, MemoryBackend};
+use outvote_replica::{Entry, Promise, Record, Ticket, closing, entry};
+use outvote_types::{BorderError, BorderProof, Epoch, ReplicaId, Sequence};
+
+/// How long a replica is given to reach a border of which its home has the proof, microseconds.
+const FINISH_US: u64 = 200_000;
+/// How often a home asks another for proofs in a turn, parts per million.
+const ASKS_PPM: u64 = 300_000;
+/// How often a home dies after a step of entering, where there are faults.
+const DIES_PPM: u64 = 150_000;
+
+impl Epochs {
+    fn machine(&self, home: usize) -> Option<&Machine> {
+        self.homes[home].seat.map(|(epoch, place)| &self.worlds[epoch].machines[place])
+    }
+
+    fn is_awake(&self, home: usize) -> bool {
+        let is_running = |machine: &Machine| machine.replica.is_some() && machine.inbox.is_none();
+        self.machine(home).map_or(self.homes[home].down_until_us <= self.now_us(), is_running)
+    }
+
+    fn reaches(&self, home: usize, other: usize) -> bool {
+        let is_cut = match (self.homes[other].seat, self.homes[home].seat) {
+            (Some((epoch, from)), Some((same, to))) if epoch == same => {
+                self.worlds[epoch].links.is_cut(ReplicaId(from as u16), ReplicaId(to as u16))
+            }
+            _ => false,
+        };
+        home != other && !is_cut && self.is_awake(other)
+    }
+
+    pub(super) fn attend(&mut self, home: usize) {
+        // Its state was lost, and the start has found that.
+        if self.machine(home).is_some_and(|machine| machine.is_away) {
+            self.vacate(home, false);
+        }
+        if !self.is_awake(home) {
+            return;
+        }
+        self.ask_for_proofs(home);
+        match self.homes[home].seat {
+            Some(seat) => self.attend_replica(home, seat),
+            None => self.enter(home, None),
+        }
+    }
+
+    /// H19: a liar hands out no proof of an epoch in which it lies.
+    fn ask_for_proofs(&mut self, home: usize) {
+        let known = self.homes[home].lineage.proofs().len();
+        if known == self.epoch() || !self.random.chance(ASKS_PPM) {
+            return;
+        }
+        let other = self.random.below(self.homes.len() as u64) as usize;
+        let proofs = self.homes[other].lineage.proofs().iter().enumerate().skip(known);
+        let told = proofs.filter(|(epoch, _)| self.homes[other].was_correct_before(epoch + 1));
+        let told: Vec<BorderProof> = told.map(|(_, proof)| proof.clone()).collect();
+        if self.reaches(home, other) {
+            told.into_iter().for_each(|proof| self.take_sound(home, proof));
+        }
+    }
+
+    fn take_sound(&mut self, home: usize, proof: BorderProof) {
+        if let Err(error) = self.bring(home, proof) {
+            self.present().checkers.report("border", format!("home {home} refuses a proof: {error}"));
+        }
+    }
+
+    /// Anybody brings a home a proof.
+    ///
+    /// # Errors
+    /// When the home refuses it.
+    pub fn bring(&mut self, home: usize, proof: BorderProof) -> Result<(), BorderError> {
+        let now_us = self.now_us();
+        let taker = &mut self.homes[home];
+        if taker.lineage.take(&*taker.scheme, proof.clone())? {
+            taker.heard_us = now_us;
+            if self.lineage.take(&*taker.scheme, proof)? {
+                self.begin_epoch();
+            }
+        }
+        Ok(())
+    }
+
+    fn attend_replica(&mut self, home: usize, (epoch, place): (usize, usize)) {
+        if let Some(proof) = self.worlds[epoch].machines[place].ended.take() {
+            self.take_sound(home, *proof);
+        }
+        if self.worlds[epoch].status(place).is_some_and(|status| status.stable > Sequence(0)) {
+            // H17
+            self.homes[home].logs.clear();
+            if self.homes[home].faulty_from.is_none() {
+                self.stable = self.stable.max(epoch);
+            }
+        }
+        let Some(next) = self.homes[home].lineage.base_of(Epoch(epoch as u64 + 1)) else { return };
+        let executor = self.worlds[epoch].machines[place].executor();
+        let state = executor.map_or(Sequence(0), outvote_ledger::Executor::restarts_at);
+        let (lineage, key) = (&self.homes[home].lineage, &self.homes[home].member.consensus_key);
+        let found = outvote_replica::Found { state, log: Some(Epoch(epoch as u64)), may_vote: false };
+        let enters = matches!(entry(lineage.present(), &lineage.base(), key, found), Entry::Enter { .. });
+        // H13: until somebody has the state behind its border, the old replica runs on.
+        let is_late = self.now_us() >= self.homes[home].heard_us + FINISH_US;
+        if enters || state >= next.sequence || (is_late && self.source_for(home).is_some()) {
+            // As a rule the process lives on, and so does its ledger.
+            let lives = enters && !self.dies(home);
+            let ledger = self.vacate(home, lives);
+            if self.is_awake(home) {
+                self.enter(home, ledger);
+            }
+        }
+    }
+
+    /// Ends a home's replica, and gives its ledger if that lives on.
+    fn vacate(&mut self, home: usize, lives: bool) -> Option<Ledger<Asker>> {
+        let (epoch, place) = self.homes[home].seat.take()?;
+        let (store, log, ledger) = self.within(epoch, |world| {
+            let machine = &mut world.machines[place];
+            let ledger = machine.ledger.take_if(|_| lives);
+            // No power is lost under a ledger that lives on.
+            let kept = lives.then(|| std::mem::replace(&mut machine.backend, MemoryBackend::new()));
+            world.crash(ReplicaId(place as u16));
+            let machine = &mut world.machines[place];
+            if let Some(backend) = kept {
+                machine.backend = backend;
+                machine.archive = crate::machine::archive_of(&machine.backend);
+            }
+            machine.is_away = true;
+            (Store::of(machine), machine.disk.copy(), ledger)
+        });
+        self.homes[home].store = store;
+        self.homes[home].logs.push((Epoch(epoch as u64), log));
+        ledger
+    }
+
+    /// Perhaps the process is killed here, and is down for a while.
+    fn dies(&mut self, home: usize) -> bool {
+        let now_us = self.now_us();
+        let dies = self.is_stormy && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
+        if dies {
+            self.homes[home].down_until_us = now_us + self.random.between(1_000, 1_500_000);
+            *self.present().faults.entry("killed_entering").or_default() += 1;
+        }
+        dies
+    }
+
+    /// Takes steps into the present epoch until there is none, or the process dies.
+    fn enter(&mut self, home: usize, mut ledger: Option<Ledger<Asker>>) {
+        while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.dies(home)) {}
+    }
+
+    /// Takes one durable step of entering, as a start that finds the home as it is. Says whether
+    /// there was one, and another is to follow.
+    pub fn take_step_in(&mut self, home: usize) -> bool {
+        self.homes[home].seat.is_none() && self.step_in(home, &mut None)
+    }
+
+    fn step_in(&mut self, home: usize, ledger: &mut Option<Ledger<Asker>>) -> bool {
+        let one = &self.homes[home];
+        let (present, base) = (one.lineage.present(), one.lineage.base());
+        let epoch = present.epoch();
+        match entry(present, &base, &one.member.consensus_key, one.found()) {
+            Entry::Outside => return false,
+            Entry::LacksProofs => unreachable!("proofs are durable before the log that follows them"),
+            Entry::Copy => {
+                let Some(store) = self.source_for(home) else { return false };
+                (self.homes[home].store, *ledger) = (store, None);
+                *self.present().faults.entry("state_copied").or_default() += 1;
+            }
+            Entry::Enter { promise, .. } => {
+                self.judge_entry(home, promise.as_ref());
+                self.homes[home]
+                    .logs
+                    .push((epoch, Disk::with(promise.map(Record::Promise).into_iter().collect())));
+            }
+            Entry::Run { me } => {
+                let mut older = self.homes[home].logs.iter_mut().rev().skip(1);
+                let Some((_, log)) = older.find(|(_, log)| !closing(log.found()).is_empty()) else {
+                    self.seat(home, (epoch.0 as usize, me.index()), ledger.take());
+                    return false;
+                };
+                log.append(Ticket(0), closing(log.found()));
+                log.end_flush();
+                *log = log.copy();
+            }
+        }
+        true
+    }
+
+    /// H13, H14, by what the world knows of this home.
+    fn judge_entry(&mut self, home: usize, promise: Option<&Promise>) {
+        let one = &self.homes[home];
+        let epoch = one.lineage.epoch();
+        let border =
+            one.lineage.proofs().last().and_then(|proof| proof.headers.first()).map(|it| it.sequence);
+        let wrong = match promise {
+            _ if Some(one.store.state) < border => "before its state has the border",
+            Some(_) if one.is_wiped => "with a promise, although it has lost its promises",
+            Some(_) if one.ran_in >= Some(epoch) => "with a second first promise",
+            None if one.faulty_from.is_none() && !one.is_wiped => {
+                "without a promise, although it lost nothing"
+            }
+            _ => return,
+        };
+        self.present().checkers.report("entry", format!("home {home} enters epoch {epoch} {wrong}"));
+    }
+
+    /// H18: the durable state of a home that has this one's border, and serves.
+    fn source_for(&mut self, home: usize) -> Option<Store> {
+        let (epoch, base) =
+            (self.homes[home].lineage.proofs().len(), self.homes[home].lineage.base().sequence);
+        let (count, first) = (self.homes.len(), self.random.below(self.homes.len() as u64) as usize);
+        (first..first + count).map(|other| other % count).find_map(|other| {
+            let source = &self.homes[other];
+            if !self.reaches(home, other) || !source.was_correct_before(epoch) {
+                return None;
+            }
+            // It has taken all proofs first (H20), so it copies nothing from beyond the next border.
+            let is_ahead = source.lineage.proofs().len() > epoch;
+            let store = match self.machine(other) {
+                Some(machine) if machine.executor()?.restarts_at() >= base => Store::of(machine).copy(),
+                // H21: who has left serves until a checkpoint of a later epoch is stable.
+                None if source.store.state >= base && !self.has_gone(other) => source.store.copy(),
+                _ => return None,
+            };
+            (store.is_whole && store.state >= base && !is_ahead).then_some(store)
+        })
+    }
+
+    fn has_gone(&self, home: usize) -> bool {
+        let stable = self.lineage.committee(Epoch(self.stable as u64));
+        let one = &self.homes[home];
+        one.ran_in.is_some_and(|last| (last.0 as usize) < self.stable)
+            && stable.is_some_and(|committee| !committee.members.contains(&one.member))
+    }
+
+    /// Starts a home's replica from its newest log.
+    fn seat(&mut self, home: usize, (epoch, place): (usize, usize), ledger: Option<Ledger<Asker>>) {
+        let one = &mut self.homes[home];
+        let machine = &mut self.worlds[epoch].machines[place];
+        one.store.give_to(machine);
+        if let Some((_, log)) = one.logs.pop() {
+            machine.disk = log;
+        }
+        if one.ran_in < Some(Epoch(epoch as u64)) {
+            // H16: a copy from before the border comes to just this when it enters once more.
+            machine.copy_disk();
+        }
+        (one.seat, one.ran_in) = (Some((epoch, place)), Some(Epoch(epoch as u64)));
+        (machine.is_away, machine.is_entering) = (false, ledger.is_some());
+        machine.ledger = ledger;
+        self.within(epoch, |world| world.restart(ReplicaId(place as u16)));
+    }
+
+    /// A home is killed, and stays down for so long.
+    pub fn kill(&mut self, home: usize, down_us: u64) {
+        self.vacate(home, false);
+        self.homes[home].down_until_us = self.now_us() + down_us;
+    }
+
+    /// The same, and its newest log is gone with its folder.
+    pub fn lose_newest_log(&mut self, home: usize) {
+        self.kill(home, 0);
+        let one = &mut self.homes[home];
+        one.logs.pop();
+        one.faulty_from.get_or_insert(self.worlds.len() - 1);
+    }
+
+    /// The same, and all but its keys and proofs is gone.
+    pub fn wipe(&mut self, home: usize) {
+        self.kill(home, 0);
+        let one = &mut self.homes[home];
+        (one.logs, one.store, one.is_wiped) = (Vec::new(), Store::empty(&self.worlds[0].plan), true);
+        if one.lineage.proofs().is_empty() {
+            // A start makes the log that is missing, without a promise.
+            one.logs.push((Epoch(0), Disk::with(Vec::new())));
+        }
+    }
+}

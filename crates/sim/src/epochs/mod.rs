@@ -1,0 +1,162 @@
+//! A cluster whose members change.
+//!
+//! A link joins members of one epoch, and no vote counts in two. So each epoch is a [`World`] of
+//! its own, with all the faults, liars and checkers that a world has, and all of them share a
+//! clock. What crosses a border is here: homes with their logs and states, proofs, clients, and the
+//! checkers' one chain. Homes decide by the [`entry`](outvote_replica::entry) that ships.
+//!
+//! Three things stand in for what a node does over the clients' port: homes ask each other for
+//! proofs, operators' changes are shown to replicas, and a state is copied as a whole disk.
+
+mod changes;
+mod entering;
+mod home;
+mod seeds;
+
+pub use home::Home;
+pub use seeds::{Story, play, search};
+
+use crate::checkers::Violation;
+use crate::outcome::{PATIENCE_US, describe, mend};
+use crate::plan::Plan;
+use crate::random::Random;
+use crate::world::World;
+use outvote_crypto::Lineage;
+use outvote_types::{Control, Verified};
+
+/// How often homes look at what there is to do, microseconds.
+const TURN_US: u64 = 4_000;
+
+/// All epochs so far, and everybody who is, was or may become a member.
+pub struct Epochs {
+    /// One for each epoch of which anybody has the proof. The last has the clients.
+    pub worlds: Vec<World>,
+    /// The first members in their order, then newcomers as they were proposed.
+    pub homes: Vec<Home>,
+    /// Whether each epoch has the faults of a seed of its own, and homes die while they enter.
+    is_stormy: bool,
+    /// By the first proof of each epoch that anybody took.
+    lineage: Lineage,
+    /// The complete changes of each epoch. Its members are shown them in turn.
+    complete: Vec<Vec<Verified<Control>>>,
+    /// The latest epoch in which a correct member knows of a stable checkpoint.
+    stable: usize,
+    random: Random,
+    turns: u64,
+}
+
+impl Epochs {
+    /// A cluster as the plan wants it, with scripted clients. Later epochs are quiet, but for the
+    /// liars who stay.
+    #[must_use]
+    pub fn new(mut plan: Plan) -> Self {
+        plan.clients += std::mem::take(&mut plan.sessions);
+        let random = Random::new(plan.seed ^ 0x6570_6f63_6873_2121);
+        let world = World::new(plan);
+        let Ok(lineage) = Lineage::new(world.committee.clone()) else { unreachable!("it is the first") };
+        let homes = (0..world.plan.replicas).map(|place| Home::founder(&world, place, &lineage)).collect();
+        Self {
+            worlds: vec![world],
+            homes,
+            is_stormy: false,
+            lineage,
+            complete: vec![Vec::new()],
+            stable: 0,
+            random,
+            turns: 0,
+        }
+    }
+
+    /// The latest epoch.
+    #[must_use]
+    pub const fn epoch(&self) -> usize {
+        self.worlds.len() - 1
+    }
+
+    /// Its world.
+    pub fn present(&mut self) -> &mut World {
+        let epoch = self.epoch();
+        &mut self.worlds[epoch]
+    }
+
+    /// The time.
+    #[must_use]
+    pub fn now_us(&self) -> u64 {
+        self.worlds[self.epoch()].now_us
+    }
+
+    /// The committees and proofs so far.
+    #[must_use]
+    pub const fn lineage(&self) -> &Lineage {
+        &self.lineage
+    }
+
+    /// Does something in the world of an epoch, whose checkers know all epochs meanwhile.
+    pub fn within<T>(&mut self, epoch: usize, act: impl FnOnce(&mut World) -> T) -> T {
+        let Some((latest, earlier)) = self.worlds.split_last_mut() else { unreachable!("there is a first") };
+        let Some(world) = earlier.get_mut(epoch) else { return act(latest) };
+        world.checkers.swap_history(&mut latest.checkers);
+        let result = act(world);
+        world.checkers.swap_history(&mut latest.checkers);
+        result
+    }
+
+    fn take_turn(&mut self) {
+        self.turns += 1;
+        for epoch in 0..self.worlds.len() {
+            let is_stormy = self.is_stormy;
+            self.within(epoch, |world| {
+                let heals = is_stormy && (world.now_us..world.now_us + TURN_US).contains(&world.plan.heal_us);
+                world.run_for(TURN_US);
+                if heals {
+                    world.heal();
+                }
+            });
+        }
+        self.show_changes();
+        (0..self.homes.len()).for_each(|home| self.attend(home));
+    }
+
+    /// Runs until it is so or a rule is broken, or for so long at most; says whether it came to be.
+    pub fn run_until(&mut self, us: u64, mut is_so: impl FnMut(&Self) -> bool) -> bool {
+        let end = self.now_us() + us;
+        while !is_so(self) && self.now_us() < end && self.violation().is_none() {
+            self.take_turn();
+        }
+        is_so(self)
+    }
+
+    /// Runs for so long, unless a rule is broken.
+    pub fn run_for(&mut self, us: u64) {
+        self.run_until(us, |_| false);
+    }
+
+    /// The first rule that was broken in any epoch.
+    #[must_use]
+    pub fn violation(&self) -> Option<&Violation> {
+        self.worlds.iter().filter_map(|world| world.checkers.found().first()).min_by_key(|it| it.at_us)
+    }
+
+    /// Whether this epoch has begun, and all its correct members run in it.
+    #[must_use]
+    pub fn has_entered(&self, epoch: usize) -> bool {
+        self.worlds.get(epoch).is_some_and(|world| world.correct().all(|index| world.status(index).is_some()))
+    }
+
+    /// Waits until this epoch is entered, mends it, and has all work done. Says what went wrong: the
+    /// name of a checker or "stall", and more.
+    pub fn settle(&mut self, epoch: usize) -> Option<String> {
+        let stall = if self.run_until(PATIENCE_US, |epochs| epochs.has_entered(epoch)) {
+            mend(self.present())
+        } else {
+            Some(format!("epoch {epoch} is not entered; {}", self.in_words()))
+        };
+        let violation = self.violation().map(|it| format!("{}: {} at {}", it.name, it.detail, it.at_us));
+        violation.or_else(|| stall.map(|stall| format!("stall: {stall}")))
+    }
+
+    fn in_words(&self) -> String {
+        let worlds = self.worlds.iter().map(|it| describe(it, &format!("epoch {}", it.committee.epoch)));
+        worlds.chain(self.homes.iter().map(Home::in_words)).collect::<Vec<_>>().join("\n")
+    }
+}

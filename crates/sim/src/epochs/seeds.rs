@@ -1,0 +1,160 @@
+//! One seed of changes: a cluster as any seed draws it, and a few changes while its faults strike.
+
+use super::Epochs;
+use crate::campaign::cluster_of;
+use crate::outcome::PATIENCE_US;
+use crate::panics::caught;
+use crate::plan::{Fault, Plan, START_US};
+use crate::worker_threads::in_order;
+use outvote_adversary::Behaviour;
+use outvote_types::{Mode, Quorum, ReplicaId};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// Members of a drawn committee at most.
+const MEMBERS_MAX: usize = 7;
+/// What each client asks for in each epoch.
+const REQUESTS: u64 = 20;
+
+/// What came of some seeds.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Story {
+    /// The seeds in which a rule was broken or work stood still, and how.
+    pub failures: Vec<(u64, String)>,
+    /// How often each kind of fault struck, and each kind of change was made.
+    pub counts: BTreeMap<&'static str, u64>,
+}
+
+impl Plan {
+    /// These are faulty already. Of those that the seed drew, as many lie beside them as may.
+    pub(super) fn keep_liars(&mut self, mut liars: Vec<(ReplicaId, Behaviour)>) {
+        for drawn in std::mem::take(&mut self.liars) {
+            if liars.len() < self.liars_max() && liars.iter().all(|(id, _)| *id != drawn.0) {
+                liars.push(drawn);
+            }
+        }
+        self.faults.retain(|(_, fault)| {
+            let faulty = if let Fault::Behave(id, _) = fault { Some(*id) } else { fault.victim() };
+            faulty.is_none_or(|id| liars.iter().any(|(liar, _)| *liar == id))
+        });
+        // What is put back is then the disk as it was at the border.
+        if self.seed & 1 == 1 {
+            self.faults.retain(|(_, fault)| !matches!(fault, Fault::CopyDisk(_)));
+        }
+        self.liars = liars;
+    }
+
+    /// All happens so much later.
+    pub(super) fn begin_at(&mut self, now_us: u64) {
+        self.faults.iter_mut().for_each(|(at, _)| *at += now_us - START_US);
+        self.heal_us += now_us - START_US;
+    }
+}
+
+impl Epochs {
+    /// A change that H4 allows, and after which no more are faulty than may be.
+    fn draw_change(&mut self) -> (Mode, Vec<usize>, usize) {
+        let epoch = self.epoch();
+        let (quorum, present) = (self.worlds[epoch].quorum, self.worlds[epoch].committee.mode);
+        loop {
+            let mode = if self.random.chance(400_000) { present.other() } else { present };
+            let mut leave: Vec<usize> = (0..self.random.below(quorum.changes_at_once() as u64 + 1))
+                .map(|_| self.random.below(quorum.n() as u64) as usize)
+                .collect();
+            leave.sort_unstable();
+            leave.dedup();
+            let come = self.random.below(4) as usize;
+            let Ok(next) = Quorum::of(mode, quorum.n() - leave.len() + come) else { continue };
+            let is_faulty = |place: &usize| self.homes[self.home_at(epoch, *place)].faulty_from.is_some();
+            let faulty = (0..quorum.n()).filter(|place| !leave.contains(place)).filter(is_faulty).count();
+            let may_come = come <= next.changes_at_once() || quorum.n() == 1;
+            let is_any = come > 0 || next != quorum;
+            if is_any && may_come && faulty <= next.f() && next.n() <= MEMBERS_MAX.max(quorum.n()) {
+                return (mode, leave, come);
+            }
+        }
+    }
+
+    fn live(&mut self) -> Option<String> {
+        let changes = self.random.between(1, 3) as usize;
+        for epoch in 0..changes {
+            // Now and then at once, before all have entered and a checkpoint is stable.
+            let calm_in_us = self.present().plan.heal_us.saturating_sub(self.now_us());
+            let wait_us = if self.random.chance(250_000) { 0 } else { self.random.below(calm_in_us) };
+            self.run_for(wait_us);
+            self.want_more();
+            for _ in 0..self.random.between(1, 2) {
+                let (mode, leave, come) = self.draw_change();
+                if let Err(error) = self.change(mode, &leave, come) {
+                    return Some(format!("refused: {error}"));
+                }
+            }
+            if !self.run_until(calm_in_us + 2 * PATIENCE_US, |epochs| epochs.epoch() > epoch) {
+                break;
+            }
+            self.want_more();
+        }
+        let calm_in_us = self.present().plan.heal_us.saturating_sub(self.now_us());
+        self.run_for(calm_in_us + 1);
+        self.settle(changes)
+    }
+
+    fn want_more(&mut self) {
+        let world = self.present();
+        for client in 0..world.clients.len() {
+            world.clients[client].want(REQUESTS);
+            world.wake(client);
+        }
+    }
+
+    fn count(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        let mut add = |word, count| *counts.entry(word).or_default() += count;
+        self.worlds.iter().flat_map(|world| &world.faults).for_each(|(word, count)| add(*word, *count));
+        for (pair, proof) in self.worlds.windows(2).zip(self.lineage.proofs()) {
+            let word = match (pair[0].committee.mode, pair[1].committee.mode) {
+                (Mode::Byzantine, Mode::Byzantine) => "border_byzantine",
+                (Mode::Federated, Mode::Federated) => "border_federated",
+                (Mode::Byzantine, Mode::Federated) => "border_to_federated",
+                (Mode::Federated, Mode::Byzantine) => "border_to_byzantine",
+            };
+            add(word, 1);
+            add("border_of_several_views", u64::from(proof.headers.len() > 1));
+        }
+    }
+}
+
+/// Plays one seed.
+#[must_use]
+pub fn play(seed: u64) -> Story {
+    let (trust, replicas) = cluster_of(seed, None, None);
+    let mut plan = Plan::among(trust, seed, replicas.min(MEMBERS_MAX));
+    plan.requests_per_client = plan.requests_per_client.min(REQUESTS);
+    let mut story = Story::default();
+    let failure = caught(|| {
+        let mut epochs = Epochs { is_stormy: true, ..Epochs::new(plan) };
+        let failure = epochs.live();
+        epochs.count(&mut story.counts);
+        failure
+    });
+    story
+        .failures
+        .extend(failure.unwrap_or_else(|words| Some(format!("panic: {words}"))).map(|it| (seed, it)));
+    story
+}
+
+/// Plays these seeds, several at once, and stops at so many failures.
+#[must_use]
+pub fn search(seeds: Range<u64>, jobs: usize, failures_max: usize) -> Story {
+    let mut all = Story::default();
+    in_order(
+        seeds.end.saturating_sub(seeds.start),
+        jobs,
+        |number| play(seeds.start + number),
+        |_, story| {
+            all.failures.extend(story.failures);
+            story.counts.into_iter().for_each(|(word, count)| *all.counts.entry(word).or_default() += count);
+            all.failures.len() < failures_max
+        },
+    );
+    all
+}

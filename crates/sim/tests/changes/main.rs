@@ -1,0 +1,121 @@
+//! Clusters whose members change: scenarios, and a campaign. `OUTVOTE_CHANGE_SEEDS=FIRST..END`
+//! makes that a longer one.
+#![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
+
+mod stages;
+
+use outvote_sim::campaign::cores;
+use outvote_sim::epochs::{play, search};
+use outvote_types::Mode;
+
+#[test]
+fn changes_under_all_faults_break_no_rule_and_come_to_an_end() {
+    let seeds = std::env::var("OUTVOTE_CHANGE_SEEDS").unwrap_or_else(|_| "0..20".into());
+    let (first, end) = seeds.split_once("..").unwrap();
+    let story = search(first.parse().unwrap()..end.parse().unwrap(), cores(), 20);
+    println!("{:?}", story.counts);
+    story.failures.iter().for_each(|(seed, failure)| println!("seed {seed}: {failure}"));
+    assert!(story.failures.is_empty());
+    let borders = ["byzantine", "federated", "to_byzantine", "to_federated"];
+    let others = ["killed_entering", "state_copied", "crash", "partition"];
+    for word in borders.map(|word| format!("border_{word}")).into_iter().chain(others.map(String::from)) {
+        assert!(story.counts.get(&*word) > Some(&0), "no {word}");
+    }
+}
+
+#[test]
+fn a_seed_of_changes_is_the_same_each_time() {
+    assert_eq!(play(4), play(4));
+}
+
+// H8, H9, Scenario 52, Scenario 60
+#[test]
+fn of_two_changes_that_a_liar_proposes_one_is_the_border() {
+    stages::a_liar_proposes_two_changes().unwrap();
+}
+
+// Scenario 53
+#[test]
+fn the_one_who_leaves_serves_on_where_it_alone_has_the_proof() {
+    stages::only_the_one_who_leaves_has_the_proof().unwrap();
+}
+
+// H8, H10, Scenario 54
+#[test]
+fn a_border_that_is_committed_three_views_later_is_the_same_for_all() {
+    stages::three_views_end_above_the_border().unwrap();
+}
+
+// H13, H14, Scenario 55
+#[test]
+fn one_half_or_all_are_killed_at_each_step_into_an_epoch() {
+    for (mode, killed) in
+        [Mode::Byzantine, Mode::Federated].into_iter().flat_map(|it| [(it, 1), (it, 2), (it, 4)])
+    {
+        assert_eq!(stages::killed_on_the_way(mode, killed), Ok(()), "{mode:?}, {killed}");
+    }
+    stages::the_new_log_is_lost().unwrap();
+}
+
+// H11, Scenario 56
+#[test]
+fn nothing_counts_that_former_keys_sign() {
+    stages::a_removed_liar_votes_on().unwrap();
+}
+
+// H20, Scenario 57
+#[test]
+fn a_member_that_slept_through_three_changes_follows_and_votes() {
+    stages::away_for_three_changes().unwrap();
+}
+
+// H14, H16, Scenario 58
+#[test]
+fn neither_a_wiped_member_nor_an_old_copy_votes_after_a_border() {
+    stages::a_wiped_member_meets_a_border().unwrap();
+    stages::a_copy_from_before_the_border_is_put_back().unwrap();
+}
+
+// H2, H5, Scenario 59, Scenario 63
+#[test]
+fn a_leader_that_proposes_stale_or_forged_approvals_is_replaced() {
+    stages::approvals_end_with_their_epoch().unwrap();
+    stages::a_trusted_leader_forges_approvals().unwrap();
+}
+
+// H7, Scenario 61
+#[test]
+fn a_liar_that_holds_back_its_removal_is_removed() {
+    stages::a_liar_holds_back_its_removal().unwrap();
+}
+
+// H10, Scenario 62
+#[test]
+fn false_proofs_end_no_epoch() {
+    stages::false_proofs_are_brought().unwrap();
+    stages::a_trusted_commit_is_not_signed().unwrap();
+}
+
+// Scenario 64
+#[test]
+fn no_block_is_lost_with_the_disk_of_the_first_who_entered() {
+    stages::the_first_to_enter_loses_its_disk().unwrap();
+}
+
+// H4, Scenario 33, Scenario 65
+#[test]
+fn one_grows_to_ten_and_back_and_is_split_after_each_step() {
+    stages::from_one_to_ten_and_back().unwrap();
+}
+
+// E3, Scenario 67
+#[test]
+fn a_request_that_is_held_before_the_border_runs_once_after_it() {
+    stages::a_request_is_held_over_the_border().unwrap();
+}
+
+// H15
+#[test]
+fn a_view_begins_on_the_border_where_the_first_leader_never_comes() {
+    stages::the_first_leader_of_an_epoch_is_away().unwrap();
+}

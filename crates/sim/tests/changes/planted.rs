@@ -1,0 +1,54 @@
+//! Planted mistakes in changing the members. Each is caught on a stage on which nothing is wrong
+//! without it; `cargo xtask bugs` runs them.
+
+#[allow(dead_code, reason = "not each stage is needed here")]
+#[path = "stages.rs"]
+mod stages;
+
+use super::SWITCH;
+use outvote_types::Mode;
+use outvote_types::planted::{Bug, plant};
+use stages::*;
+use std::sync::PoisonError;
+
+/// Plays a stage without the bug and with it: only with it something goes wrong, and that is what
+/// the bug is expected to come to.
+fn is_caught_on(bug: Bug, stage: fn() -> Verdict, expected: &str) {
+    let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
+    plant(None);
+    assert_eq!(stage(), Ok(()), "the stage is sound without {bug:?}");
+    plant(Some(bug));
+    let found = stage();
+    plant(None);
+    println!("{bug:?}: {found:?}");
+    assert!(found.is_err_and(|found| found.starts_with(expected)), "{bug:?} does not come to `{expected}`");
+}
+
+macro_rules! caught {
+    ($($test:ident: $bug:ident, $stage:expr, $expected:literal;)*) => {
+        $(#[test]
+        fn $test() {
+            is_caught_on(Bug::$bug, $stage, $expected);
+        })*
+    };
+}
+
+caught! {
+    an_end_after_prepares_is_caught: EndsOnPrepares, three_views_end_above_the_border, "durable-commit";
+    a_proof_one_commit_short_is_caught: ProofOneCommitShort, false_proofs_are_brought, "not so: a false proof";
+    blocks_above_the_border_are_caught: CommitsAboveBorder, three_views_end_above_the_border, "border";
+    a_second_change_is_caught: AnythingAboveChange, a_liar_proposes_two_changes, "above-change";
+    a_change_that_is_overlooked_is_caught: ChangeBelowUnseen, three_views_end_above_the_border, "above-change";
+    nothing_above_an_empty_block_stops: NothingAboveEmptyBlock, three_views_end_above_the_border, "stall";
+    an_epoch_closed_by_its_border_stops: BorderClosesNextEpoch, the_first_leader_of_an_epoch_is_away, "not so: three go on";
+    entering_at_the_certified_block_is_caught: EntersAtCertifiedBlock, three_views_end_above_the_border, "border";
+    a_border_that_ranks_as_genesis_stops: BorderRanksAsGenesis, the_first_leader_of_an_epoch_is_away, "not so: three go on";
+    old_keys_that_count_are_caught: OldKeysCount, a_removed_liar_votes_on, "not so: no view ends";
+    an_old_quorum_is_caught: OldQuorumCounts, from_one_to_ten_and_back, "border";
+    a_change_that_is_believed_is_caught: ChangeUnchecked, a_trusted_leader_forges_approvals, "validity";
+    entering_before_the_state_is_caught: EntersBeforeState, away_for_three_changes, "entry";
+    a_vote_before_the_first_lease_is_caught: VotesBeforeFirstLease, || killed_on_the_way(Mode::Byzantine, 1), "lease";
+    an_old_log_that_stays_open_is_caught: OldLogStaysOpen, the_new_log_is_lost, "entry";
+    a_lost_disk_that_a_border_heals_is_caught: BorderHealsLostDisk, a_wiped_member_meets_a_border, "entry";
+    entering_without_reminders_is_caught: EntersUnreminded, a_copy_from_before_the_border_is_put_back, "equivocation";
+}
