@@ -4,9 +4,10 @@ use crate::failure::Failure;
 use crate::files::{self, CONFIG_BYTES_MAX};
 use clap::Args;
 use outvote::{CommitteeFile, Home, load_committee};
+use outvote_crypto::Lineage;
 use outvote_crypto::shell::shell_word;
 use outvote_session::committee_file::machine_names;
-use outvote_session::handovers_in;
+use outvote_session::{borders, handovers_in};
 use outvote_types::handover::origin_of;
 use outvote_types::{Handovers, Origin};
 use std::ffi::OsStr;
@@ -144,6 +145,18 @@ impl HomeFolder {
 pub fn origin_in(committee: &Path) -> Origin {
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
     origin_of(&files::read(path, CONFIG_BYTES_MAX).map(|text| handovers_in(&text)).unwrap_or_default())
+}
+
+/// All committees that this file, or the one in this folder, proves.
+///
+/// # Errors
+/// When it is no committee file, or its proofs do not hold.
+pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
+    // It names the usual mistakes with such a file.
+    load_committee(committee)?;
+    let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
+    let text = files::read(path, borders::MAX_CHARACTERS)?;
+    borders::lineage_in(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
 }
 
 /// How a command is told that one of these homes is meant.

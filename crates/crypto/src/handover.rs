@@ -5,7 +5,7 @@ use crate::key_rules::check_committee;
 use crate::keyring::Keyring;
 use crate::scheme::{Check, Verify};
 use outvote_types::vote::is_ascending_quorum;
-use outvote_types::{Committee, Handover, HandoverRecord, Signable as _, SnapshotHead};
+use outvote_types::{Committee, Epoch, Handover, HandoverRecord, Signable as _, SnapshotHead};
 
 /// What is wrong with a record, if anything.
 #[must_use]
@@ -53,11 +53,12 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
 }
 
 /// What is wrong with the line of committees up to this one, if anything: each one's salt covers
-/// the record of the one before.
+/// the record of the one before. A committee that has changed has another salt (H11). Before it only
+/// the numbering is proven, which its members have signed.
 fn fault_of_line(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
     let mut successor = committee;
     for Handover { record, .. } in handovers {
-        if record.digest().0 != successor.genesis_salt {
+        if successor.epoch == Epoch(0) && record.digest().0 != successor.genesis_salt {
             return Some("an earlier committee in it did not lead to the next one");
         }
         successor = &record.committee;

@@ -1,7 +1,7 @@
 //! Gathers the parts of one receipt.
 
 use crate::receipt::Receipt;
-use outvote_crypto::{Keyring, Verify};
+use outvote_crypto::{Lineage, Verify};
 use outvote_types::client::{ReceiptParts, ToReplica};
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Blob, Digest, Instant, ReplicaId};
@@ -62,11 +62,11 @@ impl ReceiptWish {
     }
 
     /// The receipt, once enough parts fit together.
-    pub(crate) fn build(&self, keyring: &Keyring, verify: &(dyn Verify + Send + Sync)) -> Option<Receipt> {
-        if self.parts.len() < keyring.quorum().weak() {
+    pub(crate) fn build(&self, lineage: &Lineage, verify: &(dyn Verify + Send + Sync)) -> Option<Receipt> {
+        if self.parts.len() < lineage.present().quorum().ok()?.weak() {
             return None;
         }
         let parts: Vec<&ReceiptParts> = self.parts.values().collect();
-        Receipt::build(keyring, &parts, verify).ok()
+        Receipt::build_in(lineage, &parts, verify).ok()
     }
 }

@@ -12,7 +12,7 @@ use crate::timers::{Timer, Timers, after_ms};
 use crate::tunables::Tunables;
 use crate::verifier::{ReplyVerifier, SharedVerify};
 use crate::watching::watches;
-use outvote_crypto::Keyring;
+use outvote_crypto::{Keyring, Lineage};
 use outvote_types::client::{MAX_REQUESTS_PER_MESSAGE, ToReplica};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{
@@ -35,6 +35,8 @@ pub struct Pool {
     pub(crate) queries: BTreeMap<u64, Query>,
     pub(crate) ordered: BTreeMap<Ticket, u64>,
     pub(crate) wishes: BTreeMap<u64, ReceiptWish>,
+    /// What receipts bring along. A pool of a later committee has none until it is told.
+    pub(crate) lineage: Option<Lineage>,
     pub(crate) timers: Timers,
     pub(crate) jitter: Jitter,
     pub(crate) outputs: Vec<Output>,
@@ -66,6 +68,7 @@ impl Pool {
             queries: BTreeMap::new(),
             ordered: BTreeMap::new(),
             wishes: BTreeMap::new(),
+            lineage: Lineage::new(committee.clone()).ok(),
             timers: Timers::default(),
             jitter: Jitter::new(tunables.seed),
             outputs: Vec::new(),

@@ -265,7 +265,7 @@ impl Pool {
             self.distrust(from, "parts of a receipt that nobody asked for");
             return;
         }
-        if let Some(receipt) = wish.build(self.verifier.keyring(), self.verifier.verify()) {
+        if let Some(receipt) = self.lineage.as_ref().and_then(|all| wish.build(all, self.verifier.verify())) {
             let at = wish.ask_again_at;
             self.wishes.remove(&id);
             self.timers.cancel(at, Timer::Receipt(id));

@@ -4,6 +4,7 @@ use crate::fetch_receipt::ReceiptWish;
 use crate::output::{Output, ReceiptId, Ticket};
 use crate::pool::Pool;
 use crate::timers::{Timer, after_ms};
+use outvote_crypto::Lineage;
 use outvote_types::client::ToReplica;
 use outvote_types::{Instant, Sequence};
 
@@ -12,6 +13,14 @@ use outvote_types::{Instant, Sequence};
 const RECEIPT_REPEAT_MS: u64 = 200;
 
 impl Pool {
+    /// Says how the cluster came to this pool's committee. Without it a pool of a later committee
+    /// makes no receipt (H24).
+    pub fn know_lineage(&mut self, lineage: Lineage) {
+        if lineage.present() == self.verifier.keyring().committee() {
+            self.lineage = Some(lineage);
+        }
+    }
+
     /// Asks for the receipt of the `index`-th operation of a committed request; [`Output::Receipt`]
     /// follows.
     pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {

@@ -48,17 +48,21 @@ fn number(value: &Value) -> usize {
 
 /// The vectors, and their files in this folder.
 fn vectors(stage: &Stage) -> Vec<Value> {
-    let vectors: Vec<Value> = serde_json::from_str(&document("receipt-vectors.json")).unwrap();
-    for (field, ending) in [("committee", "toml"), ("receipt", "json")] {
-        let mut texts = Vec::new();
-        for (at, vector) in vectors.iter().enumerate() {
-            let text = text_of(&vector[field], &texts);
-            fs::write(stage.path(&format!("{at}.{ending}")), &text).unwrap();
-            texts.push(text);
+    let mut all = Vec::new();
+    for name in ["receipt-vectors.json", "receipt-vectors-later.json"] {
+        let vectors: Vec<Value> = serde_json::from_str(&document(name)).unwrap();
+        for (field, ending) in [("committee", "toml"), ("receipt", "json")] {
+            let mut texts = Vec::new();
+            for (vector, at) in vectors.iter().zip(all.len()..) {
+                let text = text_of(&vector[field], &texts);
+                fs::write(stage.path(&format!("{at}.{ending}")), &text).unwrap();
+                texts.push(text);
+            }
         }
+        all.extend(vectors);
     }
-    assert!(vectors.len() > 150);
-    vectors
+    assert!(all.len() > 150);
+    all
 }
 
 // Faults: F-M05, F-M06, F-M12, F-R09, F-R12

@@ -1,11 +1,11 @@
 //! A receipt from what `f + 1` replicas hand out.
 
 use super::format::{
-    AnswerPart, BlockProof, HeaderPart, OperationPart, Receipt, ResultPart, SignaturePart, Step,
+    AnswerPart, BlockProof, HeaderPart, LineagePart, OperationPart, Receipt, ResultPart, SignaturePart, Step,
 };
 use super::verify::ReceiptError;
-use super::{FORMAT, Hex, HexBytes};
-use outvote_crypto::{Keyring, Verify, check_certificate, check_reply};
+use super::{FORMAT, Hex, HexBytes, LATER_FORMAT};
+use outvote_crypto::{Keyring, Lineage, Verify, check_certificate, check_reply};
 use outvote_types::client::ReceiptParts;
 use outvote_types::merkle::Path;
 use outvote_types::{Certificate, ReplicaId, Signature, SignedHeader};
@@ -22,14 +22,27 @@ impl Receipt {
         parts: &[&ReceiptParts],
         verify: &V,
     ) -> Result<Self, ReceiptError> {
+        Self::build_in(&Lineage::new(keyring.committee().clone())?, parts, verify)
+    }
+
+    /// The same from the members of a lineage's present committee, about a block of any epoch.
+    ///
+    /// # Errors
+    /// As [`Receipt::build`].
+    pub fn build_in<V: Verify + ?Sized>(
+        lineage: &Lineage,
+        parts: &[&ReceiptParts],
+        verify: &V,
+    ) -> Result<Self, ReceiptError> {
+        let keyring = &Keyring::new(lineage.present().clone());
         let mut last = ReceiptError::NotAnswered { weak: keyring.quorum().weak() };
         for base in parts {
             let replies = equal_replies(keyring, base, parts, verify);
             if replies.len() < keyring.quorum().weak() {
                 continue;
             }
-            let receipt = Self::assemble(keyring, base, replies, verify);
-            match receipt.verify_with(keyring, verify) {
+            let receipt = Self::assemble(lineage, base, replies, verify);
+            match receipt.check(lineage, lineage, verify) {
                 Ok(_) => return Ok(receipt),
                 Err(error) => last = error,
             }
@@ -38,15 +51,16 @@ impl Receipt {
     }
 
     fn assemble<V: Verify + ?Sized>(
-        keyring: &Keyring,
+        lineage: &Lineage,
         base: &ReceiptParts,
         replies: Vec<SignaturePart>,
         verify: &V,
     ) -> Self {
-        let leaf = &base.payload_leaf;
+        let (leaf, later) = (&base.payload_leaf, LineagePart::of(lineage));
         Self {
-            format: FORMAT.into(),
-            cluster: Hex(keyring.committee().cluster_id().0),
+            format: if later.is_some() { LATER_FORMAT } else { FORMAT }.into(),
+            cluster: Hex(lineage.first().cluster_id().0),
+            lineage: later,
             operation: OperationPart {
                 session: Hex(leaf.session.0),
                 nonce: leaf.nonce.0,
@@ -57,11 +71,11 @@ impl Receipt {
                 payload: HexBytes(base.payload.to_vec()),
             },
             payload_path: steps(&base.payload_path),
-            ordered: block_proof(keyring, &base.headers, &base.certificate, verify),
+            ordered: block_proof(lineage, &base.headers, &base.certificate, verify),
             released: base
                 .released
                 .as_ref()
-                .map(|(headers, certificate)| block_proof(keyring, headers, certificate, verify)),
+                .map(|(headers, certificate)| block_proof(lineage, headers, certificate, verify)),
             result: ResultPart { kind: base.result_leaf.kind.into(), answer: AnswerPart::of(&base.answer) },
             result_path: steps(&base.result_path),
             replies,
@@ -100,11 +114,13 @@ fn equal_replies<V: Verify + ?Sized>(
 
 /// Headers and the first `q` signatures of their certificate.
 fn block_proof<V: Verify + ?Sized>(
-    keyring: &Keyring,
+    lineage: &Lineage,
     headers: &[SignedHeader],
     certificate: &Certificate,
     verify: &V,
 ) -> BlockProof {
+    let sequence = headers.first().map_or(certificate.sequence, |header| header.body.sequence);
+    let keyring = &Keyring::new(lineage.committee_of_block(sequence).clone());
     let votes = if check_certificate(verify, keyring, certificate) { &certificate.votes[..] } else { &[] };
     BlockProof {
         headers: headers.iter().map(|header| HeaderPart::of(&header.body)).collect(),

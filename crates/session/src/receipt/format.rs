@@ -2,7 +2,7 @@
 
 use super::hex::{Hex, HexBytes};
 use super::verify::ReceiptError;
-use super::{FORMAT, MAX_RECEIPT_CHARACTERS};
+use super::{FORMAT, LATER_FORMAT, MAX_RECEIPT_CHARACTERS};
 use outvote_types::{
     Answer, BatchRef, Blob, BoundedVec, Digest, Epoch, Header, ReplicaId, ResultKind, Sequence, Signature,
     View, WallTime,
@@ -14,10 +14,13 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// Always [`FORMAT`].
+    /// [`FORMAT`], or [`LATER_FORMAT`] if it has a lineage.
     pub format: String,
     /// The cluster.
     pub cluster: Hex<32>,
+    /// How the cluster came to the committee that signed the replies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineage: Option<LineagePart>,
     /// What was ordered.
     pub operation: OperationPart,
     /// From the operation's leaf to the `payload_root` of its block's header.
@@ -33,6 +36,16 @@ pub struct Receipt {
     pub result_path: Vec<Step>,
     /// Exactly `f + 1` signed words on the block that executed it.
     pub replies: Vec<SignaturePart>,
+}
+
+/// A cluster's first committee, and the proof of each change of its members.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LineagePart {
+    /// The bytes of the first committee.
+    pub first: HexBytes,
+    /// For each epoch that has ended, the proof of its border.
+    pub borders: Vec<BlockProof>,
 }
 
 /// The operation and its place in its envelope.
@@ -187,9 +200,7 @@ impl Receipt {
         }
         let receipt: Self =
             serde_json::from_str(text).map_err(|error| ReceiptError::NotAReceipt(error.to_string()))?;
-        if receipt.format != FORMAT {
-            return Err(ReceiptError::OtherFormat(receipt.format));
-        }
+        receipt.check_format()?;
         // serde also takes a list of values for an object, and nothing at all for `null`: one
         // receipt has one spelling.
         let is_spelled_so = serde_json::from_str::<Value>(text)
@@ -200,6 +211,16 @@ impl Receipt {
             Err(ReceiptError::NotAReceipt(
                 "a field is missing, or a list stands in place of an object".into(),
             ))
+        }
+    }
+
+    pub(super) fn check_format(&self) -> Result<(), ReceiptError> {
+        match (self.format.as_str(), &self.lineage) {
+            (FORMAT, None) | (LATER_FORMAT, Some(_)) => Ok(()),
+            (FORMAT | LATER_FORMAT, _) => Err(ReceiptError::NotAReceipt(
+                "the second format has the field `lineage`, and the first has not".into(),
+            )),
+            _ => Err(ReceiptError::OtherFormat(self.format.clone())),
         }
     }
 

@@ -1,14 +1,14 @@
 //! What a receipt proves, from its bytes and the committee alone (R5, R6).
 
 use super::format::{BlockProof, HeaderPart, Receipt, SignaturePart, Step};
-use super::{FORMAT, hex::Hex};
+use super::{FORMAT, LATER_FORMAT, hex::Hex};
 use outvote_crypto::{
-    CommitteeError, Keyring, Verifier, Verify, check_certificate, check_committee, check_reply,
+    CommitteeError, Keyring, Lineage, Verifier, Verify, check_certificate, check_committee, check_reply,
 };
 use outvote_types::client::MAX_PROOF_HEADERS;
 use outvote_types::merkle::MAX_DEPTH;
 use outvote_types::{
-    Answer, BoundedVec, Certificate, Committee, Digest, Header, Nonce, PayloadLeaf, Phase, PublicKey, Reply,
+    Answer, BorderError, BoundedVec, Certificate, Committee, Digest, Header, Mode, Nonce, PayloadLeaf, Phase, PublicKey, Reply,
     ResultKind, ResultLeaf, Sequence, Signed, WallTime,
 };
 
@@ -19,7 +19,7 @@ pub enum ReceiptError {
     #[error("this is no receipt: {0}")]
     NotAReceipt(String),
     /// Another version.
-    #[error("the receipt has format {0:?} and this program reads {FORMAT:?}; use a newer program")]
+    #[error("the receipt has format {0:?} and this program reads {FORMAT:?} and {LATER_FORMAT:?}; use a newer program")]
     OtherFormat(String),
     /// The committee itself is unsound.
     #[error("the committee cannot be used: {0}")]
@@ -35,6 +35,9 @@ pub enum ReceiptError {
         /// The committee's.
         committee: String,
     },
+    /// The changes of the members are not proven, or are not those that the reader knows.
+    #[error("the receipt's committees are not proven: {0}")]
+    Border(#[from] BorderError),
     /// A field breaks a bound of the protocol.
     #[error("{0}")]
     Malformed(&'static str),
@@ -96,16 +99,33 @@ pub struct ProvenOperation {
 }
 
 impl Receipt {
-    /// Checks the receipt against the committee's keys, with no network.
+    /// Checks the receipt against the committee's keys, with no network. The receipt brings the
+    /// proofs of later committees along.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// The first thing that does not hold. A receipt that was saved before the members first changed
+    /// needs the first committee, or [`Receipt::verify_in`].
     pub fn verify(&self, committee: &Committee) -> Result<ProvenOperation, ReceiptError> {
         check_committee(committee)?;
         self.verify_with(&Keyring::new(committee.clone()), &Verifier::default())
     }
 
-    /// The same with a committee that was checked before and any scheme.
+    /// The same for a reader that knows the cluster's committees up to some epoch. Former members
+    /// cannot show it another past.
+    ///
+    /// # Errors
+    /// The first thing that does not hold.
+    pub fn verify_in(&self, known: &Lineage) -> Result<ProvenOperation, ReceiptError> {
+        check_committee(known.first())?;
+        let verify = Verifier::default();
+        let own = self.own_lineage(known.first(), &verify)?;
+        // H20: where both know a border, it is the same one.
+        let mut longest = known.clone();
+        own.proofs().iter().try_for_each(|proof| longest.take(&verify, proof.clone()).map(drop))?;
+        self.check(&own, &longest, &verify)
+    }
+
+    /// As [`Receipt::verify`], with a committee that was checked before and any scheme.
     ///
     /// # Errors
     /// The first thing that does not hold.
@@ -114,15 +134,48 @@ impl Receipt {
         keyring: &Keyring,
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
-        let cluster = keyring.committee().cluster_id();
-        if self.format != FORMAT {
-            return Err(ReceiptError::OtherFormat(self.format.clone()));
+        let own = self.own_lineage(keyring.committee(), verify)?;
+        if own.committee(keyring.epoch()).is_some_and(|proven| proven != keyring.committee()) {
+            return Err(ReceiptError::Malformed("its changes of the members do not lead to this committee"));
         }
+        self.check(&own, &own, verify)
+    }
+
+    /// The weakest mode among the committees that have a say in it: those from its block's on. Call
+    /// it for a receipt that holds.
+    #[must_use]
+    pub fn mode(&self, first: &Committee) -> Mode {
+        let from = self.ordered.headers.first().map_or(0, |header| header.epoch);
+        let is_byzantine = |own: Lineage| {
+            let mut committees = own.committees().into_iter().map(|(_, committee)| committee);
+            committees.all(|committee| committee.epoch().0 < from || committee.mode == Mode::Byzantine)
+        };
+        let own = self.own_lineage(first, &Verifier::default());
+        if own.is_ok_and(is_byzantine) { Mode::Byzantine } else { Mode::Federated }
+    }
+
+    /// The committees up to the one that signed the replies.
+    fn own_lineage<V: Verify + ?Sized>(&self, known: &Committee, verify: &V) -> Result<Lineage, ReceiptError> {
+        self.check_format()?;
+        let cluster = known.cluster_id();
         if self.cluster != Hex(cluster.0) {
             let receipt = Digest(self.cluster.0).to_hex();
             return Err(ReceiptError::OtherCluster { receipt, committee: cluster.to_hex() });
         }
-        let ordered = self.ordered.check(keyring, verify)?;
+        match &self.lineage {
+            Some(part) => part.check(cluster, verify),
+            None => Ok(Lineage::new(known.clone())?),
+        }
+    }
+
+    /// `longest` begins like `own`, and may know that the last epoch of that has ended.
+    pub(super) fn check<V: Verify + ?Sized>(
+        &self,
+        own: &Lineage,
+        longest: &Lineage,
+        verify: &V,
+    ) -> Result<ProvenOperation, ReceiptError> {
+        let ordered = self.ordered.check((own, longest), verify)?;
         // R5: the operation's path leads to the payload root of its own header.
         if walk(self.payload_leaf().digest(), &self.payload_path)? != ordered.payload_root {
             return Err(ReceiptError::NotInBlock);
@@ -130,7 +183,7 @@ impl Receipt {
         let executed = match &self.released {
             None => ordered.clone(),
             // R6: a held operation's result stands in the block that released it.
-            Some(released) => released.check(keyring, verify)?,
+            Some(released) => released.check((own, longest), verify)?,
         };
         let is_early = self.released.is_some() && executed.sequence <= ordered.sequence;
         if is_early {
@@ -140,7 +193,7 @@ impl Receipt {
         }
         let answer =
             self.result.answer.answer().ok_or(ReceiptError::Malformed("the answer exceeds 1 MiB"))?;
-        self.check_replies(keyring, verify, &executed, &answer)?;
+        self.check_replies(&Keyring::new(own.present().clone()), verify, &executed, &answer)?;
         Ok(ProvenOperation {
             sequence: executed.sequence,
             time: executed.time,
@@ -199,13 +252,17 @@ impl Receipt {
 
 impl BlockProof {
     /// The first header, once the chain and the certificate of its last one hold.
-    fn check<V: Verify + ?Sized>(&self, keyring: &Keyring, verify: &V) -> Result<Header, ReceiptError> {
+    fn check<V: Verify + ?Sized>(&self, (own, longest): (&Lineage, &Lineage), verify: &V) -> Result<Header, ReceiptError> {
         if self.headers.is_empty() || self.headers.len() > MAX_PROOF_HEADERS {
             return Err(ReceiptError::Malformed("a proof has between 1 and 256 headers"));
         }
         let headers: Option<Vec<Header>> = self.headers.iter().map(HeaderPart::header).collect();
         let headers = headers.ok_or(ReceiptError::Malformed("a header breaks the bounds of headers"))?;
-        if headers.iter().any(|header| header.epoch != keyring.epoch()) {
+        // H24: each block is judged by the committee of its place. Above its border a committee has
+        // no say, whatever its keys sign.
+        let committee = longest.committee_of_block(headers[0].sequence);
+        let keyring = &Keyring::new(committee.clone());
+        if keyring.epoch() > own.epoch() || headers.iter().any(|header| header.epoch != keyring.epoch()) {
             return Err(ReceiptError::Malformed("it is of another epoch than this committee"));
         }
         let is_chain = headers.windows(2).all(|pair| {

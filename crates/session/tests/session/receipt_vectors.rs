@@ -4,26 +4,31 @@
 
 mod cases;
 mod forge;
+mod later;
 mod spellings;
 
 use cases::Case;
-use outvote_session::{CommitteeFile, ProvenOperation, Receipt};
+use outvote_session::borders::lineage_in;
+use outvote_session::{ProvenOperation, Receipt};
 use serde_json::{Value, json};
 
-const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/receipt-vectors.json");
+const DOCUMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 /// A character that is repeated so often is written once, with its count.
 const RUN_MIN: usize = 200;
 
 fn verdict(case: &Case) -> Option<ProvenOperation> {
-    let committee = CommitteeFile::parse(&case.committee).ok()?.committee;
-    Receipt::from_json(&case.receipt).ok()?.verify(&committee).ok()
+    let (known, receipt) = (lineage_in(&case.committee).ok()?, Receipt::from_json(&case.receipt).ok()?);
+    let verdict = receipt.verify_in(&known).ok();
+    // A first committee knows as much as its file.
+    assert!(!known.proofs().is_empty() || receipt.verify(known.first()).ok() == verdict, "{}", case.about);
+    verdict
 }
 
-// R5, R6
+// R5, R6, H12, H20, H24
 // Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
 fn every_vector_has_its_verdict() {
-    let all = cases::all();
+    let all: Vec<Case> = cases::all().into_iter().chain(later::all()).collect();
     let misjudged = all.iter().filter(|case| verdict(case).is_some() != case.holds);
     assert_eq!(misjudged.map(|case| &case.about).collect::<Vec<_>>(), Vec::<&String>::new());
 }
@@ -31,9 +36,14 @@ fn every_vector_has_its_verdict() {
 /// The file is made by this test and nothing else: run it with `OUTVOTE_UPDATE_EXAMPLES=1` after a
 /// change of the cases.
 #[test]
-#[allow(clippy::disallowed_methods, reason = "a test may renew the document's vectors")]
 fn the_documents_vectors_are_current() {
-    let cases = cases::all();
+    is_current("receipt-vectors.json", &cases::all());
+    is_current("receipt-vectors-later.json", &later::all());
+}
+
+#[allow(clippy::disallowed_methods, reason = "a test may renew the document's vectors")]
+fn is_current(name: &str, cases: &[Case]) {
+    let file = format!("{DOCUMENTS}/{name}");
     let mut lines = Vec::new();
     for (at, case) in cases.iter().enumerate() {
         let mut vector = json!({
@@ -50,10 +60,10 @@ fn the_documents_vectors_are_current() {
     }
     let text = format!("[\n{}\n]\n", lines.join(",\n"));
     if std::env::var_os("OUTVOTE_UPDATE_EXAMPLES").is_some() {
-        std::fs::write(FILE, &text).unwrap();
+        std::fs::write(&file, &text).unwrap();
     }
-    let stored = std::fs::read_to_string(FILE).unwrap_or_default();
-    assert!(stored == text, "docs/receipt-vectors.json is out of date");
+    let stored = std::fs::read_to_string(file).unwrap_or_default();
+    assert!(stored == text, "docs/{name} is out of date");
 }
 
 /// A text as the part in which it differs from an earlier one, if there is one like it.

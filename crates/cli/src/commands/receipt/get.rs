@@ -2,6 +2,7 @@
 //! receipt of it.
 
 use super::verify;
+use crate::home_folder::lineage_at;
 use crate::cluster_report;
 use crate::connection::connect;
 use crate::failure::Failure;
@@ -85,8 +86,7 @@ impl Get {
 
     /// The receipt of what came of the request in an earlier one.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
-        let committee = self.folder.committee()?.committee;
-        let checked = verify::check(earlier, &committee)?;
+        let checked = verify::check(earlier, &lineage_at(&self.folder.committee_path()?)?)?;
         let (known, _) =
             checked.map_err(|why| Failure::failed(format!("{} proves nothing: {why}", earlier.display())))?;
         let operation = &known.operation;

@@ -2,13 +2,14 @@
 
 use crate::failure::Failure;
 use crate::files;
-use crate::home_folder::origin_in;
+use crate::home_folder::{lineage_at, origin_in};
 use crate::output::Output;
 use crate::proof_file;
 use clap::Args;
-use outvote::{Committee, Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence, load_committee};
+use outvote::{Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
+use outvote_crypto::Lineage;
 use outvote_crypto::shell::shell_word;
 use outvote_session::receipt::{KindPart, MAX_RECEIPT_CHARACTERS};
 use outvote_types::{Answer, Mode};
@@ -28,14 +29,15 @@ pub(crate) struct Verify {
 
 impl Verify {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let file = load_committee(&self.committee)?;
-        match check(&self.file, &file.committee)? {
-            Ok((_, verdict)) => {
-                let worth = worth(file.committee.mode);
+        let known = lineage_at(&self.committee)?;
+        match check(&self.file, &known)? {
+            Ok((receipt, verdict)) => {
+                let mode = receipt.mode(known.first());
+                let worth = worth(mode);
                 let mut report = in_json(&verdict);
                 let number = origin_in(&self.committee).number_of(verdict.sequence);
                 report["number"] = number.0.into();
-                (report["mode"], report["worth"]) = (file.committee.mode.name().into(), worth.into());
+                (report["mode"], report["worth"]) = (mode.name().into(), worth.into());
                 output.print(&report, |_| in_words(&verdict, number, worth, &self.file))
             }
             Err(reason) => {
@@ -62,12 +64,12 @@ const fn worth(mode: Mode) -> &'static str {
 /// The receipt in a file and what it proves, or why it proves nothing.
 pub(super) fn check(
     file: &Path,
-    committee: &Committee,
+    known: &Lineage,
 ) -> Result<Result<(Receipt, ProvenOperation), String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
     let text = proof_file::unwrapped(&text);
     let checked = Receipt::from_json(&text).and_then(|receipt| {
-        let verdict = receipt.verify(committee)?;
+        let verdict = receipt.verify_in(known)?;
         Ok((receipt, verdict))
     });
     Ok(checked.map_err(|error| match error {

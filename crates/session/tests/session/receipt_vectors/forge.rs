@@ -11,7 +11,7 @@ use outvote_session::receipt::{
     ResultPart, SignaturePart, Step,
 };
 use outvote_types::{
-    Digest, Domain, Epoch, Member, Nonce, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, ResultKind,
+    Committee, Digest, Domain, Epoch, Member, Nonce, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, ResultKind,
     ResultLeaf, Sequence, Signable as _, View, Vote,
 };
 use sha2::{Digest as _, Sha512};
@@ -21,8 +21,12 @@ pub fn digest(name: &str) -> Digest {
     Digest::of(name.as_bytes())
 }
 
-fn key(name: &str) -> KeyPair {
+pub fn key(name: &str) -> KeyPair {
     KeyPair::from_seed(digest(name).0)
+}
+
+pub fn pair_of(public: &PublicKey) -> KeyPair {
+    (0..8).map(|id| key(&format!("consensus {id}"))).find(|pair| pair.public_key() == *public).unwrap()
 }
 
 /// A committee, sound or not, whose members sign what they are told to.
@@ -33,6 +37,8 @@ pub struct Forge {
     pub demo: bool,
     /// In the order of the committee file.
     pub parameters: [u64; 4],
+    /// A later committee, if it signs for one.
+    later: Option<Committee>,
 }
 
 impl Forge {
@@ -42,7 +48,14 @@ impl Forge {
         let members = keys.iter().zip(links);
         let members = members.map(|(own, link_key)| Member { consensus_key: own.public_key(), link_key });
         let members = members.collect();
-        Self { keys, members, mode: 0, demo: false, parameters: [1024, 67_108_864, 0, 0] }
+        Self { keys, members, mode: 0, demo: false, parameters: [1024, 67_108_864, 0, 0], later: None }
+    }
+
+    /// Of any committee whose keys are among the first eight.
+    pub fn of(committee: &Committee) -> Self {
+        let keys = committee.members.iter().map(|member| pair_of(&member.consensus_key)).collect();
+        let (members, mode) = (committee.members.to_vec(), committee.mode as u8);
+        Self { keys, members, mode, later: Some(committee.clone()), ..Self::new(0) }
     }
 
     /// The same with something wrong.
@@ -53,11 +66,13 @@ impl Forge {
 
     pub fn cluster(&self) -> Digest {
         let committee = ([7u8; 32], 0u64, self.mode, self.demo, self.parameters, &self.members);
-        Digest::of_parts(&[b"outvote/committee", &to_vec(&committee).unwrap()])
+        let first = Digest::of_parts(&[b"outvote/committee", &to_vec(&committee).unwrap()]);
+        self.later.as_ref().map_or(first, Committee::cluster_id)
     }
 
     fn domain(&self) -> Domain {
-        Domain::replicas(&self.cluster(), Epoch(0), &self.cluster())
+        let first = Domain::replicas(&self.cluster(), Epoch(0), &self.cluster());
+        self.later.as_ref().map_or(first, Committee::domain)
     }
 
     pub fn quorum(&self) -> usize {
@@ -144,7 +159,7 @@ impl Forge {
         SignaturePart { replica, signature: Hex(signature) }
     }
 
-    fn proof(&self, mut headers: Vec<HeaderPart>) -> BlockProof {
+    pub fn proof(&self, mut headers: Vec<HeaderPart>) -> BlockProof {
         for at in 1..headers.len() {
             headers[at].parent = Hex(id_of(&headers[at - 1]).0);
         }
@@ -172,6 +187,7 @@ impl Forge {
         let mut receipt = Receipt {
             format,
             cluster,
+            lineage: None,
             operation,
             payload_path,
             ordered,

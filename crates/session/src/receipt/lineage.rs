@@ -1,0 +1,47 @@
+//! The changes of the members that a receipt brings along (H24).
+
+use super::format::{BlockProof, HeaderPart, LineagePart, SignaturePart};
+use super::hex::HexBytes;
+use super::verify::ReceiptError;
+use outvote_crypto::{Lineage, Verify, check_committee};
+use outvote_types::{BorderProof, BoundedVec, Certificate, Committee, Digest, Header, Phase, decode, encode};
+
+impl LineagePart {
+    /// `None` while the members have never changed.
+    pub(super) fn of(lineage: &Lineage) -> Option<Self> {
+        let proof = |proof: &BorderProof| {
+            let quorum = lineage.committee(proof.epoch()?)?.quorum().ok()?.quorum();
+            let votes = proof.certificate.votes.iter().take(quorum).copied();
+            let headers = proof.headers.iter().map(HeaderPart::of).collect();
+            Some(BlockProof { headers, commits: votes.map(SignaturePart::of).collect() })
+        };
+        let borders: Vec<BlockProof> = lineage.proofs().iter().map(proof).collect::<Option<_>>()?;
+        (!borders.is_empty()).then(|| Self { first: HexBytes(encode(lineage.first())), borders })
+    }
+
+    /// The committees that it proves, from the one whose digest is `cluster` (H12).
+    pub(super) fn check<V: Verify + ?Sized>(
+        &self,
+        cluster: Digest,
+        verify: &V,
+    ) -> Result<Lineage, ReceiptError> {
+        let first = decode::<Committee>(&self.first.0).ok().filter(|first| first.config_digest() == cluster);
+        let first = first.ok_or(ReceiptError::Malformed("`first` is not the cluster's first committee"))?;
+        check_committee(&first)?;
+        let proofs = self.borders.iter().map(border_proof).collect::<Option<Vec<_>>>();
+        let proofs = proofs.filter(|proofs| !proofs.is_empty());
+        let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or breaks a bound"))?;
+        let lineage = Lineage::of(verify, first, proofs)?;
+        // Exactly `q` signatures in each: one more would be one that need not hold.
+        let is_exact = Self::of(&lineage).as_ref() == Some(self);
+        is_exact.then_some(lineage).ok_or(ReceiptError::Malformed("a border has too many COMMITs"))
+    }
+}
+
+fn border_proof(proof: &BlockProof) -> Option<BorderProof> {
+    let headers = BoundedVec::new(proof.headers.iter().map(HeaderPart::header).collect::<Option<_>>()?)?;
+    let votes = BoundedVec::new(proof.commits.iter().map(SignaturePart::pair).collect())?;
+    let last: &Header = headers.last()?;
+    let (phase, view, sequence, id) = (Phase::Commit, last.view, last.sequence, last.id());
+    Some(BorderProof { headers, certificate: Certificate { phase, view, sequence, id, votes } })
+}
