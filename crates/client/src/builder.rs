@@ -2,19 +2,15 @@
 
 use crate::client::Client;
 use crate::driver::Driver;
+use crate::epochs::{Files, Scout};
 use crate::error::ClientError;
 use crate::link;
 use outvote_crypto::Verifier;
 use outvote_session::{CommitteeFile, Pool, SessionKey, Tunables};
-use outvote_transport::Limits;
-use outvote_types::{Nonce, ReplicaId, Sequence};
+use outvote_types::{Nonce, Sequence};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-
-/// Messages and link changes that wait for the pool's task at most; beyond it the links stop
-/// reading.
-const MAX_QUEUED_EVENTS: usize = 1024;
 
 /// Thirty years: as good as for ever, and a moment that every clock can name.
 const LONGEST_PATIENCE: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
@@ -26,12 +22,13 @@ pub struct ClientBuilder {
     tunables: Tunables,
     patience: Duration,
     seen: Sequence,
+    follows_changes: bool,
 }
 
 impl ClientBuilder {
     pub(crate) fn new(committee: CommitteeFile) -> Self {
         let (tunables, patience) = (Tunables::default(), Duration::from_secs(10));
-        Self { committee, identity: None, tunables, patience, seen: Sequence(0) }
+        Self { committee, identity: None, tunables, patience, seen: Sequence(0), follows_changes: true }
     }
 
     /// The key that signs this client's requests. The replicas are asked for the nonce at which its
@@ -76,6 +73,15 @@ impl ClientBuilder {
         self
     }
 
+    /// Whether the client follows proven changes of the members by itself, as it does unless told
+    /// otherwise. Say no for a file that was not used for half a year, until a person has compared
+    /// the present committee: keys of machines that were thrown away could lead it anywhere (H23).
+    #[must_use]
+    pub fn follow_changes(mut self, follows: bool) -> Self {
+        self.follows_changes = follows;
+        self
+    }
+
     /// Connects: with an identity, until the session is ready; without one, until a replica is
     /// reached. As many replicas may be dead as a decision can do without.
     ///
@@ -87,22 +93,16 @@ impl ClientBuilder {
     }
 
     fn start(self) -> Result<Starting, ClientError> {
-        let Self { committee: file, identity, tunables, patience, seen } = self;
+        let Self { committee: file, identity, tunables, patience, seen, follows_changes } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.note_seen(seen);
-        let quorum = file.committee.quorum()?;
         let (commands, asked) = mpsc::unbounded_channel();
-        let (events, happened) = mpsc::channel(MAX_QUEUED_EVENTS);
-        let limits = Limits::default();
-        for (id, (member, address)) in
-            (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses))
-        {
-            tokio::spawn(link::serve(id, address.clone(), member.link_key, limits.clone(), events.clone()));
-        }
-        tokio::spawn(Driver::new(pool, file.committee.clone()).run(asked, happened));
-        Ok(Starting { client: Client::new(Arc::new(file), commands, session, quorum, patience), identity })
+        let (happened, files) = (link::serve_all(&file), Files::new(file));
+        let (scout, findings) = Scout::start(Arc::clone(&files), follows_changes);
+        tokio::spawn(Driver::new(pool, scout).run(asked, happened, findings));
+        Ok(Starting { client: Client::new(files, commands, session, patience), identity })
     }
 }
 

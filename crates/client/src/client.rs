@@ -2,11 +2,12 @@
 
 use crate::builder::ClientBuilder;
 use crate::command::{Answer, Command, Work};
+use crate::epochs::Files;
 use crate::error::ClientError;
 use crate::follow::Follow;
 use crate::submission::{Finished, Submission};
 use outvote_session::{CommitteeFile, Receipt, SessionKey, SubmitError, Ticket};
-use outvote_types::{Blob, Nonce, Operation, PublicKey, Quorum, ReplicaId, Request, Sequence};
+use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
@@ -36,10 +37,9 @@ pub struct LinkState {
 /// that a server of yours gets.
 #[derive(Clone, Debug)]
 pub struct Client {
-    file: Arc<CommitteeFile>,
+    files: Arc<Files>,
     commands: mpsc::UnboundedSender<Command>,
     session: Option<PublicKey>,
-    quorum: Quorum,
     /// How long a session may take to open.
     patience: Duration,
     /// Since when it connects.
@@ -54,13 +54,12 @@ impl Client {
     }
 
     pub(crate) fn new(
-        file: Arc<CommitteeFile>,
+        files: Arc<Files>,
         commands: mpsc::UnboundedSender<Command>,
         session: Option<PublicKey>,
-        quorum: Quorum,
         patience: Duration,
     ) -> Self {
-        Self { file, commands, session, quorum, patience, since: Instant::now() }
+        Self { files, commands, session, patience, since: Instant::now() }
     }
 
     pub(crate) async fn wait_until_usable(
@@ -68,13 +67,15 @@ impl Client {
         identity: Option<(SessionKey, Option<Nonce>)>,
     ) -> Result<Self, ClientError> {
         let until = Instant::now() + self.patience;
-        let needed = if identity.is_some() { self.quorum.weak() } else { 1 };
+        // The committee may change meanwhile.
+        let quorum = || self.committee().committee.quorum();
+        let needed = || quorum().map(|quorum| if identity.is_some() { quorum.weak() } else { 1 });
         let mut links = self.links().await?;
-        while links.iter().filter(|link| link.up).count() < needed && Instant::now() < until {
+        while links.iter().filter(|link| link.up).count() < needed()? && Instant::now() < until {
             tokio::time::sleep(LOOK_EVERY).await;
             links = self.links().await?;
         }
-        let reached = links.iter().filter(|link| link.up).count();
+        let (reached, needed) = (links.iter().filter(|link| link.up).count(), needed()?);
         if reached < needed {
             return Err(too_few(&links, reached, needed));
         }
@@ -82,7 +83,7 @@ impl Client {
             let opening = self.ask(|answer| Command::Open { signer, next, answer });
             if tokio::time::timeout_at(until.into(), opening).await.is_err() {
                 let links = self.links().await?;
-                let (reached, needed) = (links.iter().filter(|link| link.up).count(), self.quorum.quorum());
+                let (reached, needed) = (links.iter().filter(|link| link.up).count(), quorum()?.quorum());
                 return Err(if reached < needed {
                     too_few(&links, reached, needed)
                 } else {
@@ -96,7 +97,7 @@ impl Client {
     /// The committee and its addresses.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
-        &self.file
+        self.files.latest()
     }
 
     /// This handle's session key, if it has an identity.

@@ -2,7 +2,9 @@
 
 use crate::client::LinkState;
 use crate::command::{Answer, Blocks, Command, Work};
+use crate::epochs::Scout;
 use crate::error::ClientError;
+use crate::latest::LatestCommittee;
 use crate::link::LinkEvent;
 use crate::send_queue::SendQueue;
 use crate::submission::Finished;
@@ -11,7 +13,7 @@ use outvote_crypto::Verifier;
 use outvote_session::{
     Answered, Follower, Outcome, Output, Pool, QueryId, Receipt, ReceiptId, SubmitError, Ticket,
 };
-use outvote_types::{Committee, Instant, PublicKey, ReplicaId, Sequence};
+use outvote_types::{Instant, PublicKey, ReplicaId, Sequence};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -40,7 +42,7 @@ pub(crate) struct LinkSlot {
 
 pub(crate) struct Driver {
     pub(crate) pool: Pool,
-    committee: Committee,
+    pub(crate) scout: Scout,
     pub(crate) started: tokio::time::Instant,
     pub(crate) links: Vec<LinkSlot>,
     waiting: BTreeMap<PublicKey, WaitingSubmissions>,
@@ -54,11 +56,11 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    pub(crate) fn new(pool: Pool, committee: Committee) -> Self {
-        let links = committee.members.iter().map(|_| LinkSlot::default()).collect();
+    pub(crate) fn new(pool: Pool, scout: Scout) -> Self {
+        let links = scout.files.latest().committee.members.iter().map(|_| LinkSlot::default()).collect();
         Self {
             pool,
-            committee,
+            scout,
             started: tokio::time::Instant::now(),
             links,
             waiting: BTreeMap::new(),
@@ -77,6 +79,7 @@ impl Driver {
         mut self,
         mut commands: mpsc::UnboundedReceiver<Command>,
         mut events: mpsc::Receiver<LinkEvent>,
+        mut findings: mpsc::Receiver<LatestCommittee>,
     ) {
         let (mut asked, mut happened) = (Vec::with_capacity(MAX_TOGETHER), Vec::with_capacity(MAX_TOGETHER));
         let mut alarm = pin!(tokio::time::sleep(LONGEST_SLEEP));
@@ -100,6 +103,7 @@ impl Driver {
                     }
                 }
                 _ = events.recv_many(&mut happened, MAX_TOGETHER) => {}
+                Some(latest) = findings.recv() => self.on_latest(self.now(), latest, &mut events),
                 () = alarm.as_mut() => {}
             }
             if !asked.is_empty() {
@@ -122,6 +126,7 @@ impl Driver {
             is_full = asked.len().max(happened.len()) >= MAX_TOGETHER;
             turn = tokio::time::Instant::now();
             let now = self.now();
+            self.scout.on_turn(now, self.is_waiting());
             for command in asked.drain(..) {
                 self.on_command(now, command);
             }
@@ -134,6 +139,10 @@ impl Driver {
             }
             self.carry_out(now);
         }
+    }
+
+    fn is_waiting(&self) -> bool {
+        !(self.finishing.is_empty() && self.opening.is_empty() && self.answering.is_empty() && self.receipts.is_empty())
     }
 
     fn now(&self) -> Instant {
@@ -280,7 +289,7 @@ impl Driver {
         if !self.followers.is_empty() {
             return respond(answer, Err(ClientError::AlreadyFollowing));
         }
-        let mut follower = match Follower::new(&self.committee, Arc::new(Verifier::default()), from) {
+        let mut follower = match Follower::new(&self.scout.files.latest().committee, Arc::new(Verifier::default()), from) {
             Ok(follower) => follower,
             Err(error) => return respond(answer, Err(error.into())),
         };
@@ -308,6 +317,9 @@ impl Driver {
 
     /// Reports what the pool reports.
     pub(crate) fn on_output(&mut self, now: Instant, output: Output) {
+        if !matches!(output, Output::Distrust { .. }) {
+            self.scout.progress_at = now;
+        }
         match output {
             // The caller sends these.
             Output::Send { .. } => {}
@@ -353,6 +365,7 @@ impl Driver {
                 }
             }
             Output::Distrust { replica, why } => {
+                self.scout.doubt(now);
                 tracing::debug!(replica = replica.0, why, "a replica sent what no honest one sends");
             }
         }

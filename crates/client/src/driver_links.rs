@@ -26,6 +26,9 @@ impl Driver {
                 });
                 if was_up {
                     self.on_link(now, replica, false);
+                    self.scout.on_broken_link();
+                } else {
+                    self.scout.doubt(now);
                 }
                 self.fail_reports(replica, &why);
             }
@@ -141,6 +144,7 @@ impl Driver {
                         blocks.send(Err(ClientError::StreamGone { oldest }))
                     }
                     FollowerOutput::Distrust { replica, why } => {
+                        self.scout.doubt(now);
                         tracing::debug!(replica = replica.0, why, "a replica sent what no honest one sends");
                         Ok(())
                     }

@@ -98,4 +98,12 @@ pub enum ClientError {
     /// The client's own task has ended.
     #[error("the client is shut down: connect again; what it had submitted may still be executed")]
     Closed,
+    /// The members' proofs of their changes contradict each other.
+    #[error(transparent)]
+    Border(#[from] outvote_types::BorderError),
+    /// No machine has shown how the cluster came to the known committee.
+    #[error(
+        "no member shows how the cluster came to this committee: name one that runs, with `outvote committee fetch --from HOST:PORT`"
+    )]
+    NoProofs,
 }

@@ -5,9 +5,11 @@
 //! serves each link, and nothing is behind a lock. Up to `f` replicas may be dead or lie from the
 //! start.
 
+mod epochs;
 mod error;
 
 mod command;
+mod latest;
 mod link;
 mod send_queue;
 mod waiting_submissions;
@@ -27,6 +29,7 @@ pub use builder::ClientBuilder;
 pub use client::{Client, LinkState};
 pub use error::ClientError;
 pub use follow::Follow;
+pub use latest::LatestCommittee;
 pub use outbox::{KeptRequest, Outbox, OutboxError, OutboxEvent};
 pub use outvote_session::{
     AnswerError, Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion,

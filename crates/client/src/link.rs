@@ -1,6 +1,7 @@
 //! One link: connect, move frames both ways, connect again.
 
 use crate::send_queue::{Queued, SendQueue, queue};
+use outvote_session::CommitteeFile;
 use outvote_transport::{FrameReader, FrameWriter, Limits, TransportError, connect_client};
 use outvote_types::client::ToClient;
 use outvote_types::{PublicKey, ReplicaId, decode};
@@ -8,6 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
+/// Messages and link changes that wait for the pool's task at most; beyond it the links stop
+/// reading.
+const MAX_QUEUED_EVENTS: usize = 1024;
 /// Bytes of a replica's messages that the pool's task has yet to deal with at most; beyond it the
 /// link is not read. All links share its queue, and what has some hundred kilobytes may take it
 /// tens of milliseconds to judge: the others' answers would wait for half a minute behind a
@@ -36,8 +40,16 @@ pub(crate) enum LinkEvent {
     Message(ReplicaId, Box<ToClient>, OwnedSemaphorePermit),
 }
 
-/// Keeps a link up for as long as somebody listens to `events`.
-pub(crate) async fn serve(
+/// Keeps a link to each member up, for as long as somebody listens.
+pub(crate) fn serve_all(file: &CommitteeFile) -> mpsc::Receiver<LinkEvent> {
+    let (events, happened) = mpsc::channel(MAX_QUEUED_EVENTS);
+    for (id, (member, address)) in (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses)) {
+        tokio::spawn(serve(id, address.clone(), member.link_key, Limits::default(), events.clone()));
+    }
+    happened
+}
+
+async fn serve(
     replica: ReplicaId,
     address: String,
     key: PublicKey,

@@ -7,3 +7,4 @@ pub use outvote_node::{
 };
 pub use outvote_types::news::OpenChange;
 pub use outvote_types::{Change, ChangeError, Epoch};
+pub use outvote_client::LatestCommittee;

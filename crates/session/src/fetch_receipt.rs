@@ -28,6 +28,10 @@ impl ReceiptWish {
         self.known = payloads.into_iter().filter_map(Blob::new).collect();
     }
 
+    pub(crate) fn ask_anew(&mut self) {
+        self.parts.clear();
+    }
+
     pub(crate) fn has(&self, from: ReplicaId) -> bool {
         self.parts.contains_key(&from)
     }

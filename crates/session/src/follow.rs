@@ -99,6 +99,17 @@ impl Follower {
         self.follow_some(now);
     }
 
+    /// Goes on where it is, with another committee and all links down (H22).
+    ///
+    /// # Errors
+    /// As [`Follower::new`].
+    pub fn enter(&mut self, committee: &Committee, verify: SharedVerify) -> Result<(), QuorumError> {
+        let mut outputs = self.drain();
+        outputs.retain(|output| !matches!(output, FollowerOutput::Send { .. }));
+        *self = Self { taken: self.taken, parent: self.parent, outputs, ..Self::new(committee, verify, self.next)? };
+        Ok(())
+    }
+
     fn unfollow(&mut self, peer: ReplicaId) {
         if let Some(slot) = self.followed.get_mut(peer.index()) {
             *slot = false;

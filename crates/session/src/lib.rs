@@ -27,6 +27,7 @@ mod timers;
 
 mod gone;
 mod pool;
+mod pool_epochs;
 mod pool_messages;
 mod pool_queries;
 mod pool_receipts;

@@ -106,6 +106,11 @@ pub(crate) struct Pending {
 }
 
 impl Pending {
+    /// Forgets whom it asked, and what they said.
+    pub(crate) fn forget_members(&mut self) {
+        (self.asked, self.waiting_for, self.busy, self.tally) = Default::default();
+    }
+
     pub(crate) fn new(request: Request, digest: Digest) -> Self {
         let never = Instant(u64::MAX);
         Self {

@@ -41,7 +41,7 @@ pub struct Pool {
     pub(crate) jitter: Jitter,
     pub(crate) outputs: Vec<Output>,
     /// Requests for each replica, sent together by the next [`Pool::drain`].
-    requests: BTreeMap<ReplicaId, Vec<Request>>,
+    pub(crate) requests: BTreeMap<ReplicaId, Vec<Request>>,
     /// Sessions that no replica was told of yet.
     pub(crate) unwatched: Vec<PublicKey>,
     /// What is asked about requests whose nonces were used up.

@@ -18,6 +18,7 @@ impl Pool {
     pub fn know_lineage(&mut self, lineage: Lineage) {
         if lineage.present() == self.verifier.keyring().committee() {
             self.lineage = Some(lineage);
+            self.wishes.values_mut().for_each(ReceiptWish::ask_anew);
         }
     }
 

@@ -41,7 +41,7 @@ impl Pool {
     }
 
     /// Starts, or starts again, the clocks of a request and sends it.
-    fn start(&mut self, now: Instant, ticket: Ticket) {
+    pub(crate) fn start(&mut self, now: Instant, ticket: Ticket) {
         let tunables = self.tunables;
         let pause = self.jitter.around(tunables.retransmit_ms);
         let (deadline_ms, patience_ms) = (self.deadline_ms(), tunables.patience_in(self.links.window_ms()));

@@ -72,6 +72,11 @@ impl Query {
         }
     }
 
+    pub(crate) fn forget_answers(&mut self) {
+        self.locks.iter_mut().for_each(BTreeMap::clear);
+        (self.answers, self.round) = Default::default();
+    }
+
     pub(crate) fn has(&self, from: ReplicaId) -> bool {
         [false, true].iter().any(|has_lead| self.answers.contains_key(&(from, *has_lead)))
     }

@@ -24,6 +24,11 @@ pub struct ReplyVerifier {
 }
 
 impl ReplyVerifier {
+    /// The same scheme for another committee.
+    pub(crate) fn with_keyring(&self, keyring: Arc<Keyring>) -> Self {
+        Self::new(keyring, Arc::clone(&self.verify))
+    }
+
     /// A verifier for the words of this committee's members.
     #[must_use]
     pub fn new(keyring: Arc<Keyring>, verify: SharedVerify) -> Self {

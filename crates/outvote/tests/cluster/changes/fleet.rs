@@ -2,15 +2,14 @@
 
 use crate::support::{PATIENCE, until};
 use outvote::{
-    Answer, Application, Blob, BoundedVec, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest,
-    Domain, KeyPair, Mode, Newcomer, NodeHandle, Nonce, Operation, Outcome, ReplicaId, Report, RequestBody,
-    StateReader, StateWriter, Wish, sign_request,
+    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest,
+    KeyPair, Mode, Newcomer, NodeHandle, Nonce, Outcome, ReplicaId, Report,
+    StateReader, StateWriter, Wish,
 };
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 /// Notes for each operation the how-manieth it was, in which block, and under which members.
@@ -38,8 +37,6 @@ type Told = (Vec<u8>, Answer);
 pub(super) struct Fleet {
     pub(super) cluster: Cluster,
     machines: u16,
-    /// The latest committee, for the writers.
-    committee: watch::Sender<CommitteeFile>,
     writers: Vec<JoinHandle<(Vec<Told>, Duration)>>,
     is_writing: Arc<AtomicBool>,
     written: Arc<AtomicU64>,
@@ -56,26 +53,8 @@ impl Fleet {
             let _ = tracing_subscriber::fmt().with_test_writer().try_init();
         }
         let cluster = builder.start(|| Journal).await.expect("started");
-        let committee = watch::Sender::new(cluster.committee().clone());
         let (writers, is_writing, written, told) = Default::default();
-        let fleet = Self { cluster, machines, committee, writers, is_writing, written, told };
-        fleet.running().for_each(|machine| fleet.watch(machine));
-        fleet
-    }
-
-    /// Writers hear of each committee that this machine follows.
-    fn watch(&self, machine: u16) {
-        let (handle, latest) = (self.handle(machine).clone(), self.committee.clone());
-        tokio::spawn(async move {
-            loop {
-                let file = handle.committee();
-                latest.send_if_modified(|known| {
-                    let is_later = file.committee.epoch() > known.committee.epoch();
-                    is_later.then(|| known.clone_from(file)).is_some()
-                });
-                handle.until_after(file.committee.epoch()).await;
-            }
-        });
+        Self { cluster, machines, writers, is_writing, written, told }
     }
 
     pub(super) fn handle(&self, machine: u16) -> &NodeHandle {
@@ -120,7 +99,6 @@ impl Fleet {
         let (id, newcomer) = self.cluster.add_machine().await.expect("a newcomer starts");
         self.machines += 1;
         assert_eq!((self.report(id.0).standing, self.handle(id.0).place()), ("newcomer", None));
-        self.watch(id.0);
         (id.0, newcomer)
     }
 
@@ -131,7 +109,6 @@ impl Fleet {
     pub(super) async fn restart(&mut self, machine: u16) {
         self.kill(machine).await;
         self.cluster.start_replica(ReplicaId(machine)).await.expect("starts again");
-        self.watch(machine);
     }
 
     /// Just as many operators as it takes say yes. Tells the epoch that is to follow.
@@ -191,7 +168,7 @@ impl Fleet {
         self.is_writing.store(true, Ordering::SeqCst);
         for _ in 0..writers {
             let (goes_on, written) = (Arc::clone(&self.is_writing), Arc::clone(&self.written));
-            self.writers.push(tokio::spawn(write(self.committee.subscribe(), goes_on, written)));
+            self.writers.push(tokio::spawn(write(self.cluster.committee().clone(), goes_on, written)));
         }
     }
 
@@ -243,39 +220,21 @@ fn field(answer: &Answer, index: usize) -> u64 {
     u64::from_le_bytes(line[8 * index..][..8].try_into().unwrap())
 }
 
-/// Submits one operation after the other. What waits at a border goes to the next members as it is.
-async fn write(
-    mut committees: watch::Receiver<CommitteeFile>,
-    goes_on: Arc<AtomicBool>,
-    written: Arc<AtomicU64>,
-) -> (Vec<Told>, Duration) {
+/// Submits one operation after the other, through one client that follows the changes by itself
+/// (H22).
+async fn write(committee: CommitteeFile, goes_on: Arc<AtomicBool>, written: Arc<AtomicU64>) -> (Vec<Told>, Duration) {
     let key = Arc::new(KeyPair::generate().unwrap());
-    let (session, domain) = (key.public_key(), Domain::clients(&committees.borrow().committee.cluster_id()));
-    let (mut told, mut longest, mut client) = (Vec::new(), Duration::ZERO, None::<Client>);
-    for nonce in (1..).map(Nonce).take_while(|_| goes_on.load(Ordering::SeqCst)) {
-        let payload = format!("{:.8} {}", Digest(session.0).to_hex(), nonce.0).into_bytes();
-        let operation =
-            Operation { author: None, query: false, payload: Blob::new(payload.clone()).unwrap() };
-        let operations = BoundedVec::new(vec![operation]).unwrap();
-        let request = sign_request(&*key, &domain, RequestBody { session, nonce, operations });
+    let builder = Client::builder(committee).identity_at(key.clone(), Nonce(1)).patience(Duration::MAX);
+    let (client, mut told, mut longest) = (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);
+    for number in (1..).take_while(|_| goes_on.load(Ordering::SeqCst)) {
+        let payload = format!("{:.8} {number}", Digest(key.public_key().0).to_hex()).into_bytes();
         let begun = Instant::now();
+        let mut finished = client.submit_bytes(payload.clone()).await.unwrap();
         let answer = loop {
-            let file = committees.borrow_and_update().clone();
-            let asking = async {
-                if client.as_ref().is_none_or(|client| client.committee().committee != file.committee) {
-                    let builder =
-                        Client::builder(file).identity_at(key.clone(), nonce).patience(Duration::MAX);
-                    client = Some(builder.connect().await.unwrap());
-                }
-                client.as_ref().unwrap().start_signed(request.clone()).finished().await.unwrap().outcome
-            };
-            tokio::select! {
-                outcome = asking => match outcome {
-                    Outcome::Committed(done) => break done.answer().unwrap().clone(),
-                    Outcome::Pending => client = None,
-                    Outcome::Rejected(why) => panic!("rejected: {why:?}"),
-                },
-                _ = committees.changed() => {}
+            match finished.outcome {
+                Outcome::Committed(done) => break done.answer().unwrap().clone(),
+                Outcome::Pending => finished = client.ask_again(finished.ticket).await.unwrap(),
+                Outcome::Rejected(why) => panic!("rejected: {why:?}"),
             }
         };
         if !told.is_empty() {

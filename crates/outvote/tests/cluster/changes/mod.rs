@@ -1,5 +1,6 @@
 //! The members change while the cluster runs.
 
+mod clients;
 mod fleet;
 
 mod absent;

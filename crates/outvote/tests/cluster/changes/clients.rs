@@ -1,0 +1,51 @@
+//! Clients, streams and receipts find the way over borders.
+
+use super::fleet::Fleet;
+use outvote::{Client, ClientError, KeyPair, LatestCommittee, Mode, Sequence};
+use std::sync::Arc;
+
+// H22, H23, H24
+#[tokio::test(flavor = "multi_thread")]
+async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() {
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    let first = fleet.cluster.committee().clone();
+    let connect = || Client::builder(first.clone()).identity(Arc::new(KeyPair::generate().unwrap())).connect();
+    let client = connect().await.unwrap();
+    let stays = Client::builder(first.clone()).follow_changes(false).connect().await.unwrap();
+    let mut stream = client.follow(Sequence(1)).await.unwrap();
+    let early = client.submit_bytes("early").await.unwrap().ticket;
+    let saved = client.receipt(early, 0).await.unwrap();
+
+    fleet.change(None, &[], 2).await;
+    fleet.change(None, &[0], 1).await;
+    let late = client.submit_bytes("late").await.unwrap().ticket;
+    assert_eq!(client.committee().committee, fleet.cluster.committee().committee);
+    let mut streamed = Vec::new();
+    while streamed.len() < 2 {
+        let block = stream.next().await.unwrap().unwrap();
+        streamed.extend(block.operations.iter().map(|operation| operation.payload.to_vec()));
+    }
+    assert_eq!(streamed, [&b"early"[..], b"late"]);
+
+    // The former member still hands out proofs.
+    let newer = connect().await.unwrap();
+    assert_eq!(newer.query("late").await.unwrap().answer, client.query("late").await.unwrap().answer);
+    assert_eq!(stays.committee(), &first);
+
+    // Once it is gone, a person names a machine.
+    fleet.kill(0).await;
+    assert_eq!(LatestCommittee::find(&first, &[]).await.unwrap().file, first);
+    let latest = LatestCommittee::find(&first, &client.committee().addresses[..1]).await.unwrap();
+    assert_eq!(latest.file.committee, client.committee().committee);
+    assert_eq!(saved.verify_in(&latest.lineage).unwrap().payload, b"early");
+    let later = Client::builder(latest.file.clone()).connect().await.unwrap().receipt(late, 0).await.unwrap();
+    for committee in [&first.committee, &latest.file.committee] {
+        assert_eq!(later.verify(committee).unwrap().payload, b"late");
+    }
+
+    // H12: a committee under the cluster's name is not believed for that.
+    let mut forged = latest.file.clone();
+    forged.committee.genesis_salt[31] ^= 1;
+    assert!(matches!(LatestCommittee::find(&forged, &[]).await, Err(ClientError::Border(_))));
+    fleet.cluster.stop().await;
+}
