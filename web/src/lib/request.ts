@@ -22,6 +22,17 @@ export function requestBody(session: Uint8Array, nonce: bigint, payload: Uint8Ar
 }
 
 /** M10: an author signs for this place in this session, so that nobody can use it elsewhere. */
+export function authorBytes(
+  domain: Uint8Array,
+  session: Uint8Array,
+  nonce: bigint,
+  index: number,
+  payload: Uint8Array,
+): Uint8Array {
+  const place = new Writer().fixed(session, 32).u64(nonce).u32(index).bool(false).bytes();
+  return signingBytes(domain, Kind.Operation, digest(place, digest(payload)));
+}
+
 async function authorOf(
   author: Signer,
   domain: Uint8Array,
@@ -29,9 +40,7 @@ async function authorOf(
   nonce: bigint,
   payload: Uint8Array,
 ): Promise<Author> {
-  const place = new Writer().fixed(session, 32).u64(nonce).u32(0).bool(false).bytes();
-  const signature = await author.sign(signingBytes(domain, Kind.Operation, digest(place, digest(payload))));
-  return { key: author.publicKey, signature };
+  return { key: author.publicKey, signature: await author.sign(authorBytes(domain, session, nonce, 0, payload)) };
 }
 
 export async function signRequest(

@@ -4,6 +4,7 @@ import { lookOf, meant } from '../lib/alike.ts';
 import { Asker } from '../lib/asker.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
+import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
 import { home, isLocal } from '../lib/home.ts';
@@ -14,6 +15,7 @@ import { Notifications } from '../lib/notifications.ts';
 import { clusterBefore } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
+import type { Signer } from '../lib/request.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -26,7 +28,7 @@ import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
 import { dropKeptTexts } from './searching.svelte.ts';
-import { Sender, type Sending } from './sending.svelte.ts';
+import { Sender, type Sending, type SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** People that a replica names for the beginning of a name. */
@@ -44,8 +46,9 @@ export class Chat {
   /** What the page's own replica said of the cluster at the start. */
   readonly description: Json;
   readonly key: OwnKey;
-  /** The visitor's key, in hexadecimal. */
+  /** The visitor's person, and the key of this device, in hexadecimal. */
   readonly me: string;
+  readonly device: string;
   readonly replicas: Replicas;
   readonly source: Source;
   readonly people: People;
@@ -81,7 +84,7 @@ export class Chat {
     this.committee = committee;
     this.key = key;
     this.isAnew = isAnew;
-    this.me = toHex(key.publicKey);
+    [this.me, this.device] = [key.person, toHex(key.publicKey)];
     this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
     const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
     this.#statements = new Statements(this.replicas, committee, onLie);
@@ -181,6 +184,11 @@ export class Chat {
     this.#named(name);
     this.open(room ?? namedRoom() ?? LOBBY);
     await this.rooms.refresh();
+  }
+
+  /** S1: hands in an operation with its author's own signature, and waits until it has an end. */
+  order(operation: Operation, author: Signer = this.key): Promise<SendingState> {
+    return this.sender.send(operation, null, author).end;
   }
 
   /** Leads to a room. The address names it, so that Back leads to the one before. */

@@ -33,6 +33,7 @@ async function browser(seed: number) {
     isExtractable: true,
     isLasting: true,
     isStandIn: false,
+    person: '',
     isNew: false,
     sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
   };

@@ -82,7 +82,7 @@ export class Source {
 
   async #sign(question: Question, signer = this.#signer): Promise<Uint8Array> {
     const asked = encodeQuestion(question);
-    const name = toHex(asked);
+    const name = toHex(concat(signer.publicKey, asked));
     const nowUs = Math.max(Date.now() * 1_000, this.#newestUs);
     const known = this.#signed.get(name);
     if (known !== undefined && nowUs - known.askedUs < FRESH_US) {

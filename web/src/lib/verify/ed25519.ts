@@ -62,6 +62,15 @@ export async function isValid(key: Uint8Array, bytes: Uint8Array, signature: Uin
   return verdict;
 }
 
+/** M6: whether a key may stand for a person or a device: canonical, and not of small order. */
+export function isUsableKey(key: Uint8Array): boolean {
+  try {
+    return !ed25519.Point.fromBytes(key, false).isSmallOrder();
+  } catch {
+    return false;
+  }
+}
+
 /** Whether a key may stand for a member: a canonical point that generates the prime-order group. */
 export function isUsableMemberKey(key: Uint8Array): boolean {
   try {

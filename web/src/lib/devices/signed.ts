@@ -1,0 +1,32 @@
+/** An operation with its author's own signature; the mirror of `SignedOperation`. */
+
+import type { Reader } from '../borsh.ts';
+import { fromHex, toHex } from '../bytes.ts';
+import { authorBytes } from '../request.ts';
+import { isUsableKey, isValid } from '../verify/ed25519.ts';
+import { clientDomain } from '../verify/signing.ts';
+
+export type SignedOperation = {
+  /** The cluster for which it was signed. A chat that moved keeps those of earlier ones. */
+  cluster: Uint8Array;
+  session: Uint8Array;
+  nonce: bigint;
+  index: number;
+  /** The key that signed, in hexadecimal: a device, a recovery code or an invitation link. */
+  author: string;
+  payload: Uint8Array;
+  signature: Uint8Array;
+};
+
+const MOST_BYTES = 1 << 20;
+
+export function readSignedOperation(reader: Reader): SignedOperation {
+  const place = { cluster: reader.fixed(32), session: reader.fixed(32), nonce: reader.u64(), index: reader.u32() };
+  return { ...place, author: toHex(reader.fixed(32)), payload: reader.blob(MOST_BYTES), signature: reader.fixed(64) };
+}
+
+/** Whether the author signed it. Anybody can sign for a key of small order. */
+export async function holds({ cluster, session, nonce, index, author, payload, signature }: SignedOperation): Promise<boolean> {
+  const key = fromHex(author) ?? new Uint8Array();
+  return isUsableKey(key) && isValid(key, authorBytes(clientDomain(cluster), session, nonce, index, payload), signature);
+}
