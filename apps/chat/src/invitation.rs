@@ -1,6 +1,7 @@
 //! The part of an invitation link behind its `#`, which browsers send to nobody. The page has the
 //! same (`web/src/lib/chat/invitation.ts`).
 
+use crate::names::is_name;
 use crate::terminal::is_unseen;
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey};
@@ -31,14 +32,25 @@ pub struct Invitation {
 
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bytes = [self.cluster.0, *self.ticket.seed(), self.inviter.0].concat();
-        // The last letter is filled up with zeros.
-        let bit = |at: usize| bytes.get(at / 8).map_or(0, |byte| usize::from(byte >> (7 - at % 8) & 1));
-        (0..LENGTH).try_for_each(|letter| {
-            let value = (5 * letter..5 * letter + 5).fold(0, |value, at| value << 1 | bit(at));
-            write!(f, "{}", char::from(LETTERS[value]))
-        })
+        f.write_str(&as_letters(&[self.cluster.0, *self.ticket.seed(), self.inviter.0].concat()))
     }
+}
+
+/// The last letter is filled up with zeros.
+fn as_letters(bytes: &[u8]) -> String {
+    let bit = |at: usize| bytes.get(at / 8).map_or(0, |byte| usize::from(byte >> (7 - at % 8) & 1));
+    let value = |letter: usize| (5 * letter..5 * letter + 5).fold(0, |value, at| value << 1 | bit(at));
+    (0..(8 * bytes.len()).div_ceil(5)).map(|letter| char::from(LETTERS[value(letter)])).collect()
+}
+
+/// The bytes that are written so, if any are.
+fn from_letters(letters: &str) -> Option<Vec<u8>> {
+    let value = |letter: u8| u8::try_from(LETTERS.iter().position(|one| *one == letter)?).ok();
+    let values: Vec<u8> = letters.bytes().map(value).collect::<Option<_>>()?;
+    let bit = |at: usize| values[at / 5] >> (4 - at % 5) & 1;
+    let byte = |at: usize| (8 * at..8 * at + 8).fold(0, |value, at| value << 1 | bit(at));
+    Some((0..5 * values.len() / 8).map(byte).collect::<Vec<u8>>())
+        .filter(|bytes| as_letters(bytes) == letters)
 }
 
 impl Invitation {
@@ -63,28 +75,37 @@ impl Invitation {
     /// on. `None` if it is not whole.
     #[must_use]
     pub fn parse(link: &str) -> Option<Self> {
-        // A service that checks links writes the address into its own, and another one may do so
-        // too.
-        let plain = (0..ENCODED_MAX).fold(link.to_ascii_lowercase(), |link, _| percent_decoded(&link));
-        let letters = plain.split('#').find_map(letters_of)?;
-        let value = |letter: u8| u8::try_from(LETTERS.iter().position(|one| *one == letter)?).ok();
-        let values: Vec<u8> = letters.bytes().map(value).collect::<Option<_>>()?;
-        let bit = |at: usize| values[at / 5] >> (4 - at % 5) & 1;
-        if (8 * BYTES..5 * LENGTH).any(|at| bit(at) == 1) {
-            return None;
-        }
-        let part = |part: usize| {
-            let byte = |at: usize| (8 * at..8 * at + 8).fold(0, |value, at| value << 1 | bit(at));
-            std::array::from_fn(|at| byte(32 * part + at))
-        };
-        let [cluster, seed, inviter] = [part(0), part(1), part(2)];
+        let bytes = from_letters(&plain(link).split('#').find_map(letters_of)?.0)?;
+        let [cluster, seed, inviter] = [0, 1, 2].map(|part| std::array::from_fn(|at| bytes[32 * part + at]));
         Some(Self { cluster: Digest(cluster), ticket: KeyPair::from_seed(seed), inviter: PublicKey(inviter) })
+    }
+
+    /// What stands behind the `#` of a link into a sealed room, whose title no replica can tell the
+    /// guest. Older programs pass over the title.
+    #[must_use]
+    pub fn with_title(&self, title: &str) -> String {
+        format!("{self}-{}", as_letters(title.as_bytes()))
+    }
+
+    /// The title that a link carries, by its own word.
+    #[must_use]
+    pub fn title_in(link: &str) -> Option<String> {
+        let link = plain(link);
+        let behind = link.split('#').find_map(letters_of)?.1.strip_prefix('-')?;
+        let letters = behind.split(|sign: char| !sign.is_ascii_alphanumeric()).next()?;
+        String::from_utf8(from_letters(letters)?).ok().filter(|title| is_name(title))
     }
 }
 
-/// The word at the beginning of a text, if it is as long as an invitation. Mail programs break a
-/// long word, with an `=` before the break, the `>` of a quotation behind it, or unseen hyphens.
-fn letters_of(text: &str) -> Option<String> {
+/// A service that checks links writes the address into its own, and another one may do so too.
+fn plain(link: &str) -> String {
+    (0..ENCODED_MAX).fold(link.to_ascii_lowercase(), |link, _| percent_decoded(&link))
+}
+
+/// The word at the beginning of a text, if it is as long as an invitation, and what follows. Mail
+/// programs break a long word, with an `=` before the break, the `>` of a quotation behind it, or
+/// unseen hyphens.
+fn letters_of(text: &str) -> Option<(String, &str)> {
     let is_break = |sign: char| sign.is_whitespace() || sign == '>' || is_unseen(sign);
     let (mut letters, mut rest) = (String::with_capacity(LENGTH), text);
     while letters.len() < LENGTH {
@@ -93,7 +114,7 @@ fn letters_of(text: &str) -> Option<String> {
         letters.push(signs.next().filter(char::is_ascii_alphanumeric)?.to_ascii_lowercase());
         rest = signs.as_str();
     }
-    (!rest.starts_with(|next: char| next.is_ascii_alphanumeric())).then_some(letters)
+    (!rest.starts_with(|next: char| next.is_ascii_alphanumeric())).then_some((letters, rest))
 }
 
 /// The text with what each `%23` and the like stands for.

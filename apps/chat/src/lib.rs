@@ -38,6 +38,7 @@ mod chat;
 pub mod import;
 mod invitation;
 mod joiners;
+pub mod sealed;
 pub mod terminal;
 pub mod view;
 

@@ -20,6 +20,7 @@ mod page_routes;
 mod reports;
 mod room_lists;
 mod rules;
+mod sealed_formats;
 mod secrecy;
 #[cfg(feature = "routes")]
 mod served;

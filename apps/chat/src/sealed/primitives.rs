@@ -1,0 +1,109 @@
+//! The cryptography that sealing takes, each with its one set of parameters: HPKE from rustls, the
+//! rest from aws-lc. `vectors/primitives.json` holds them to the published vectors.
+
+use aws_lc_rs::{aead, agreement, hkdf, hmac, rand};
+use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
+use rustls::crypto::hpke::{EncapsulatedSecret, Hpke as _, HpkePublicKey};
+use zeroize::Zeroizing;
+
+/// Bytes that AES-GCM adds.
+pub const GCM_TAG_BYTES: usize = 16;
+
+/// Bytes from the system's randomness.
+#[must_use]
+pub fn random<const N: usize>() -> [u8; N] {
+    let mut bytes = [0; N];
+    assert!(rand::fill(&mut bytes).is_ok(), "aws-lc ends the process rather than give no randomness");
+    bytes
+}
+
+/// HKDF-Extract with SHA-256.
+#[must_use]
+pub fn extract(salt: &[u8], secret: &[u8]) -> [u8; 32] {
+    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, salt), secret);
+    std::array::from_fn(|at| tag.as_ref()[at])
+}
+
+/// HKDF-Expand with SHA-256.
+#[must_use]
+pub fn expand<const N: usize>(key: &[u8; 32], info: &[u8]) -> [u8; N] {
+    struct Length(usize);
+    impl hkdf::KeyType for Length {
+        fn len(&self) -> usize {
+            self.0
+        }
+    }
+    let (key, mut bytes) = (hkdf::Prk::new_less_safe(hkdf::HKDF_SHA256, key), [0; N]);
+    let filled = key.expand(&[info], Length(N)).and_then(|output| output.fill(&mut bytes));
+    assert!(filled.is_ok(), "HKDF gives up to 8160 bytes");
+    bytes
+}
+
+/// HKDF-SHA-256 without a salt.
+#[must_use]
+pub fn derive(secret: &[u8], info: &[u8]) -> [u8; 32] {
+    expand(&Zeroizing::new(extract(&[], secret)), info)
+}
+
+fn cipher(key: &[u8; 32]) -> aead::LessSafeKey {
+    let Ok(key) = aead::UnboundKey::new(&aead::AES_256_GCM, key) else {
+        unreachable!("every 32 bytes are an AES-256 key");
+    };
+    aead::LessSafeKey::new(key)
+}
+
+/// AES-256-GCM. A key and a nonce must never meet twice.
+#[must_use]
+pub fn encrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], mut plain: Vec<u8>) -> Vec<u8> {
+    let nonce = aead::Nonce::assume_unique_for_key(nonce);
+    let sealed = cipher(key).seal_in_place_append_tag(nonce, aead::Aad::from(data), &mut plain);
+    assert!(sealed.is_ok(), "AES-GCM takes up to 64 GiB");
+    plain
+}
+
+/// The reverse of [`encrypt`]; `None` if anything was changed.
+#[must_use]
+pub fn decrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
+    let (nonce, mut bytes) = (aead::Nonce::assume_unique_for_key(nonce), encrypted.to_vec());
+    let length = cipher(key).open_in_place(nonce, aead::Aad::from(data), &mut bytes).ok()?.len();
+    bytes.truncate(length);
+    Some(bytes)
+}
+
+fn x25519_key(secret: &[u8; 32]) -> agreement::PrivateKey {
+    let Ok(key) = agreement::PrivateKey::from_private_key(&agreement::X25519, secret) else {
+        unreachable!("every 32 bytes are an X25519 secret");
+    };
+    key
+}
+
+/// The public half of an X25519 key.
+#[must_use]
+pub fn x25519_public(secret: &[u8; 32]) -> [u8; 32] {
+    let Ok(public) = x25519_key(secret).compute_public_key() else {
+        unreachable!("every X25519 secret has a public half");
+    };
+    std::array::from_fn(|at| public.as_ref()[at])
+}
+
+/// What two X25519 keys agree on, as HPKE computes it inside; `None` for a key of small order.
+#[must_use]
+pub fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> Option<Vec<u8>> {
+    let public = agreement::UnparsedPublicKey::new(&agreement::X25519, public);
+    agreement::agree(&x25519_key(secret), public, (), |shared| Ok(shared.to_vec())).ok()
+}
+
+/// HPKE in base mode: the encapsulated key, then the ciphertext. `None` for a key of small order.
+#[must_use]
+pub fn hpke_seal(public: &[u8; 32], info: &[u8], plain: &[u8]) -> Option<Vec<u8>> {
+    let (encapsulated, encrypted) = SUITE.seal(info, &[], plain, &HpkePublicKey(public.to_vec())).ok()?;
+    Some([encapsulated.0, encrypted].concat())
+}
+
+/// The reverse of [`hpke_seal`], whose associated `data` is empty.
+#[must_use]
+pub fn hpke_open(secret: &[u8; 32], info: &[u8], data: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    let (encapsulated, encrypted) = sealed.split_at_checked(32)?;
+    let encapsulated = EncapsulatedSecret(encapsulated.to_vec());
+    SUITE.open(&encapsulated, info, data, encrypted, &secret.to_vec().into()).ok().map(Zeroizing::new)
+}
