@@ -149,6 +149,17 @@ pub enum ChatAnswer {
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 12,
+    /// The person is a member of the sealed room.
+    Admitted {} = 13,
+    /// The room has the new key.
+    KeyRotated {
+        /// Its number, from 1.
+        number: u64,
+    } = 14,
+    /// The request stands.
+    KeysRequested {} = 15,
+    /// The keys wait for their reader.
+    KeysShared {} = 16,
     /// The room of two people is there.
     DirectOpened {
         /// What it is asked by.
@@ -326,6 +337,38 @@ pub enum ChatAnswer {
         /// Of the rooms that have a title and are open to the asker.
         titles: Vec<RoomTitle>,
     } = 143,
+    /// How sealed rooms stand.
+    Seals {
+        /// Of the rooms that are sealed and open to the asker.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        seals: Vec<crate::sealed::Seal>,
+    } = 153,
+    /// What the next rotation has to name.
+    Roster {
+        /// The roster, and its encryption keys.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        next: crate::sealed::NextRoster,
+    } = 154,
+    /// Rotations, oldest first and without gaps.
+    Rotations {
+        /// The rotations.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        rotations: Vec<crate::sealed::Rotation>,
+        /// The number of the room's newest one.
+        newest: u64,
+    } = 155,
+    /// What was shared with one key.
+    SharedKeys {
+        /// The shares; none at the end.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        shares: Vec<crate::sealed::Share>,
+    } = 156,
+    /// Who waits for room keys.
+    KeyRequests {
+        /// One for each device.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        requests: Vec<crate::sealed::KeyRequest>,
+    } = 157,
 }
 
 /// Why there is no [`ChatAnswer`].

@@ -157,6 +157,62 @@ pub enum ChatOperation {
         /// The public half of its key.
         key: PublicKey,
     } = 12,
+    /// Lets somebody into a sealed room. It carries its author's own signature.
+    Admit {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The id of its newest rotation.
+        previous: Digest,
+        /// Whom.
+        person: PublicKey,
+        /// The newest of their lists of devices that the author knows.
+        list: u32,
+        /// The oldest room key that they may have, or [`crate::sealed::FROM_NOW_ON`].
+        first_key: u64,
+    } = 13,
+    /// Gives a room a new key. The first one seals it.
+    RotateKey {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The id of its newest rotation; zeros for the first.
+        previous: Digest,
+        /// See [`crate::sealed::readers_digest`].
+        readers: Digest,
+        /// See [`crate::sealed::Roster::digest`].
+        roster: Digest,
+        /// What tells the key from any other.
+        commitment: [u8; 32],
+        /// See [`crate::sealed::RotationHeader::signing_bytes`].
+        signature: outvote_types::Signature,
+        /// The key, wrapped for each reader who is awake.
+        wrapped: Blob<{ crate::sealed::MAX_READERS * crate::sealed::WRAPPED_KEY_BYTES }>,
+    } = 14,
+    /// Asks the members of a sealed room for keys that this device lacks.
+    RequestKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The number of the oldest.
+        first: u64,
+        /// That of the newest.
+        last: u64,
+    } = 15,
+    /// Leaves room keys for a member's device or recovery code.
+    ShareKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// For whom.
+        device: PublicKey,
+        /// The number of the oldest.
+        first: u64,
+        /// That of the newest.
+        last: u64,
+        /// The keys, encrypted.
+        sealed: Blob<{ crate::sealed::MAX_SHARE_BYTES }>,
+    } = 16,
     /// Opens the one room of two people, or one's own notebook.
     OpenDirect {
         /// With whom.
@@ -257,6 +313,10 @@ impl ChatOperation {
             | Self::Join { room }
             | Self::Leave { room }
             | Self::Invite { room, .. }
+            | Self::Admit { room, .. }
+            | Self::RotateKey { room, .. }
+            | Self::RequestKeys { room, .. }
+            | Self::ShareKeys { room, .. }
             | Self::Remove { room, .. }
             | Self::Post { room, .. }
             | Self::HideMessage { room, .. }
@@ -301,6 +361,10 @@ impl ChatOperation {
             | Self::SetRole { .. }
             | Self::Restrict { .. }
             | Self::ClaimRoom { .. } => 2,
+            Self::Admit { .. }
+            | Self::RotateKey { .. }
+            | Self::RequestKeys { .. }
+            | Self::ShareKeys { .. } => 5,
             Self::CreateTicket { .. } | Self::RedeemTicket { .. } | Self::Revoke { .. } => 3,
             Self::RenameRoom { .. } => 4,
         }

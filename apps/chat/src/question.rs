@@ -204,6 +204,43 @@ pub enum ChatQuestion {
         /// Which rooms.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 18,
+    /// How those of these rooms stand that are sealed. Answered by [`crate::ChatAnswer::Seals`].
+    Seals {
+        /// Which rooms; none stands for all of the asker's.
+        rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
+    } = 24,
+    /// What the next rotation of a room has to name. Answered by [`crate::ChatAnswer::Roster`].
+    Roster {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+    } = 25,
+    /// A page of a room's rotations, oldest first. Answered by [`crate::ChatAnswer::Rotations`].
+    Rotations {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// Only those with a larger number.
+        after: u64,
+        /// Whose wrapped keys: a device or a recovery code of the asker.
+        reader: PublicKey,
+    } = 26,
+    /// A page of what was shared, oldest first. Answered by [`crate::ChatAnswer::SharedKeys`].
+    SharedKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// Only shares with a larger number.
+        after: u64,
+        /// With whom: a device or a recovery code of the asker.
+        reader: PublicKey,
+    } = 27,
+    /// Which devices wait for room keys. Answered by [`crate::ChatAnswer::KeyRequests`].
+    KeyRequests {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+    } = 28,
 }
 
 impl ChatQuestion {

@@ -22,6 +22,14 @@ pub(crate) fn hex_bytes<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S:
     serializer.serialize_str(&pairs.map(char::from).collect::<String>())
 }
 
+/// What only a client's checks read: in JSON it is its canonical bytes.
+pub(crate) fn hex_encoded<S: Serializer>(
+    value: &impl BorshSerialize,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    hex_bytes(&outvote_types::encode(value), serializer)
+}
+
 /// A message as it is shown. Its JSON is the one of `chat history`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct MessageView {

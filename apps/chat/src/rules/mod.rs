@@ -108,6 +108,10 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
             mute_and_ban::apply(context, rules, &room, person, (what, until), state)
         }
         ChatOperation::ClaimRoom { room } => claim::apply(context, rules, &room, state),
+        ChatOperation::Admit { .. }
+        | ChatOperation::RotateKey { .. }
+        | ChatOperation::RequestKeys { .. }
+        | ChatOperation::ShareKeys { .. } => Err(Refusal::BadOperation("operation")),
         // Members submit this one, not people.
         ChatOperation::UseRules { .. } => Err(Refusal::BadOperation("operation")),
     }

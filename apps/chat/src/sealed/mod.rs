@@ -9,8 +9,15 @@ mod file;
 mod keys;
 mod lines;
 mod message;
+mod roster;
+mod views;
 
 pub use file::{FileKey, MAX_SEALED_FILE_BYTES};
 pub use keys::{DecryptionKey, MAX_SHARED_KEYS, RoomKey, WRAPPED_BYTES, share};
 pub use lines::{Note, TITLE_WITHIN, TitleLine};
 pub use message::{MAX_SEALED_CONTENT_BYTES, Opened, Sealed, Secret};
+pub use roster::{
+    Admission, FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES, Roster, RotationHeader, SEALED_NOTE, Seat, Step,
+    WRAPPED_KEY_BYTES, guest_mark, is_drawn_name, readers_digest, room_digits,
+};
+pub use views::{KeyRequest, NextRoster, Rotation, Seal, Share};
