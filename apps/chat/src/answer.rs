@@ -1,5 +1,6 @@
 //! What people are told.
 
+use crate::devices::{OfferView, OwnDevices, PersonDevices, as_hexes};
 use crate::invitation_state::{InvitationStatus, InvitationView};
 use crate::operation::{Access, Restriction, Role};
 use crate::title::RoomTitle;
@@ -123,6 +124,11 @@ pub enum ChatAnswer {
         /// Which.
         version: u16,
     } = 7,
+    /// The device has that encryption key.
+    EncryptionKeySet {
+        /// Its version.
+        version: u32,
+    } = 8,
     /// The invitation link works.
     TicketCreated {
         /// The room that it opens.
@@ -141,6 +147,13 @@ pub enum ChatAnswer {
         /// Their name.
         name: String,
     } = 10,
+    /// The list of devices holds, or waits.
+    DevicesSet {
+        /// Its number.
+        number: u32,
+        /// Whether it counts only once a second device signs it.
+        waits: bool,
+    } = 11,
     /// The invitation link works no more.
     TicketRevoked {
         /// The room that it opened.
@@ -160,6 +173,13 @@ pub enum ChatAnswer {
     KeysRequested {} = 15,
     /// The keys wait for their reader.
     KeysShared {} = 16,
+    /// The offer takes an answer.
+    DeviceOffered {
+        /// Until when, microseconds since the Unix epoch.
+        until_us: u64,
+    } = 17,
+    /// This is the offer's one answer.
+    DeviceProposed {} = 18,
     /// The room of two people is there.
     DirectOpened {
         /// What it is asked by.
@@ -337,6 +357,27 @@ pub enum ChatAnswer {
         /// Of the rooms that have a title and are open to the asker.
         titles: Vec<RoomTitle>,
     } = 143,
+    /// Lists of devices.
+    Devices {
+        /// As they were asked for. Where the answer was full, those at the end are missing.
+        people: Vec<PersonDevices>,
+    } = 147,
+    /// Whose the asker's key is.
+    MyDevices {
+        /// The person, and how their list stands.
+        own: OwnDevices,
+    } = 148,
+    /// An offer to another device.
+    Offer {
+        /// `None` where it is over, or not the asker's.
+        offer: Option<OfferView>,
+    } = 149,
+    /// Whose keys are.
+    Whose {
+        /// For each key its person, if it has one.
+        #[serde(serialize_with = "as_hexes")]
+        people: Vec<Option<PublicKey>>,
+    } = 150,
     /// How sealed rooms stand.
     Seals {
         /// Of the rooms that are sealed and open to the asker.

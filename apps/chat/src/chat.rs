@@ -24,6 +24,10 @@ fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
     if operation.rules() == 3 {
         return records.rules().is_ok_and(rules::Rules::has_links);
     }
+    // Which devices somebody has is not for strangers.
+    if operation.rules() == 5 && operation.room().is_none() {
+        return records.rules().is_ok_and(rules::Rules::has_devices);
+    }
     let Some(room) = operation.room() else { return matches!(operation, ChatOperation::OpenDirect { .. }) };
     // What is called so may be a closed room when it is the operation's turn, or something secret
     // that was typed for a name.

@@ -9,7 +9,7 @@ use std::fmt;
 
 /// Five bits each. None of them looks like another, and none is a sign at which programs end a
 /// link.
-const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+pub(crate) const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 const BYTES: usize = 3 * 32;
 const LENGTH: usize = (8 * BYTES).div_ceil(5);
 /// So many letters in a row are taken for a part of a link. What a shorter one leaves of the secret

@@ -39,6 +39,14 @@
 //! | `e` length(1) room index(8) index(8) | nothing: the second entry is an edit of the first |
 //! | `h` room | [`crate::Title`] |
 //!
+//! Since the fifth rules, about devices:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `d` key(32) | [`crate::device_store::Device`] |
+//! | `c` person(32) number(4) | [`crate::devices::SignedList`] |
+//! | `b` kind(1) key(32) | see [`OfDevices`] |
+//!
 //! What comes later takes tags of its own: nothing here has to move.
 
 use outvote_types::{Digest, PublicKey};
@@ -62,6 +70,9 @@ const INVITATION: u8 = b'k';
 const INVITATION_OF: u8 = b'l';
 const EDIT: u8 = b'e';
 const TITLE: u8 = b'h';
+const DEVICE: u8 = b'd';
+const DEVICE_LIST: u8 = b'c';
+const OF_DEVICES: u8 = b'b';
 
 /// What a name is for: people and rooms do not share them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -242,10 +253,43 @@ pub(crate) enum Counted {
     BytesOfPerson = 0,
     BytesInRoom = 1,
     NewDirects = 2,
+    Lists = 8,
+    LastList = 9,
+    EncryptionKeys = 10,
 }
 
 pub(crate) fn quota(what: Counted, whose: &[u8]) -> Vec<u8> {
     key(QUOTA, &[&[what as u8], whose])
+}
+
+pub(crate) fn device(of: &PublicKey) -> Vec<u8> {
+    key(DEVICE, &[&of.0])
+}
+
+pub(crate) fn device_list(person: &PublicKey, number: u32) -> Vec<u8> {
+    key(DEVICE_LIST, &[&person.0, &number.to_be_bytes()])
+}
+
+/// What else is kept about devices, each under one key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum OfDevices {
+    /// A person's present list.
+    Head = 0,
+    /// A person's lists that wait for a second device.
+    Ballots = 1,
+    /// The key of a person's offer.
+    OfferOf = 2,
+    /// The offer with this key.
+    Offer = 3,
+    /// A device's newest `SetEncryptionKey`.
+    EncryptionKey = 4,
+    /// The device that made this link. Older links were made by their person's first key.
+    LinkMaker = 5,
+}
+
+pub(crate) fn of_devices(what: OfDevices, whose: &PublicKey) -> Vec<u8> {
+    key(OF_DEVICES, &[&[what as u8], &whose.0])
 }
 
 pub(crate) fn invitation(of: &PublicKey) -> Vec<u8> {

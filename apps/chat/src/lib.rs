@@ -26,6 +26,7 @@ mod signed_operation;
 mod title;
 mod views;
 
+mod device_store;
 mod keys;
 mod records;
 mod store;
@@ -35,6 +36,7 @@ mod rules;
 
 mod chat;
 
+pub mod devices;
 pub mod import;
 mod invitation;
 mod joiners;

@@ -1,6 +1,7 @@
 //! What people can do.
 
 use crate::content::MAX_CONTENT_BYTES;
+use crate::devices::DeviceList;
 use crate::invitation::Invitation;
 use crate::invitation_state::Opens;
 use crate::rules::{GivenApproval, Registration};
@@ -128,6 +129,14 @@ pub enum ChatOperation {
         /// The members who can follow, by rising number.
         approvals: BoundedVec<GivenApproval, MAX_REPLICAS>,
     } = 7,
+    /// A device says with which key things are encrypted for it from now on. It takes the author's
+    /// own signature.
+    SetEncryptionKey {
+        /// X25519; zeros put the device to sleep.
+        key: [u8; 32],
+        /// One more than the last time, from 1.
+        version: u32,
+    } = 8,
     // 8, 11 and 13 to 18 are for encrypted rooms.
     /// Makes an invitation link: who has the secret half of its key may come in.
     CreateTicket {
@@ -152,6 +161,12 @@ pub enum ChatOperation {
         /// As above.
         previous: Digest,
     } = 10,
+    /// Replaces the list of a person's devices and recovery codes. It takes the author's own
+    /// signature.
+    SetDevices {
+        /// The next one.
+        list: DeviceList,
+    } = 11,
     /// Ends an invitation link.
     Revoke {
         /// The public half of its key.
@@ -213,6 +228,21 @@ pub enum ChatOperation {
         /// The keys, encrypted.
         sealed: Blob<{ crate::sealed::MAX_SHARE_BYTES }>,
     } = 16,
+    /// Lets one new device ask to be listed.
+    OfferDevice {
+        /// The public half of the key that the offer's code gives.
+        key: PublicKey,
+        /// Until when, ten minutes at most. A time that is over withdraws the offer.
+        until: WallTime,
+    } = 17,
+    /// Asks to be listed. The author is the offer's key, and the new device is the session.
+    ProposeDevice {
+        /// Its first one.
+        encryption_key: [u8; 32],
+        /// See [`crate::devices::Listed::label`].
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        label: String,
+    } = 18,
     /// Opens the one room of two people, or one's own notebook.
     OpenDirect {
         /// With whom.
@@ -307,6 +337,10 @@ impl ChatOperation {
             | Self::UseRules { .. }
             | Self::RedeemTicket { .. }
             | Self::Revoke { .. }
+            | Self::SetEncryptionKey { .. }
+            | Self::SetDevices { .. }
+            | Self::OfferDevice { .. }
+            | Self::ProposeDevice { .. }
             | Self::OpenDirect { .. } => None,
             Self::CreateRoom { room, .. }
             | Self::CreateTicket { opens: Opens::Room { room, .. }, .. }
@@ -367,6 +401,10 @@ impl ChatOperation {
             | Self::ShareKeys { .. } => 5,
             Self::CreateTicket { .. } | Self::RedeemTicket { .. } | Self::Revoke { .. } => 3,
             Self::RenameRoom { .. } => 4,
+            Self::SetEncryptionKey { .. }
+            | Self::SetDevices { .. }
+            | Self::OfferDevice { .. }
+            | Self::ProposeDevice { .. } => 5,
         }
     }
 

@@ -1,5 +1,6 @@
 //! What people can ask.
 
+use crate::devices::{ListsAfter, MAX_PEOPLE_ASKED};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::Sign;
 use outvote_types::{
@@ -204,6 +205,25 @@ pub enum ChatQuestion {
         /// Which rooms.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 18,
+    /// People's lists of devices with their signatures. Answered by
+    /// [`crate::ChatAnswer::Devices`].
+    Devices {
+        /// Whose, and from where on.
+        people: BoundedVec<ListsAfter, MAX_PEOPLE_ASKED>,
+    } = 20,
+    /// Whose the key is that signed the question. Answered by [`crate::ChatAnswer::MyDevices`].
+    MyDevices {} = 21,
+    /// An offer to another device, for its own key and its person. Answered by
+    /// [`crate::ChatAnswer::Offer`].
+    Offer {
+        /// The public half of its key.
+        key: PublicKey,
+    } = 22,
+    /// Whose devices these are or were. Answered by [`crate::ChatAnswer::Whose`].
+    Whose {
+        /// The keys.
+        keys: BoundedVec<PublicKey, { MAX_PAGE as usize }>,
+    } = 23,
     /// How those of these rooms stand that are sealed. Answered by [`crate::ChatAnswer::Seals`].
     Seals {
         /// Which rooms; none stands for all of the asker's.

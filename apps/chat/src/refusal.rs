@@ -1,5 +1,6 @@
 //! Why something is refused: all honest replicas give the same reason.
 
+use crate::devices::DeviceRefusal;
 use crate::invitation_state::InvitationState;
 use crate::names::{MAX_NAME_BYTES, quoted};
 use crate::operation::{MAX_FILE_BYTES, MAX_TEXT_BYTES, Role};
@@ -71,6 +72,8 @@ pub enum Refusal {
     QuestionOutdated(WallTime),
     /// Replicas did not agree in time on an answer that is for its asker alone.
     AskAgain,
+    /// Something about devices.
+    Device(DeviceRefusal),
     /// The bytes are no operation, or no question.
     BadOperation(&'static str),
     /// A record that this replica wrote cannot be read: its state is damaged. Others outvote it,
@@ -101,6 +104,7 @@ impl Refusal {
             Self::FileTooLong(_) | Self::QuotaUsedUp | Self::TooMany(_) => "too-many",
             Self::TicketOver(_) => "revoked",
             Self::SignatureMissing => "signature-missing",
+            Self::Device(refusal) => refusal.code(),
             Self::AskAgain => "ask-again",
             Self::QuestionOutdated(_) => "question-outdated",
             Self::TextTooLong(_) => "text-too-long",
@@ -165,6 +169,7 @@ impl Refusal {
                 quoted(room)
             ),
             Self::SignatureMissing => f.write_str("your rooms are shown to you alone: sign the question"),
+            Self::Device(refusal) => write!(f, "{refusal}"),
             Self::AskAgain => f.write_str("the replicas were not equally far when they answered: ask again"),
             Self::QuestionOutdated(time) => {
                 write!(f, "the question was signed too long ago: sign it again for the time {}", time.0)

@@ -89,7 +89,11 @@ impl Records<'_> {
     }
 
     pub(crate) fn invitation(&self, key: &PublicKey) -> Result<Option<StoredInvitation>, Refusal> {
-        self.load(&keys::invitation(key))
+        let mut invitation: Option<StoredInvitation> = self.load(&keys::invitation(key))?;
+        if let Some(link) = invitation.as_mut().filter(|link| !link.is_revoked) {
+            link.is_revoked = self.rules()?.has_devices() && self.has_lost_its_maker(key, link)?;
+        }
+        Ok(invitation)
     }
 
     /// The invitations of a room, with those that are over and not forgotten yet.

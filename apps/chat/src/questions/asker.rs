@@ -1,6 +1,6 @@
 //! Who asks, and what is shown to them: what is for members takes a member's signature.
 
-use super::{Result, entries, files, first, invitations, page, people, summary, titles};
+use super::{Result, devices, entries, files, first, invitations, page, people, summary, titles};
 use crate::answer::ChatAnswer;
 use crate::keys::Named;
 use crate::question::ChatQuestion;
@@ -15,9 +15,9 @@ use outvote_types::{PublicKey, Signature, WallTime};
 /// in the chat that stands still, and there is nothing new to be had with an old question.
 const GOOD_FOR_US: u64 = 10 * 60 * 1_000_000;
 
-/// The asker, as far as that is proven.
+/// The asker, as far as that is proven: the person, and the key that signed.
 #[derive(Clone, Copy)]
-pub(super) struct Asker(pub(super) Option<PublicKey>);
+pub(super) struct Asker(pub(super) Option<PublicKey>, pub(super) Option<PublicKey>);
 
 pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
@@ -28,9 +28,9 @@ pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
             }
             check(&reader, asked, &question, &signature, state)?;
             let question = ChatQuestion::decode(&question).map_err(|_| Refusal::BadOperation("question"))?;
-            answer_to(Asker(Some(reader)), question, state)
+            answer_to(devices::asker(reader, &question, state)?, question, state)
         }
-        question => answer_to(Asker(None), question, state),
+        question => answer_to(Asker(None, None), question, state),
     }
 }
 
@@ -79,6 +79,18 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         }
         ChatQuestion::Titles { .. } if !state.rules()?.has_titles() => Err(Refusal::BadOperation("question")),
         ChatQuestion::Titles { rooms } => titles::of_rooms(asker, rooms.into_inner(), state),
+        ChatQuestion::Devices { .. }
+        | ChatQuestion::MyDevices {}
+        | ChatQuestion::Offer { .. }
+        | ChatQuestion::Whose { .. }
+            if !state.rules()?.has_devices() =>
+        {
+            Err(Refusal::BadOperation("question"))
+        }
+        ChatQuestion::Devices { people } => devices::lists(asker, &people, state),
+        ChatQuestion::MyDevices {} => devices::mine(asker, state),
+        ChatQuestion::Offer { key } => devices::offer(asker, &key, state),
+        ChatQuestion::Whose { keys } => devices::whose(asker, &keys, state),
         ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
         ChatQuestion::Ticket { key } => invitations::one(asker, &key, state),
         ChatQuestion::Rules {} => {

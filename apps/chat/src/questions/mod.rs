@@ -2,6 +2,7 @@
 //! rules.
 
 mod asker;
+mod devices;
 mod entries;
 mod files;
 mod history;

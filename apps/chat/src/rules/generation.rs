@@ -40,6 +40,11 @@ impl Rules {
         self.version >= 4
     }
 
+    /// A person has a list of devices.
+    pub(crate) const fn has_devices(self) -> bool {
+        self.version >= 5
+    }
+
     /// Rooms can be renamed.
     pub(crate) const fn has_titles(self) -> bool {
         self.version >= 4

@@ -61,6 +61,9 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
         .min_by_key(|(key, invitation)| (invitation.created, *key))
         .ok_or(Refusal::TooMany("open invitations to this room: withdraw one first"))?;
     state.0.delete(&keys::invitation(oldest));
+    if state.read().rules()?.has_devices() {
+        state.0.delete(&keys::of_devices(keys::OfDevices::LinkMaker, oldest));
+    }
     state.0.delete(&keys::invitation_of(room, oldest));
     Ok(())
 }

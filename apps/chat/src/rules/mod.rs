@@ -5,6 +5,7 @@
 //! [`Rules::has_links`]. Only the rules of 0.1.0 stand apart, frozen, in `first`.
 
 // What the rules share.
+mod acting;
 mod presence;
 mod quota;
 mod rights;
@@ -16,17 +17,20 @@ mod create_room;
 mod delete;
 mod direct;
 mod edit;
+mod encryption_key;
 mod files;
 mod invitations;
 mod invite;
 mod join;
 mod leave;
 mod mute_and_ban;
+mod offers;
 mod post;
 mod register;
 mod remove;
 mod rename;
 mod roles;
+mod set_devices;
 
 // Which rules hold.
 mod beginning;
@@ -44,6 +48,7 @@ use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::refusal::Refusal;
 use crate::store::Writer;
+use acting::Acting;
 use outvote_ledger::Context;
 
 /// The room that always exists.
@@ -69,13 +74,25 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
     if rules.are_first() {
         return first::apply(context, operation, state);
     }
-    if !matches!(operation, ChatOperation::Register { .. } | ChatOperation::RedeemTicket { .. }) {
+    let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
+    if !matches!(
+        operation,
+        ChatOperation::Register { .. }
+            | ChatOperation::RedeemTicket { .. }
+            | ChatOperation::ProposeDevice { .. }
+    ) {
         presence::check_in(context, state)?;
     }
-    dispatch(context, rules, operation, state)
+    dispatch(context, acting, rules, operation, state)
 }
 
-fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+fn dispatch(
+    context: &Context,
+    acting: &Acting,
+    rules: Rules,
+    operation: ChatOperation,
+    state: &mut Writer<'_, '_>,
+) -> Result {
     match operation {
         ChatOperation::Register { name } => register::apply(context, &name, state),
         ChatOperation::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
@@ -94,6 +111,7 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
         ChatOperation::DropFile { room, author, file } => files::drop(context, &room, author, file, state),
         ChatOperation::Invite { room, member } => invite::apply(context, &room, member, state),
         ChatOperation::CreateTicket { key, opens, until, label } => {
+            acting.makes_link(&key, state)?;
             invitations::create(context, key, opens, (until, label), state)
         }
         ChatOperation::RedeemTicket { name, encryption_key, previous } => {
@@ -112,6 +130,14 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
         | ChatOperation::RotateKey { .. }
         | ChatOperation::RequestKeys { .. }
         | ChatOperation::ShareKeys { .. } => Err(Refusal::BadOperation("operation")),
+        ChatOperation::SetEncryptionKey { key, version } => {
+            encryption_key::apply(context, acting, (key, version), state)
+        }
+        ChatOperation::SetDevices { list } => set_devices::apply(context, acting, &list, state),
+        ChatOperation::OfferDevice { key, until } => offers::offer(context, acting, (key, until), state),
+        ChatOperation::ProposeDevice { encryption_key, label } => {
+            offers::propose(context, encryption_key, label, state)
+        }
         // Members submit this one, not people.
         ChatOperation::UseRules { .. } => Err(Refusal::BadOperation("operation")),
     }

@@ -1,0 +1,25 @@
+//! A person's devices and recovery codes (`docs/devices.md`).
+//!
+//! `list` is what is signed, and `lists` judges it: replicas do that for each new list, and clients
+//! for all of a person's lists again, in a [`Chain`]. So all replicas together cannot give somebody
+//! a device.
+
+mod chain;
+mod codes;
+mod list;
+mod lists;
+mod refusal;
+mod rule;
+mod views;
+
+pub use chain::{Broken, Chain, CodeUse};
+pub use codes::{OfferCode, RecoveryCode};
+pub use list::{DeviceList, Listed, MAX_CODES, MAX_DEVICE_LABEL_BYTES, MAX_DEVICES, NO_KEY, SignedList};
+pub(crate) use lists::{Head, Lists, Step, Verdict};
+pub use lists::{Known, Struck, VOTE_AFTER_US, VOTE_KEPT_US};
+pub use refusal::DeviceRefusal;
+use rule::{Rule, keeps};
+pub(crate) use views::as_hexes;
+pub use views::{
+    KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal, Standing,
+};

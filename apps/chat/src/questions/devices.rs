@@ -1,0 +1,107 @@
+//! People's lists of devices, offers, and whose a key is.
+
+use super::Result;
+use super::asker::Asker;
+use crate::answer::ChatAnswer;
+use crate::devices::{DeviceRefusal, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices, Standing};
+use crate::keys::{self, OfDevices};
+use crate::question::ChatQuestion;
+use crate::refusal::Refusal;
+use crate::store::{Records, record};
+use outvote_types::PublicKey;
+
+/// An answer with lists ends behind so many bytes.
+const LISTS_BYTES: usize = 512 * 1024;
+
+/// G36: the person in the place of the key that signed. G45: a code, and a key that was struck off,
+/// learn their person's lists and nothing else.
+pub(super) fn asker(
+    key: PublicKey,
+    question: &ChatQuestion,
+    state: Records<'_>,
+) -> std::result::Result<Asker, Refusal> {
+    let device = if state.rules()?.has_devices() { state.device(&key)? } else { None };
+    let Some(device) = device else { return Ok(Asker(Some(key), Some(key))) };
+    let is_about_lists = match question {
+        ChatQuestion::Rules {} | ChatQuestion::MyDevices {} => true,
+        ChatQuestion::Devices { people } => people.iter().all(|asked| asked.person == device.person),
+        _ => false,
+    };
+    if is_about_lists || device.standing() == Standing::Device {
+        Ok(Asker(Some(device.person), Some(key)))
+    } else {
+        Err(Refusal::Device(DeviceRefusal::StruckOff))
+    }
+}
+
+/// Lists and their labels are for people, also in a demonstration.
+fn check_is_person(asker: Asker, state: Records<'_>) -> std::result::Result<(), Refusal> {
+    let person = asker.0.ok_or(Refusal::SignatureMissing)?;
+    state.identity(&person)?.map(drop).ok_or(Refusal::NotRegistered)
+}
+
+pub(super) fn lists(asker: Asker, asked: &[ListsAfter], state: Records<'_>) -> Result {
+    check_is_person(asker, state)?;
+    let (mut people, mut bytes) = (Vec::new(), 0);
+    for &ListsAfter { person, after } in asked {
+        state.identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
+        let head = state.list_head(&person)?;
+        let mut told =
+            PersonDevices { person, number: head.number, lists: Vec::new(), encryption_keys: Vec::new() };
+        for before in after..head.number {
+            if bytes >= LISTS_BYTES {
+                people.push(told);
+                return Ok(ChatAnswer::Devices { people });
+            }
+            let row = state.0.get(&keys::device_list(&person, before + 1)).ok_or(Refusal::StateDamaged)?;
+            bytes += row.len();
+            told.lists.push(record(&row)?);
+        }
+        for row in
+            head.listed.iter().filter_map(|key| state.0.get(&keys::of_devices(OfDevices::EncryptionKey, key)))
+        {
+            bytes += row.len();
+            told.encryption_keys.push(record(&row)?);
+        }
+        people.push(told);
+        if bytes >= LISTS_BYTES {
+            break;
+        }
+    }
+    Ok(ChatAnswer::Devices { people })
+}
+
+pub(super) fn mine(asker: Asker, state: Records<'_>) -> Result {
+    let key = asker.1.ok_or(Refusal::SignatureMissing)?;
+    let device = state.device(&key)?.ok_or(Refusal::NotRegistered)?;
+    let (person, standing) = (device.person, device.standing());
+    let listing = state.devices_of(&person)?;
+    // Who did nothing since devices are known was last seen before that.
+    let identity = state.identity(&person)?.ok_or(Refusal::StateDamaged)?;
+    let earliest = identity.since.max(state.rules()?.since);
+    let used =
+        listing.keys.iter().map(|listed| KeyUsed { key: listed.key, time_us: listed.used.max(earliest).0 });
+    let (name, number, ballots) = (identity.name, listing.number, state.ballots(&person)?);
+    Ok(ChatAnswer::MyDevices {
+        own: OwnDevices { person, name, standing, number, used: used.collect(), ballots },
+    })
+}
+
+/// G42: an offer is told to whoever has its code, and to its person.
+pub(super) fn offer(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
+    let now = state.time()?;
+    let offer = state.offer(key)?.filter(|offer| {
+        (asker.1 == Some(*key) || asker.0 == Some(offer.person))
+            && (offer.answer.is_some() || now < offer.until)
+    });
+    let Some(offer) = offer else { return Ok(ChatAnswer::Offer { offer: None }) };
+    let (person, name) = (offer.person, state.name_of(&offer.person)?);
+    let view = OfferView { person, name, by: offer.by, until_us: offer.until.0, answer: offer.answer };
+    Ok(ChatAnswer::Offer { offer: Some(view) })
+}
+
+pub(super) fn whose(asker: Asker, keys: &[PublicKey], state: Records<'_>) -> Result {
+    check_is_person(asker, state)?;
+    let people = keys.iter().map(|key| state.person_of(key)).collect::<std::result::Result<_, _>>()?;
+    Ok(ChatAnswer::Whose { people })
+}

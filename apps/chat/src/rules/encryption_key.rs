@@ -1,0 +1,33 @@
+//! A device says with which key things are encrypted for it.
+
+use super::{Acting, Result, quota};
+use crate::answer::ChatAnswer;
+use crate::devices::DeviceRefusal;
+use crate::keys::{self, Counted, OfDevices};
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+
+/// Encryption keys that one device may set in a day.
+const KEYS_A_DAY: u64 = 4;
+
+/// G43: the version is the next one, so that no older key can be shown again, and nobody with a
+/// copy of the device can use up the versions.
+pub(super) fn apply(
+    context: &Context,
+    acting: &Acting,
+    (key, version): ([u8; 32], u32),
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let signed = acting.signed()?;
+    let mut device = state.read().device(&acting.device)?.ok_or(Refusal::NotRegistered)?;
+    let next = device.known.version.saturating_add(1);
+    if version != next {
+        return Err(Refusal::Device(DeviceRefusal::NextVersion(next)));
+    }
+    quota::count(context, (Counted::EncryptionKeys, &acting.device.0), (1, KEYS_A_DAY), state)?;
+    (device.known.encryption_key, device.known.version) = (key, version);
+    state.save(&keys::device(&acting.device), &device);
+    state.save(&keys::of_devices(OfDevices::EncryptionKey, &acting.device), signed);
+    Ok(ChatAnswer::EncryptionKeySet { version })
+}

@@ -1,0 +1,75 @@
+//! Another device: a listed one offers, and the new one answers. Listing it is `set_devices`.
+
+use super::{Acting, Outcome, Result};
+use crate::answer::ChatAnswer;
+use crate::device_store::Offer;
+use crate::devices::{DeviceRefusal, MAX_DEVICE_LABEL_BYTES, Proposal};
+use crate::keys::{self, OfDevices};
+use crate::refusal::Refusal;
+use crate::store::Writer;
+use outvote_ledger::Context;
+use outvote_types::{PublicKey, WallTime};
+
+/// An offer takes an answer for so long at most.
+const OFFER_US: u64 = 10 * 60 * 1_000_000;
+
+/// G42: a person has one offer at a time. One whose time is over already only ends the last one.
+pub(super) fn offer(
+    context: &Context,
+    acting: &Acting,
+    (key, until): (PublicKey, WallTime),
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let person = context.author;
+    let until = until.min(WallTime(context.time.0.saturating_add(OFFER_US)));
+    let is_open = until > context.time;
+    // Before the last one ends: made again, it would take a second answer.
+    if is_open && state.read().is_key_taken(&key)? {
+        return Err(Refusal::Device(DeviceRefusal::KeyTaken));
+    }
+    end(&person, |_| true, state)?;
+    if is_open {
+        let offer = Offer { person, by: acting.device, until, answer: None };
+        state.save(&keys::of_devices(OfDevices::Offer, &key), &offer);
+        state.save(&keys::of_devices(OfDevices::OfferOf, &person), &key);
+    }
+    Ok(ChatAnswer::DeviceOffered { until_us: until.0 })
+}
+
+/// G42: the offer's key is the author, and the new device is the session. There is one answer, so
+/// who has seen the code cannot try keys until the six digits match.
+pub(super) fn propose(
+    context: &Context,
+    encryption_key: [u8; 32],
+    label: String,
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    if label.len() > MAX_DEVICE_LABEL_BYTES {
+        return Err(Refusal::BadOperation("label"));
+    }
+    let is_open = |offer: &Offer| offer.answer.is_none() && context.time < offer.until;
+    let offer = state
+        .read()
+        .offer(&context.author)?
+        .filter(is_open)
+        .ok_or(Refusal::Device(DeviceRefusal::OfferOver))?;
+    if state.read().is_key_taken(&context.session)? {
+        return Err(Refusal::Device(DeviceRefusal::KeyTaken));
+    }
+    let answer = Some(Proposal { device: context.session, encryption_key, label });
+    state.save(&keys::of_devices(OfDevices::Offer, &context.author), &Offer { answer, ..offer });
+    Ok(ChatAnswer::DeviceProposed {})
+}
+
+/// Ends a person's offer, if it is such a one.
+pub(super) fn end(
+    person: &PublicKey,
+    is_over: impl Fn(&Offer) -> bool,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<()> {
+    if let Some((key, _)) = state.read().offer_of(person)?.filter(|(_, offer)| is_over(offer)) {
+        state.0.delete(&keys::of_devices(OfDevices::Offer, &key));
+        state.0.delete(&keys::of_devices(OfDevices::OfferOf, person));
+    }
+    Ok(())
+}

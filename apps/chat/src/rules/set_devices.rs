@@ -1,0 +1,132 @@
+//! Replacing a person's list of devices. Who may is judged in `devices/lists.rs`, as clients do it,
+//! too; here is what only replicas can know.
+
+use super::{Acting, DAY_US, Outcome, Result, offers, quota};
+use crate::answer::ChatAnswer;
+use crate::device_store::{Device, Offer};
+use crate::devices::{DeviceList, DeviceRefusal, Lists, SignedList, Step, Verdict};
+use crate::keys::{self, Counted, OfDevices};
+use crate::refusal::Refusal;
+use crate::signed_operation::SignedOperation;
+use crate::store::{Records, Writer};
+use outvote_ledger::Context;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+
+/// Lists of one person in a day, before each key has one left.
+const LISTS_A_DAY: u64 = 20;
+
+/// G37: the list takes effect, or waits for a second device (G39).
+pub(super) fn apply(
+    context: &Context,
+    acting: &Acting,
+    list: &DeviceList,
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let (person, signed) = (context.author, acting.signed()?);
+    let head = state.read().list_head(&person)?;
+    let mut ballots = state.read().ballots(&person)?;
+    ballots.retain(|ballot| ballot.author != acting.device);
+    let mut same: Vec<_> = ballots.iter().filter(|ballot| ballot.payload == signed.payload).collect();
+    let named = list.keys().map(|(listed, _)| listed.key).chain(same.iter().map(|ballot| ballot.author));
+    let before = load(&person, named.chain(head.listed.clone()).chain([acting.device]), state.read())?;
+    let keys = before.iter().map(|(key, device)| (*key, device.known.clone())).collect();
+    let mut lists = Lists { head, keys };
+
+    let step = Step { list, signer: acting.device, second: None, time: context.time };
+    let mut second = None;
+    if lists.take(step).map_err(Refusal::Device)? == Verdict::Waits {
+        // The oldest makes the strongest vote.
+        same.sort_by_key(|ballot| before.get(&ballot.author).map(|device| device.known.age));
+        let stands =
+            |ballot: &&SignedOperation| lists.take(Step { second: Some(ballot.author), ..step }).is_ok();
+        second = same.into_iter().find(stands).cloned();
+        if second.is_none() {
+            ballots.push(signed.clone());
+            state.save(&keys::of_devices(OfDevices::Ballots, &person), &ballots);
+            return Ok(ChatAnswer::DevicesSet { number: list.number, waits: true });
+        }
+    }
+    check_new_keys(context, list, &before, state.read())?;
+    count(context, &acting.device, &before, state)?;
+    let kept = SignedList { time: context.time, signed: signed.clone(), second };
+    state.save(&keys::device_list(&person, list.number), &kept);
+    save(context, lists, &before, state);
+    let is_over =
+        |offer: &Offer| !list.has(&offer.by) || offer.answer.iter().any(|answer| list.has(&answer.device));
+    offers::end(&person, is_over, state)?;
+    if before.iter().any(|(key, device)| device.known.struck.is_none() && !list.has(key)) {
+        struck_off(context, &person, state)?;
+    }
+    Ok(ChatAnswer::DevicesSet { number: list.number, waits: false })
+}
+
+/// Those of these keys that are or were this person's.
+fn load(
+    person: &PublicKey,
+    keys: impl Iterator<Item = PublicKey>,
+    state: Records<'_>,
+) -> Outcome<BTreeMap<PublicKey, Device>> {
+    let mut devices = BTreeMap::new();
+    for key in keys {
+        devices.extend(
+            state.device(&key)?.filter(|device| device.person == *person).map(|device| (key, device)),
+        );
+    }
+    Ok(devices)
+}
+
+/// G38: a new key is nobody's, and a new device asked for it: it answered the offer, or sends the
+/// list itself.
+fn check_new_keys(
+    context: &Context,
+    list: &DeviceList,
+    known: &BTreeMap<PublicKey, Device>,
+    state: Records<'_>,
+) -> Outcome<()> {
+    let answer = state.offer_of(&context.author)?.and_then(|(_, offer)| offer.answer);
+    for (new, is_code) in list.keys().filter(|(listed, _)| !known.contains_key(&listed.key)) {
+        if state.is_key_taken(&new.key)? {
+            return Err(Refusal::Device(DeviceRefusal::KeyTaken));
+        }
+        let has_answered =
+            answer.iter().any(|it| (it.device, it.encryption_key) == (new.key, new.encryption_key));
+        if !is_code && !has_answered && new.key != context.session {
+            return Err(Refusal::Device(DeviceRefusal::NotProposed));
+        }
+    }
+    Ok(())
+}
+
+/// G44: when the day's lists are used up, each key from before that day may sign one more.
+/// Otherwise a thief could use up every day.
+fn count(
+    context: &Context,
+    signer: &PublicKey,
+    known: &BTreeMap<PublicKey, Device>,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<()> {
+    let is_older =
+        known.get(signer).is_some_and(|device| device.known.since.0 / DAY_US < context.time.0 / DAY_US);
+    match quota::count(context, (Counted::Lists, &context.author.0), (1, LISTS_A_DAY), state) {
+        Err(Refusal::QuotaUsedUp) if is_older => {
+            quota::count(context, (Counted::LastList, &signer.0), (1, 1), state)
+        }
+        counted => counted,
+    }
+}
+
+fn save(context: &Context, lists: Lists, before: &BTreeMap<PublicKey, Device>, state: &mut Writer<'_, '_>) {
+    let person = context.author;
+    for (key, known) in lists.keys {
+        let used = before.get(&key).map_or(context.time, |device| device.used);
+        state.save(&keys::device(&key), &Device { person, used, known });
+    }
+    state.save(&keys::of_devices(OfDevices::Head, &person), &lists.head);
+    state.0.delete(&keys::of_devices(OfDevices::Ballots, &person));
+}
+
+/// G41: what else follows when a key of this person has left the list.
+fn struck_off(_context: &Context, _person: &PublicKey, _state: &mut Writer<'_, '_>) -> Outcome<()> {
+    Ok(())
+}
