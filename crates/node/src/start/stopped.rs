@@ -141,6 +141,14 @@ impl StoppedReplica {
         self.found.certified
     }
 
+    /// Whether its lock is this block, or has only empty blocks above it. Replicas that stop one
+    /// after the other often crown a last leader, whose first block is empty.
+    #[must_use]
+    pub fn is_idle_since(&self, block: Digest) -> bool {
+        let is_empty = |one: &Arc<Block>| one.batches.is_empty() && one.header.body.control.is_none();
+        self.blocks(block, self.certified().1).is_some_and(|above| above.iter().all(is_empty))
+    }
+
     /// Whether it went to no later view since. Otherwise a leader may have heard of an earlier
     /// lock, and gone on from there.
     #[must_use]

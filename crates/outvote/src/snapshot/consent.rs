@@ -144,14 +144,14 @@ pub(super) fn signed_head(
     Ok((head, faults))
 }
 
-/// A replica with its state, if it is locked on no later block. A quorum is locked on each block
-/// that was agreed on. So a quorum's consents show that their block is the last one.
+/// A replica with its state, if it is locked on no later request. A quorum is locked on each
+/// block that was agreed on. So a quorum's consents show that no request follows their block.
 pub(super) fn at_rest(mut replica: StoppedReplica) -> Result<Signer, SnapshotError> {
     let (id, last, lock) = (replica.id(), replica.executed(), replica.certified());
     if last.0 == Sequence(0) {
         return Err(nothing_new(&[replica]));
     }
-    if lock.0 >= last.0 && lock != last {
+    if lock.0 >= last.0 && !replica.is_idle_since(last.1) {
         let words = format!("replica {id} was stopped while a block was under way. {LEVEL}");
         return Err(SnapshotError::NotLevel(words));
     }

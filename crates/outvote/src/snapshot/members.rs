@@ -168,12 +168,11 @@ fn last_agreed(all: &[StoppedReplica], quorum: Quorum) -> (Block, Block) {
     (executed, certified.max().unwrap_or_default().max(executed))
 }
 
-/// Whether another block may be agreed on, as those could know who are absent, lie, or have
+/// Whether more requests may be agreed on, as those could know who are absent, lie, or have
 /// forgotten.
 fn may_be_more(all: &[StoppedReplica], last: Block, quorum: Quorum) -> bool {
     let witnesses = || all.iter().filter(|one| one.votes());
-    let is_elsewhere = |lock: Block| lock.0 > last.0 || (lock.0 == last.0 && lock.1 != last.1);
-    let holders = witnesses().filter(|one| is_elsewhere(one.certified())).count();
+    let holders = witnesses().filter(|one| one.certified().0 >= last.0 && !one.is_idle_since(last.1)).count();
     let absent = quorum.n() - witnesses().count();
     holders > 0 && holders + absent + quorum.f() >= quorum.quorum()
 }

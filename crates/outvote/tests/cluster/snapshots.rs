@@ -8,7 +8,7 @@ use outvote::{
     Snapshot, Tunables, sign_request,
 };
 use outvote_ledger::SnapshotReader;
-use outvote_node::found_homes;
+use outvote_node::{StoppedReplica, found_homes};
 use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
@@ -173,4 +173,23 @@ async fn what_cannot_be_saved_says_why_and_leaves_nothing() {
     assert_eq!(names(), 0);
     drop(tiny);
     Snapshot::save([&home], Counter::default, &file).unwrap();
+}
+
+// Replicas that are told to stop may still crown a leader, and its empty block may end half agreed.
+#[tokio::test(flavor = "multi_thread")]
+async fn empty_blocks_are_no_requests_under_way() {
+    let folder = tempfile::tempdir().unwrap();
+    let stopped = || StoppedReplica::open(&Home::new(folder.path()), Box::new(Counter::default())).unwrap();
+    three(folder.path()).await;
+    let third = stopped().executed();
+
+    let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+    until("a new view begins", || *counter.handle().last_executed().borrow() > third.0).await;
+    counter.stop().await;
+    assert!(stopped().certified() > third && stopped().is_idle_since(third.1));
+
+    let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+    count_up(&counter.client().await.unwrap()).await;
+    counter.stop().await;
+    assert!(!stopped().is_idle_since(third.1));
 }
