@@ -1,7 +1,7 @@
 //! What people are told.
 
 use crate::devices::{OfferView, OwnDevices, PersonDevices, as_hexes};
-use crate::invitation_state::{InvitationStatus, InvitationView};
+use crate::invitation_state::{InvitationStatus, InvitationView, SeatView};
 use crate::operation::{Access, Restriction, Role};
 use crate::title::RoomTitle;
 use crate::views::{BannedPerson, EntryView, MessageView, PersonInRoom, RoomSummary, hex_bytes, hex_key};
@@ -65,6 +65,8 @@ pub struct IdentityView {
 /// The answer to a [`crate::ChatOperation`] or a [`crate::ChatQuestion`].
 ///
 /// Answers to operations have the operation's number, answers to questions count from 128.
+/// Those to concealed operations leave out rooms and people: see
+/// [`crate::ChatOperation::completed`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -250,6 +252,8 @@ pub enum ChatAnswer {
         /// The room.
         room: String,
     } = 27,
+    /// The link of a machine's owner is known.
+    SeatOpened {} = 28,
     /// Rooms by name.
     Rooms {
         /// The rooms.
@@ -357,6 +361,11 @@ pub enum ChatAnswer {
         /// Of the rooms that have a title and are open to the asker.
         titles: Vec<RoomTitle>,
     } = 143,
+    /// Whose the machines are.
+    Seats {
+        /// One for each member, by number.
+        seats: Vec<SeatView>,
+    } = 144,
     /// Lists of devices.
     Devices {
         /// As they were asked for. Where the answer was full, those at the end are missing.

@@ -6,7 +6,7 @@ use crate::operation::{Access, ChatOperation};
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
-use crate::{questions, rules};
+use crate::{discretion, questions, rules};
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
@@ -38,21 +38,30 @@ fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
     access(room, records).unwrap_or(unless_there) == Access::InviteOnly
 }
 
+/// G35: where only the invited get in, strangers are shown nothing that anybody does or asks.
+fn conceals_all(records: Records<'_>) -> bool {
+    records.is_by_invitation().unwrap_or(true)
+}
+
 /// The group chat.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Chat;
 
 impl Application for Chat {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        let outcome = ChatOperation::decode(operation)
+        let (operation, records) = (ChatOperation::decode(operation), Records(state.reader()));
+        let is_concealed =
+            conceals_all(records) || operation.as_ref().is_ok_and(|operation| is_for_few(operation, records));
+        let is_nameless = is_concealed && records.rules().is_ok_and(rules::Rules::has_door);
+        if is_concealed {
+            state.conceal();
+        }
+        let outcome = operation
             .map_err(|_| Refusal::BadOperation("operation"))
-            .and_then(|operation| {
-                if is_for_few(&operation, Records(state.reader())) {
-                    state.conceal();
-                }
-                rules::apply(context, operation, &mut Writer(state))
-            });
-        outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
+            .and_then(|operation| rules::apply(context, operation, &mut Writer(state)));
+        let answer =
+            outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()));
+        if is_nameless { discretion::nameless(answer) } else { answer }
     }
 
     fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
@@ -63,10 +72,14 @@ impl Application for Chat {
     }
 
     fn conceals(&self, operation: &Operation, state: &StateReader<'_>) -> bool {
+        if conceals_all(Records(*state)) {
+            return true;
+        }
         if operation.query {
             // For some minutes whoever has a signed question can ask it again, and is told what its
             // asker may know.
-            return matches!(ChatQuestion::decode(&operation.payload), Ok(ChatQuestion::Signed { .. }));
+            let question = ChatQuestion::decode(&operation.payload);
+            return matches!(question, Ok(ChatQuestion::Signed { .. } | ChatQuestion::Vouched { .. }));
         }
         ChatOperation::decode(&operation.payload)
             .is_ok_and(|operation| is_for_few(&operation, Records(*state)))

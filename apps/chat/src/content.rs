@@ -4,6 +4,7 @@
 //! they know, and say of a kind that they do not know that it needs a newer program: so new kinds
 //! and fields do no harm.
 
+use crate::names::is_name;
 use crate::title::Title;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime, encode};
@@ -150,6 +151,32 @@ impl Reported {
             Ok(Content::Text { .. }) => Option::deserialize(&mut content).ok().flatten(),
             _ => None,
         }
+    }
+}
+
+/// Who said an imported line where it came from: the word of its author, who brought it in.
+///
+/// Like [`Reported`] it is a field that may be missing: of a text the one behind that, of a file
+/// the one behind its key.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
+pub struct Nick(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
+
+impl Nick {
+    /// A text or a file as this nick said it.
+    #[must_use]
+    pub fn behind(&self, content: &Content) -> Vec<u8> {
+        [content.encode(), encode(&None::<Reported>), encode(&Some(self))].concat()
+    }
+
+    /// The nick of this content, if it has one that is a name.
+    #[must_use]
+    pub fn read(mut content: &[u8]) -> Option<Self> {
+        match Content::deserialize(&mut content).ok()? {
+            Content::Text { .. } => drop(Option::<Reported>::deserialize(&mut content).ok()?),
+            Content::File(_) => drop(Option::<[u8; 32]>::deserialize(&mut content).ok()?),
+            _ => return None,
+        }
+        Option::<Self>::deserialize(&mut content).ok()?.filter(|nick| is_name(&nick.0))
     }
 }
 

@@ -54,6 +54,14 @@ fn from_letters(letters: &str) -> Option<Vec<u8>> {
 }
 
 impl Invitation {
+    /// The link by which the machine with this consensus key lets its owner in. It follows from the
+    /// key, so it is the same after a restart, and cannot be lost while the machine is a member.
+    #[must_use]
+    pub fn of_machine(cluster: Digest, member: &KeyPair) -> Self {
+        let seed = Digest::of_parts(&[b"outvote chat seat key", &member.seed()[..]]);
+        Self { cluster, ticket: KeyPair::from_seed(seed.0), inviter: member.public_key() }
+    }
+
     /// Whether a text has a part of a link in it. Names stand in blocks, for everybody, and a link
     /// that lost an end still has its secret: so no program takes such a text for a name.
     #[must_use]

@@ -18,7 +18,7 @@ pub const MAX_LABEL_BYTES: usize = 256;
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Opens {
-    /// An invite-only room.
+    /// A room.
     Room {
         /// Which.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
@@ -86,7 +86,8 @@ pub struct InvitationStatus {
     /// What it opens, for who asks with the link's own key: whoever holds the link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub room: Option<String>,
-    /// Who made it, told with the room: nothing signs the name that a link gives.
+    /// Who made it, told with the room: nothing signs the name that a link gives. Nobody made the
+    /// link of a machine's owner.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<PersonName>,
 }
@@ -111,4 +112,13 @@ pub struct InvitationView {
     pub until_us: u64,
     /// Who came, in this order.
     pub came: Vec<MemberView>,
+}
+
+/// A machine, and who came in by its own link.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+pub struct SeatView {
+    /// The member's number.
+    pub replica: u16,
+    /// Its owner, once the link is used.
+    pub owner: Option<PersonName>,
 }

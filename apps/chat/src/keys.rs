@@ -47,6 +47,13 @@
 //! | `c` person(32) number(4) | [`crate::devices::SignedList`] |
 //! | `b` kind(1) key(32) | see [`OfDevices`] |
 //!
+//! For machines' owners, since the fifth rules:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `o` 0 key(32) | the key of the link that this member signed |
+//! | `o` 1 key(32) | [`crate::records::Seat`] |
+//!
 //! What comes later takes tags of its own: nothing here has to move.
 
 use outvote_types::{Digest, PublicKey};
@@ -66,6 +73,7 @@ const ROOM_OF: u8 = b'u';
 const FILE: u8 = b'f';
 const PIECE: u8 = b'g';
 const QUOTA: u8 = b'q';
+const SEAT: u8 = b'o';
 const INVITATION: u8 = b'k';
 const INVITATION_OF: u8 = b'l';
 const EDIT: u8 = b'e';
@@ -290,6 +298,14 @@ pub(crate) enum OfDevices {
 
 pub(crate) fn of_devices(what: OfDevices, whose: &PublicKey) -> Vec<u8> {
     key(OF_DEVICES, &[&[what as u8], &whose.0])
+}
+
+pub(crate) fn seat_of(member: &PublicKey) -> Vec<u8> {
+    key(SEAT, &[&[0], &member.0])
+}
+
+pub(crate) fn seat(link: &PublicKey) -> Vec<u8> {
+    key(SEAT, &[&[1], &link.0])
 }
 
 pub(crate) fn invitation(of: &PublicKey) -> Vec<u8> {

@@ -17,6 +17,7 @@
 
 mod answer;
 mod content;
+mod discretion;
 mod invitation_state;
 mod names;
 mod operation;
@@ -50,13 +51,15 @@ mod http;
 pub use answer::{ChatAnswer, ChatError, IdentityView, MemberView, RoomView};
 pub use chat::Chat;
 pub use content::{
-    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, MAX_EDITS, Reported, is_shown_as_picture,
+    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, MAX_EDITS, Nick, Reported,
+    is_shown_as_picture,
 };
 #[cfg(feature = "routes")]
-pub use http::routes;
+pub use http::{let_in, owner_link, routes};
 pub use invitation::Invitation;
 pub use invitation_state::{
     InvitationState, InvitationStatus, InvitationView, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
+    SeatView,
 };
 #[doc(hidden)]
 pub use invitation_state::{
@@ -69,7 +72,9 @@ pub use operation::{
 };
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
-pub use rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
+pub use rules::{
+    GivenApproval, LOBBY, NEWEST_RULES, Registration, rules_statement, seat_opening, seat_statement,
+};
 pub use signed_operation::SignedOperation;
 pub use title::{MAX_SIGN_BYTES, RoomTitle, Title};
 pub use views::{BannedPerson, EntryView, MessageView, PersonInRoom, PersonName, RoomSummary};

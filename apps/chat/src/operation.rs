@@ -326,6 +326,13 @@ pub enum ChatOperation {
         /// How, from now on.
         shown: Title,
     } = 27,
+    /// Makes the link by which a machine's owner comes in. The author is the link's key.
+    OpenSeat {
+        /// The public half.
+        key: PublicKey,
+        /// The machine's, of [`crate::seat_statement`].
+        approval: GivenApproval,
+    } = 28,
 }
 
 impl ChatOperation {
@@ -335,6 +342,7 @@ impl ChatOperation {
         match self {
             Self::Register { .. }
             | Self::UseRules { .. }
+            | Self::OpenSeat { .. }
             | Self::RedeemTicket { .. }
             | Self::Revoke { .. }
             | Self::SetEncryptionKey { .. }
@@ -405,6 +413,7 @@ impl ChatOperation {
             | Self::SetDevices { .. }
             | Self::OfferDevice { .. }
             | Self::ProposeDevice { .. } => 5,
+            Self::OpenSeat { .. } => 5,
         }
     }
 

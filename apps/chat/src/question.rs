@@ -1,6 +1,7 @@
 //! What people can ask.
 
 use crate::devices::{ListsAfter, MAX_PEOPLE_ASKED};
+use crate::rules::GivenApproval;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::Sign;
 use outvote_types::{
@@ -205,6 +206,8 @@ pub enum ChatQuestion {
         /// Which rooms.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 18,
+    /// Who came in by which machine's own link. Answered by [`crate::ChatAnswer::Seats`].
+    Seats {} = 19,
     /// People's lists of devices with their signatures. Answered by
     /// [`crate::ChatAnswer::Devices`].
     Devices {
@@ -261,9 +264,30 @@ pub enum ChatQuestion {
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 28,
+    /// A question that a member's machine asks, for the people who listen there. Answered as the
+    /// question in it, with what is open to everybody in the chat.
+    Vouched {
+        /// Of [`ChatQuestion::statement`]. It is good for as long as a person's signature.
+        approval: GivenApproval,
+        /// The question.
+        question: Blob<MAX_SIGNED_BYTES>,
+    } = 30,
 }
 
 impl ChatQuestion {
+    /// What a member signs for [`ChatQuestion::Vouched`].
+    #[must_use]
+    pub fn statement(question: &[u8]) -> Digest {
+        Digest::of_parts(&[b"outvote chat question", question])
+    }
+
+    /// The question, asked by the member that `approve` signs for.
+    #[must_use]
+    pub fn vouched(&self, approve: impl FnOnce(Digest) -> Option<GivenApproval>) -> Option<Self> {
+        let question = Blob::new(self.encode())?;
+        Some(Self::Vouched { approval: approve(Self::statement(&question))?, question })
+    }
+
     /// What is signed for [`ChatQuestion::Signed`]: all of the question, who asks it and when, so
     /// that no other one can be asked with it.
     #[must_use]

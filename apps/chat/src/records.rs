@@ -153,6 +153,13 @@ pub(crate) struct Quota {
     pub(crate) used: u64,
 }
 
+/// The link by which a machine lets its owner in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Seat {
+    /// Who came by it.
+    pub(crate) owner: Option<PublicKey>,
+}
+
 /// An invitation link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct StoredInvitation {

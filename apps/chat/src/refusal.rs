@@ -20,6 +20,8 @@ pub enum Refusal {
     AlreadyRegistered(String),
     /// The author's key has no name.
     NotRegistered,
+    /// Only the invited get in, and are told anything.
+    InvitationNeeded,
     /// There is no person with this key.
     NoSuchKey(PublicKey),
     /// There is no person with this name.
@@ -103,6 +105,7 @@ impl Refusal {
             Self::NoSuchFile => "no-such-file",
             Self::FileTooLong(_) | Self::QuotaUsedUp | Self::TooMany(_) => "too-many",
             Self::TicketOver(_) => "revoked",
+            Self::InvitationNeeded => "invitation-needed",
             Self::SignatureMissing => "signature-missing",
             Self::Device(refusal) => refusal.code(),
             Self::AskAgain => "ask-again",
@@ -162,6 +165,9 @@ impl Refusal {
             Self::TooMany(what) => write!(f, "there are too many {what}"),
             Self::TicketOver(state) => {
                 write!(f, "this invitation {}: ask whoever sent it for a new one", state.in_words())
+            }
+            Self::InvitationNeeded => {
+                f.write_str("this chat is for the invited: ask somebody in it for a link, and open that")
             }
             Self::NotShown(room) => write!(
                 f,

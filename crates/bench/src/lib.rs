@@ -40,5 +40,5 @@ pub use measurements::{
     ThroughputReport, TimelineReport, failover, first_commit, idle, throughput, timeline,
 };
 pub use options::{Options, Signatures};
-pub use pages::{PagesReport, Phrases, Plan as PagesPlan, pages};
-pub use signing::{PageQuestions, SigningReport, SigningRun, signing};
+pub use pages::{LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};
+pub use signing::{Cost, SigningReport, SigningRun, signing};

@@ -14,8 +14,10 @@ use crate::measurements::{CpuSeconds, Measuring, Progress};
 use outvote_client::{Client, Outcome, Tunables};
 use outvote_crypto::KeyPair;
 use outvote_types::limits::NONCE_WINDOW;
-use outvote_types::{Blob, Operation};
+use outvote_types::{Blob, Domain, Operation, PublicKey};
 use serde::Serialize;
+use std::path::Path;
+use std::pin::Pin;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -61,13 +63,20 @@ impl Reading {
     }
 }
 
-/// What people do, as operations of the chat.
+/// People on their way in.
+pub type LettingIn<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
+
+/// What people do and ask, in the chat's words.
 #[derive(Clone, Copy, Debug)]
 pub struct Phrases {
-    /// Takes this name.
-    pub register: fn(&str) -> Vec<u8>,
-    /// Opens this room for everybody.
-    pub open: fn(&str) -> Vec<u8>,
+    /// Brings these sessions into the lobby under their names, by the link of the replica with this
+    /// home.
+    pub let_in: for<'a> fn(&'a Path, &'a [(Client, PublicKey, String)]) -> LettingIn<'a>,
+    /// The question for the rooms of this person, who has read all of this room, as the page with
+    /// this number asks it; in hexadecimal.
+    pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
+    /// The same for the rooms that are open to all.
+    pub public_rooms: fn(&KeyPair, &Domain, u32) -> String,
     /// Says something in this room.
     pub say: fn(&str, &str) -> Vec<u8>,
 }
@@ -161,8 +170,7 @@ pub fn pages<'a>(
 ) -> Measuring<'a, PagesReport> {
     Box::pin(async move {
         progress("letting people in");
-        let people: Vec<Client> =
-            people(cluster, phrases).await?.into_iter().map(|(person, _)| person).collect();
+        let people = people(cluster, phrases).await?;
         Ok(measure(cluster, &people, phrases, (plan, Reading::Signed), |_| (), progress).await?.0)
     })
 }
@@ -171,7 +179,7 @@ pub fn pages<'a>(
 /// what pages do besides, once their streams are open.
 pub(crate) async fn measure(
     cluster: &mut Cluster,
-    people: &[Client],
+    people: &[(Client, Arc<KeyPair>)],
     phrases: Phrases,
     (plan, reading): (Plan, Reading),
     meanwhile: impl FnOnce(&mut Crowd),
@@ -182,8 +190,9 @@ pub(crate) async fn measure(
     let sent = Sent::default();
     // Nothing was sent before they look.
     let mut streams = Vec::with_capacity(plan.pages);
-    for _ in 0..plan.pages {
-        streams.push(open_page(&address, reading).await?);
+    let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
+    for ((_, key), page) in people.iter().cycle().zip(0..).take(plan.pages) {
+        streams.push(open_page(&address, reading, &(phrases.own_rooms)(key, &clients, ROOM, page)).await?);
     }
     let from = Instant::now() + plan.warm_up;
     let until = from + plan.measured;
@@ -194,7 +203,7 @@ pub(crate) async fn measure(
     }
     meanwhile(&mut looking);
     let schedules = loops::open(PEOPLE, plan.rate as f64, move |intended| intended >= until)?;
-    for (person, schedule) in people.iter().cloned().zip(schedules) {
+    for ((person, _), schedule) in people.iter().cloned().zip(schedules) {
         writing.add(write(person, phrases, schedule, Arc::clone(&sent), Arc::clone(&answered)));
     }
     looking.go_on(plan.warm_up).await?;
@@ -245,7 +254,7 @@ fn rss_mib(cluster: &Cluster) -> f64 {
     Usage::of(cluster.pid(REPLICA)).rss_mib
 }
 
-/// People with a name, and a room for them. One that is there already is as good.
+/// People with a name, in the lobby.
 pub(crate) async fn people(
     cluster: &Cluster,
     phrases: Phrases,
@@ -253,10 +262,11 @@ pub(crate) async fn people(
     let client = connect(&cluster.files.committee, Tunables::default()).await?;
     reach_all(&client).await?;
     let people = open_sessions(&client, PEOPLE).await?;
-    for (number, (person, _)) in people.iter().enumerate() {
-        say(person, (phrases.register)(&format!("person-{number}"))).await?;
-    }
-    say(&people[0].0, (phrases.open)(ROOM)).await?;
+    let named = people.iter().zip(0..).map(|((person, key), number): (_, u32)| {
+        (person.clone(), key.public_key(), format!("person-{number}"))
+    });
+    let (home, named) = (cluster.files.home(REPLICA), named.collect::<Vec<_>>());
+    (phrases.let_in)(&home, &named).await.map_err(|why| BenchError::Cluster(format!("is closed: {why}")))?;
     Ok(people)
 }
 
@@ -294,10 +304,10 @@ async fn write(
 }
 
 /// Opens the stream of events.
-async fn open_page(address: &str, reading: Reading) -> Result<TcpStream, BenchError> {
+async fn open_page(address: &str, reading: Reading, own_rooms: &str) -> Result<TcpStream, BenchError> {
     let mut stream = TcpStream::connect(address).await?;
     let path = if reading == Reading::Signed { "/api/v1/live" } else { "/api/v1/events" };
-    let asked = question(address, path, "Accept: text/event-stream\r\n");
+    let asked = question(address, &format!("{path}?question={own_rooms}"), "Accept: text/event-stream\r\n");
     stream.write_all(asked.as_bytes()).await?;
     let mut head = [0; 12];
     stream.read_exact(&mut head).await?;

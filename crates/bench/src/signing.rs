@@ -1,4 +1,4 @@
-//! What signed answers cost: the same pages and the same messages, in pairs of runs.
+//! What signed answers and questions cost: the same pages and the same messages, in pairs of runs.
 //!
 //! A page holds its stream, and every two seconds asks for its own rooms, with a question that no
 //! other page has, and for the public ones. In one run of a pair it takes one replica's word for
@@ -23,13 +23,16 @@ const ASK_EVERY: Duration = Duration::from_secs(2);
 /// A replica notices within two signs of life that pages are gone, and has their places free.
 const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
 
-/// What pages ask, as questions of the chat in hexadecimal.
-#[derive(Clone, Copy, Debug)]
-pub struct PageQuestions {
-    /// The rooms of this person, who has read all of this room, as the page with this number asks.
-    pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
-    /// The rooms for everybody.
-    pub public_rooms: fn() -> String,
+/// What is signed in one run of a pair, and not in the other.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cost {
+    /// The answers.
+    #[default]
+    Answers,
+    /// Each page's question for the public rooms. In the other run all pages ask in the same bytes
+    /// and share one answer, as they do without a signature in a demonstration.
+    Questions,
 }
 
 /// One run of a pair.
@@ -48,7 +51,9 @@ pub struct SigningRun {
 /// `bench --pages --pairs N --output json`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SigningReport {
-    /// Pages that take one replica's word.
+    /// What the runs differ in.
+    pub cost_of: Cost,
+    /// Pages that take one replica's word, or share a question.
     pub unsigned: Vec<SigningRun>,
     /// Pages that get everything signed, in the same order.
     pub signed: Vec<SigningRun>,
@@ -73,7 +78,7 @@ impl SigningReport {
             self.signed.len(),
             first.seconds,
             first.load_average.1,
-            ""
+            if self.cost_of == Cost::Answers { "answers" } else { "questions" }
         );
         let rows = [
             row("replica that they look at, % of a core", |run| run.looked_at_percent),
@@ -93,27 +98,31 @@ impl SigningReport {
 /// When the cluster does not serve, or a page is turned away.
 pub fn signing<'a>(
     cluster: &'a mut Cluster,
-    (phrases, questions): (Phrases, PageQuestions),
+    (phrases, cost_of): (Phrases, Cost),
     plan: Plan,
     pairs: usize,
     progress: Progress<'a>,
 ) -> Measuring<'a, SigningReport> {
     Box::pin(async move {
         progress("letting people in");
-        let (people, keys): (Vec<_>, Vec<_>) = people(cluster, phrases).await?.into_iter().unzip();
+        let people = people(cluster, phrases).await?;
         let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
-        let (address, mut report) = (page_address(cluster)?, SigningReport::default());
+        let (address, mut report) =
+            (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
         // Each kind comes first in every other pair: the state grows from run to run.
-        let order = [Reading::Unsigned, Reading::Signed, Reading::Signed, Reading::Unsigned];
-        for reading in order.into_iter().cycle().take(2 * pairs) {
-            let paths_of = |(key, page): (&Arc<KeyPair>, u32)| {
-                let asked = [(questions.own_rooms)(key, &clients, ROOM, page), (questions.public_rooms)()];
+        for is_signed in [false, true, true, false].into_iter().cycle().take(2 * pairs) {
+            let is_shared = !is_signed && cost_of == Cost::Questions;
+            let reading = if is_signed || is_shared { Reading::Signed } else { Reading::Unsigned };
+            let paths_of = |((_, key), page): (&(_, Arc<KeyPair>), u32)| {
+                let (asker, number) = if is_shared { (&people[0].1, 0) } else { (key, page) };
+                let public = (phrases.public_rooms)(asker, &clients, number);
+                let asked = [(phrases.own_rooms)(key, &clients, ROOM, page), public];
                 asked.map(|question| match reading {
                     Reading::Unsigned => format!("/api/v1/ask?question={question}"),
                     Reading::Signed => format!("/api/v1/answers?question={question}&from=0"),
                 })
             };
-            let all: Vec<_> = keys.iter().cycle().zip(0u32..).take(plan.pages).map(paths_of).collect();
+            let all: Vec<_> = people.iter().cycle().zip(0u32..).take(plan.pages).map(paths_of).collect();
             let unanswered = Arc::new(AtomicU64::new(0));
             let asking = |pages: &mut Crowd| {
                 for (page, paths) in all.into_iter().enumerate() {
@@ -127,7 +136,7 @@ pub fn signing<'a>(
             let others = (pages.cpu_seconds.replicas - looked_at) / (pages.n - 1).max(1) as f64;
             let (looked_at_percent, others_percent) = (percent(looked_at), percent(others));
             let unanswered = unanswered.load(Ordering::Relaxed);
-            let runs = if reading == Reading::Signed { &mut report.signed } else { &mut report.unsigned };
+            let runs = if is_signed { &mut report.signed } else { &mut report.unsigned };
             runs.push(SigningRun { pages, looked_at_percent, others_percent, unanswered });
             tokio::time::sleep(BETWEEN_RUNS).await;
         }

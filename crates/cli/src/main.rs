@@ -61,6 +61,7 @@ enum Command {
     /// The group chat from a terminal.
     #[command(after_help = "Example: outvote chat register ada && outvote chat send lobby hello")]
     Chat(outvote_chat_terminal::Chat),
+    Join(commands::join::Join),
     /// The cluster as seen from here.
     Status(commands::status::Status),
     /// Says which mode and how many replicas suit you, and what they cost here.
@@ -186,6 +187,7 @@ fn main() -> ExitCode {
         Command::Advise(advise) => advise.run(output),
         Command::Doctor(doctor) => doctor.run(output),
         Command::Chat(chat) => chat.run(output),
+        Command::Join(join) => join.run(output),
         Command::Kv(kv) => kv.run(output),
         Command::Receipt(receipt) => receipt.run(output),
         Command::Evidence(evidence) => evidence.run(output),

@@ -17,15 +17,17 @@ pub(crate) async fn livez(page: &str) -> Option<String> {
 
 /// The same for any path.
 pub(crate) async fn get(page: &str, path: &str) -> Option<String> {
-    tokio::time::timeout(TIMEOUT, ask(page, path)).await.ok()?.ok().filter(|answer| !answer.is_empty())
+    let answer = tokio::time::timeout(TIMEOUT, ask(page, path, ANSWER_BYTES_MAX)).await;
+    answer.ok()?.ok().filter(|answer| !answer.is_empty())
 }
 
-async fn ask(page: &str, path: &str) -> io::Result<String> {
+/// So many bytes of what the page answers, however long that takes.
+pub(crate) async fn ask(page: &str, path: &str, bytes_max: u64) -> io::Result<String> {
     let mut stream = TcpStream::connect(page).await?;
     stream
         .write_all(format!("GET {path} HTTP/1.1\r\nHost: {page}\r\nConnection: close\r\n\r\n").as_bytes())
         .await?;
     let mut bytes = Vec::new();
-    stream.take(ANSWER_BYTES_MAX).read_to_end(&mut bytes).await?;
+    stream.take(bytes_max).read_to_end(&mut bytes).await?;
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }

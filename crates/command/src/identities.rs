@@ -207,7 +207,8 @@ impl Identities {
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
     }
 
-    fn names(&self) -> Vec<String> {
+    /// All that have a key here.
+    pub fn names(&self) -> Vec<String> {
         let mut names: Vec<String> =
             self.files().iter().filter_map(|file| name_of(file.strip_suffix(".key")?)).collect();
         names.sort();

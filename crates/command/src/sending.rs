@@ -31,6 +31,10 @@ const UNNOTICED: Duration = Duration::from_secs(2);
 /// more.
 pub type Hearer = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 
+/// Adds to the outcome of this key's operation what the replicas left out, since blocks are for
+/// everybody.
+pub type Completer = fn(&PublicKey, &[u8], &mut Outcome);
+
 /// Sends under one identity.
 pub struct Sender {
     folder: HomeFolder,
@@ -41,6 +45,7 @@ pub struct Sender {
     next_time: String,
     /// Links without a session of their own: their questions take no nonces.
     links: OnceCell<Client>,
+    complete: Completer,
 }
 
 impl Sender {
@@ -61,7 +66,21 @@ impl Sender {
         let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
         let outbox = outbox.on_event(listener(folder.clone(), committee, identity.name.clone(), hearer));
         let links = OnceCell::new_with(links);
-        Ok(Self { folder: folder.clone(), identity, outbox, outbox_file, next_time, links })
+        Ok(Self {
+            folder: folder.clone(),
+            identity,
+            outbox,
+            outbox_file,
+            next_time,
+            links,
+            complete: |_, _, _| (),
+        })
+    }
+
+    /// The same, whose outcomes are completed so.
+    #[must_use]
+    pub fn completing(self, complete: Completer) -> Self {
+        Self { complete, ..self }
     }
 
     /// The key under which it sends.
@@ -164,8 +183,8 @@ impl Sender {
         // What fails at once, as with a demo that is stopped, is not kept.
         let early = timeout(KEPT_AFTER, &mut connecting).await.ok().transpose()?;
         let kept = match author {
-            Some(author) => self.outbox.keep_by(author, operation)?,
-            None => self.outbox.keep(operation)?,
+            Some(author) => self.outbox.keep_by(author, operation.clone())?,
+            None => self.outbox.keep(operation.clone())?,
         };
         if early.is_none() && connecting.await.is_err() {
             while self.connected().await.is_err() {
@@ -174,7 +193,8 @@ impl Sender {
         }
         let links = self.links().await?;
         match kept.deliver(links).await {
-            Ok(finished) => {
+            Ok(mut finished) => {
+                (self.complete)(&self.key(), &operation, &mut finished.outcome);
                 note_seen(&self.folder, links.committee(), Some(&finished.outcome));
                 Ok(finished)
             }

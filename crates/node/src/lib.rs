@@ -34,7 +34,7 @@ pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
 pub use process::{EvidenceReport, NodeError, ReplicaReport, Report};
-pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedResult, NodeHandle, clocks};
+pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{
     BatchConfig, FoundingError, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig, LogFormat,
     Network, Node, NodeConfig, RunningNode, START_OVER_FILE, StartOver, StoppedReplica, Timeouts,

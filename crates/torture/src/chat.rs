@@ -13,6 +13,7 @@ use outvote_client::{Client, CommitteeFile, Outcome};
 use outvote_crypto::KeyPair;
 use outvote_types::{Blob, Domain, Operation, PublicKey, WallTime};
 use std::convert::Infallible;
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -61,18 +62,22 @@ async fn must(client: &Client, operation: ChatOperation) -> Result<(), RoundErro
 }
 
 impl ChatLoad {
-    /// Makes the people and their rooms, and lets them talk.
-    pub(crate) async fn begin(committee: &CommitteeFile, plan: LoadPlan) -> Result<Self, RoundError> {
+    /// Makes the people and their rooms, and lets them talk. The first owns the replica with this home.
+    pub(crate) async fn begin(
+        committee: &CommitteeFile,
+        home: &Path,
+        plan: LoadPlan,
+    ) -> Result<Self, RoundError> {
         let client = connected(committee, plan.seed).await?;
         let people = open_sessions(&client, PEOPLE as usize).await?;
         let (Some((first, owner)), Some((_, last))) = (people.first(), people.last()) else {
             return Err(RoundError::failed("nobody was there"));
         };
-        for (number, (person, _)) in people.iter().enumerate() {
-            must(person, ChatOperation::Register { name: format!("person-{number}") }).await?;
-        }
+        let named = people.iter().zip(0..).map(|((person, key), number): (_, u32)| {
+            (person.clone(), key.public_key(), format!("person-{number}"))
+        });
+        outvote_chat::let_in(home, &named.collect::<Vec<_>>()).await.map_err(RoundError::failed)?;
         let open = |room: &str, access| ChatOperation::CreateRoom { room: room.into(), access };
-        must(first, open(LOBBY, Access::Public)).await?;
         must(first, open(CLUB, Access::InviteOnly)).await?;
         for (_, member) in &people[1..] {
             must(first, ChatOperation::Invite { room: CLUB.into(), member: member.public_key() }).await?;

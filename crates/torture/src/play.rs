@@ -158,7 +158,7 @@ async fn run(
     let committee = proxies.as_ref().map_or_else(|| committee.clone(), |own| own.seen_by_clients(committee));
     let plan = LoadPlan { rate: setting.rate, clients: CLIENTS, seed };
     let load = match setting.app {
-        "chat" => Running::Chat(ChatLoad::begin(&committee, plan).await?),
+        "chat" => Running::Chat(ChatLoad::begin(&committee, &cluster.files.home(0), plan).await?),
         _ => Running::Kv(Load::begin(&committee, plan).await?),
     };
     let mut round = Round { cluster, proxies, record: load.record(), random: Random::new(seed) };

@@ -31,6 +31,7 @@ pub(crate) fn about() -> Route {
         ("me", count()),
         ("members", list(member)),
         ("committee", hexadecimal()),
+        ("committee_file", text()),
         ("folder", maybe(text())),
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
         ("handovers", list(hexadecimal())),
@@ -47,7 +48,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
     // The file itself: the committee's identity does not cover what people call its machines.
     let path = Home::new(handle.home()).committee();
-    let names = machine_names(&std::fs::read_to_string(path).unwrap_or_default());
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let names = machine_names(&text);
     let members: Vec<Value> = committee
         .members
         .iter()
@@ -79,6 +81,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "me": handle.me().0,
         "members": members,
         "committee": hex::encode(encode(committee)),
+        // For a terminal that has nothing but a link. What was written into it by hand stays here.
+        "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),
         // A message up to there was agreed on by an earlier committee.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},

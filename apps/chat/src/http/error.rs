@@ -25,7 +25,8 @@ pub(crate) async fn ask_bytes(
 }
 
 /// The codes, and what a browser is told with them: the status and the cure.
-const CODES: [(&str, StatusCode, &str); 25] = [
+const CODES: [(&str, StatusCode, &str); 26] = [
+    ("invitation-needed", StatusCode::FORBIDDEN, super::door::WAY_IN),
     ("signature-missing", StatusCode::FORBIDDEN, "sign the question, and hand it to /api/v1/ask"),
     ("question-outdated", StatusCode::FORBIDDEN, "sign it again for the time that the message names"),
     ("not-allowed", StatusCode::FORBIDDEN, "ask an owner of the room"),

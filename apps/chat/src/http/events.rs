@@ -1,10 +1,9 @@
 //! `GET /api/v1/events`: server-sent events.
 
-use super::error::ask_bytes;
+use super::changes::person_of;
+use super::door::{is_by_invitation, reader_of};
 use super::extract::{Asked, optional_key};
 use super::feed::{Feed, Listener, News, event, evidence_events, status_event};
-use crate::answer::ChatAnswer;
-use crate::question::ChatQuestion;
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{ConnectInfo, State};
@@ -43,7 +42,7 @@ pub(crate) fn about() -> Route {
          has news that are for its members, and `alive` after a second without any";
     Route::text(about, "text/event-stream").query("reader", super::rooms::READER, key()).query(
         "question",
-        "a signed question for your rooms, to hear of closed ones, too",
+        "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
         text(),
     )
 }
@@ -81,25 +80,22 @@ pub(super) async fn stream_of(
         )
     })?;
     // Only now: whoever joins a room in this moment hears of it from here, or from there.
-    let (reader, rooms) = match question {
-        Some(question) => {
-            let (reader, rooms) = reader_of(&feed.handle, question).await?;
-            (Some(reader), rooms)
-        }
-        None => (None, BTreeSet::new()),
+    let reader = match question {
+        Some(question) => Some(Reader::of(&feed.handle, super::ask::bytes(question)?).await?),
+        None => None,
     };
     let first = Some(first(&feed.handle.report()).into());
-    let state = Listening { listener, reader, rooms, first, hint: Box::new(hint) };
+    let state = Listening { handle: feed.handle.clone(), listener, reader, first, hint: Box::new(hint) };
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
     Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))).into_response())
 }
 
 /// One listener's stream.
 struct Listening {
+    handle: NodeHandle,
     listener: Listener,
-    /// Who listens, if that is proven, and the rooms that they are in.
-    reader: Option<PublicKey>,
-    rooms: BTreeSet<String>,
+    /// Who listens, if that is proven.
+    reader: Option<Reader>,
     /// What is to be sent before anything is heard.
     first: Option<Bytes>,
     hint: Box<dyn Fn(&str) -> Value + Send>,
@@ -117,6 +113,9 @@ impl Listening {
                 Ok(news) => news?,
                 Err(_) => return Some((Ok(event("alive", "1").into()), self)),
             };
+            if let (News::Doubt, Some(reader)) = (&news, &self.reader) {
+                self.reader = Some(Reader::of(&self.handle, reader.question.clone()).await.ok()?);
+            }
             if let Some(events) = self.events_of(news) {
                 return Some((Ok(events), self));
             }
@@ -125,18 +124,20 @@ impl Listening {
 
     /// What this listener gets of the news.
     fn events_of(&mut self, news: News) -> Option<Bytes> {
-        let room = match news {
-            News::Events(events) => return Some(events),
-            News::Closed(room) if self.rooms.contains(&*room) => room,
-            News::Membership { room, person, is_in } if self.reader == Some(person) => {
+        let room = match (news, &mut self.reader) {
+            (News::Events(events), _) | (News::Lines(events), Some(Reader { is_invited: true, .. })) => {
+                return Some(events);
+            }
+            (News::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
+            (News::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
                 if is_in {
-                    self.rooms.insert(room.to_string());
+                    reader.rooms.insert(room.to_string());
                 } else {
-                    self.rooms.remove(&*room);
+                    reader.rooms.remove(&*room);
                 }
                 room
             }
-            News::Closed(_) | News::Membership { .. } | News::Nothing => return None,
+            _ => return None,
         };
         // What stands in a closed room is told to nobody here: its members ask for it, each with a
         // signature.
@@ -144,15 +145,19 @@ impl Listening {
     }
 }
 
-/// The person who signed this question for their rooms, and the rooms that they are in.
-async fn reader_of(handle: &NodeHandle, question: &str) -> Result<(PublicKey, BTreeSet<String>), ApiError> {
-    let bytes = super::ask::bytes(question)?;
-    let asked = ChatQuestion::decode(&bytes);
-    let (_, answer) = ask_bytes(handle, bytes).await?;
-    match (asked, answer) {
-        (Ok(ChatQuestion::Signed { reader, .. }), ChatAnswer::MyRooms { rooms, others }) => {
-            Ok((reader, rooms.into_iter().map(|room| room.room).chain(others).collect()))
-        }
-        _ => Err(ApiError::bad_input("this question is about no rooms", "sign a question for your rooms")),
+/// Somebody who signed a question for their rooms.
+struct Reader {
+    question: Vec<u8>,
+    person: PublicKey,
+    rooms: BTreeSet<String>,
+    /// G34: whether it was answered by rules that answer the invited alone.
+    is_invited: bool,
+}
+
+impl Reader {
+    async fn of(handle: &NodeHandle, question: Vec<u8>) -> Result<Self, ApiError> {
+        let is_invited = is_by_invitation(handle).await;
+        let (key, rooms) = reader_of(handle, question.clone()).await?;
+        Ok(Self { question, person: person_of(handle, key).await, rooms, is_invited })
     }
 }

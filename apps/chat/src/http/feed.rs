@@ -7,14 +7,14 @@
 //! state behind them, are told of by nobody: pages see in the list of rooms that they lack
 //! something, and ask for it.
 
+use super::changes::{Changed, Changes};
+use super::door::Inside;
 use super::messages;
 use super::seats::{Seat, Seats};
-use crate::answer::ChatAnswer;
-use crate::operation::Restriction;
 use crate::question::MAX_PAGE;
 use axum::body::Bytes;
-use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeHandle, Report};
-use outvote_types::{PublicKey, ResultKind};
+use outvote_node::{ExecutedBlocks, NodeHandle, Report};
+use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -41,6 +41,10 @@ pub(super) const ROOMS_KNOWN_MAX: usize = 4096;
 pub(crate) enum News {
     /// Events for everybody, as they are written.
     Events(Bytes),
+    /// The same for the people of a chat that takes an invitation.
+    Lines(Bytes),
+    /// Somebody may have lost the right to listen, or it takes another one now.
+    Doubt,
     /// A closed room has new entries: its members ask for them.
     Closed(Arc<str>),
     /// Somebody is in this room now, or is not any more.
@@ -49,46 +53,69 @@ pub(crate) enum News {
     Nothing,
 }
 
+impl News {
+    /// Events with what an open room said to this asker.
+    pub(super) fn of_room(events: String, inside: &Inside) -> Self {
+        if inside.vouches { Self::Lines(events.into()) } else { Self::Events(events.into()) }
+    }
+}
+
 /// An event as it is written. JSON has no line ends.
 pub(crate) fn event(name: &str, json: &str) -> String {
     format!("event: {name}\ndata: {json}\n\n")
 }
 
-/// Passes on what is new, in its order, and events for everybody together.
+/// Passes on what is new, in its order, and events for the same listeners together.
 pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast::Sender<News>) {
     let mut latest = Instant::now();
     while let Some(first) = told.recv().await {
         let count = u32::try_from(listeners.receiver_count()).unwrap_or(u32::MAX);
         sleep_until(latest + PAUSE_PER_LISTENER * count).await;
         latest = Instant::now();
-        let (mut next, mut events) = (Some(first), Vec::new());
+        let (mut next, mut together) = (Some(first), Together::default());
         while let Some(news) = next {
             match news {
-                News::Events(more) => events.extend_from_slice(&more),
+                News::Events(more) => together.add(false, &more, &listeners),
+                News::Lines(more) => together.add(true, &more, &listeners),
                 other => {
-                    send(&listeners, &mut events);
+                    together.send(&listeners);
                     // To have no listener is no failure.
                     let _ = listeners.send(other);
                 }
             }
-            if events.len() >= EVENT_BYTES {
-                send(&listeners, &mut events);
-            }
             next = told.try_recv().ok();
         }
-        send(&listeners, &mut events);
+        together.send(&listeners);
     }
 }
 
-/// Sends these events, if there are any.
-fn send(listeners: &broadcast::Sender<News>, events: &mut Vec<u8>) {
-    if events.is_empty() {
-        return;
+/// Events for the same listeners.
+#[derive(Default)]
+struct Together {
+    events: Vec<u8>,
+    are_lines: bool,
+}
+
+impl Together {
+    fn add(&mut self, are_lines: bool, more: &[u8], listeners: &broadcast::Sender<News>) {
+        if are_lines != self.are_lines || self.events.len() >= EVENT_BYTES {
+            self.send(listeners);
+        }
+        self.are_lines = are_lines;
+        self.events.extend_from_slice(more);
     }
-    let places = events.len() / EVENT_BYTES;
-    let _ = listeners.send(News::Events(std::mem::take(events).into()));
-    for _ in 0..places {
-        let _ = listeners.send(News::Nothing);
+
+    /// Sends them, if there are any.
+    fn send(&mut self, listeners: &broadcast::Sender<News>) {
+        if self.events.is_empty() {
+            return;
+        }
+        let places = self.events.len() / EVENT_BYTES;
+        let events = std::mem::take(&mut self.events).into();
+        let _ = listeners.send(if self.are_lines { News::Lines(events) } else { News::Events(events) });
+        for _ in 0..places {
+            let _ = listeners.send(News::Nothing);
+        }
     }
 }
 
@@ -166,26 +193,6 @@ async fn follow_reports(mut reports: watch::Receiver<Report>, told: mpsc::Sender
     }
 }
 
-/// Who is in which room by this answer to an operation of the author, or is not any more.
-pub(super) fn memberships(answer: &ChatAnswer, author: PublicKey) -> Vec<(&str, PublicKey, bool)> {
-    match answer {
-        ChatAnswer::RoomCreated { room } | ChatAnswer::Joined { room } => {
-            vec![(room, author, true)]
-        }
-        ChatAnswer::Invited { room, member } => vec![(room, *member, true)],
-        ChatAnswer::TicketRedeemed { room, person, .. } => vec![(room, *person, true)],
-        ChatAnswer::DirectOpened { room, person } => {
-            vec![(room, author, true), (room, *person, true)]
-        }
-        ChatAnswer::Left { room } => vec![(room, author, false)],
-        ChatAnswer::Removed { room, member } => vec![(room, *member, false)],
-        ChatAnswer::Restricted { room, person, what: Restriction::Ban, until_us: 1.. } => {
-            vec![(room, *person, false)]
-        }
-        _ => Vec::new(),
-    }
-}
-
 /// Follows what is posted.
 struct Posts {
     handle: NodeHandle,
@@ -197,16 +204,32 @@ struct Posts {
 
 impl Posts {
     async fn follow(mut self, mut executed: ExecutedBlocks) {
+        let mut changes = Changes::new(&self.handle);
         while let Some(block) = executed.next().await {
             if self.listeners.receiver_count() == 0 {
                 self.next.clear();
                 continue;
             }
-            let rooms = match block {
-                Ok(block) => self.written_in(&block).await,
-                // Some blocks were missed: any room that is known may have news.
-                Err(_) => self.next.keys().map(|room| (room.clone(), MAX_PAGE)).collect(),
-            };
+            let mut changed = Changed::default();
+            match block {
+                Ok(block) => changes.read(&block, &mut changed).await,
+                Err(_) => changed.miss(),
+            }
+            for news in changed.news {
+                self.tell(news).await;
+            }
+            let known = self.next.keys().filter(|_| changed.is_partial);
+            let mut rooms: BTreeMap<String, u32> = known.map(|room| (room.clone(), MAX_PAGE)).collect();
+            for (room, written) in changed.rooms {
+                if self.next.len() >= ROOMS_KNOWN_MAX && !self.next.contains_key(&room) {
+                    self.next.clear();
+                }
+                // Where a room is new here, its news begins with the block's first message.
+                if let Some(first) = written.first {
+                    self.next.entry(room.clone()).or_insert(first);
+                }
+                rooms.insert(room, written.count);
+            }
             for (room, written) in rooms {
                 self.read(room, written).await;
             }
@@ -218,35 +241,14 @@ impl Posts {
         let _ = self.told.send(news).await;
     }
 
-    /// The rooms in which the block wrote entries, and how many. Where a room is new here, its news
-    /// begins with the block's first message.
-    async fn written_in(&mut self, block: &ExecutedBlock) -> BTreeMap<String, u32> {
-        let mut rooms = BTreeMap::new();
-        for result in block.results().filter(|result| result.kind == ResultKind::Applied) {
-            let Ok(answer) = ChatAnswer::parse(result.answer) else { continue };
-            for (room, person, is_in) in memberships(&answer, result.author) {
-                self.tell(News::Membership { room: Arc::from(room), person, is_in }).await;
-            }
-            let Some(room) = answer.room() else { continue };
-            if self.next.len() >= ROOMS_KNOWN_MAX && !self.next.contains_key(room) {
-                self.next.clear();
-            }
-            if let ChatAnswer::Posted { index, .. } = answer {
-                self.next.entry(room.into()).or_insert(index);
-            }
-            *rooms.entry(room.to_string()).or_default() += 1;
-        }
-        rooms
-    }
-
     /// Reads and passes on what a room has of new entries. Where it is not known how far listeners
     /// have come there, at most `written` of the latest are theirs, and these are notes.
     async fn read(&mut self, room: String, written: u32) {
-        let known = self.next.get(&room).copied();
+        let (known, inside) = (self.next.get(&room).copied(), Inside::of(&self.handle).await);
         let (mut first, mut limit) = (known, if known.is_some() { MAX_PAGE } else { written });
         loop {
             let after = first.map(|first| first.wrapping_sub(1));
-            let page = messages::page(&self.handle, &room, (None, after), limit, None).await;
+            let page = messages::page(&inside, &room, (None, after), limit, None).await;
             let Ok((messages, next_index)) = page else {
                 // Not for everybody, or the replica cannot say now: who may read it asks for
                 // itself.
@@ -256,7 +258,7 @@ impl Posts {
             };
             for message in messages.iter().filter(|message| known.is_some() || message.is_note()) {
                 if let Ok(json) = serde_json::to_string(message) {
-                    self.tell(News::Events(event("message", &json).into())).await;
+                    self.tell(News::of_room(event("message", &json), &inside)).await;
                 }
             }
             let read = messages.last().map(|message| message.index + 1);

@@ -87,6 +87,10 @@ impl Gateway {
         }
     }
 
+    pub(crate) const fn handle(&self) -> &NodeHandle {
+        &self.handle
+    }
+
     pub(crate) fn committee(&self) -> &CommitteeFile {
         self.handle.committee()
     }

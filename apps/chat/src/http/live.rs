@@ -3,12 +3,16 @@
 //! New entries of a public room come as the signed answer to the question for them. Of a closed
 //! room its members get a hint, and ask with their own signature. Statements are the sign of life:
 //! from them a page knows how far the cluster is, and so whether it was told everything.
+//!
+//! Where only the invited get in, this machine signs the question for the entries, and only those
+//! listeners get them who have signed one of their own.
 
+use super::changes::{Changed, Changes, Written};
+use super::door::Inside;
 use super::events::{Caller, stream_of};
 use super::extract::Asked;
 use super::feed::{
-    EVENTS_KEPT, Feed, News, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events, memberships,
-    pass_on,
+    EVENTS_KEPT, Feed, News, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events, pass_on,
 };
 use super::gateway::Gateway;
 use super::messages;
@@ -19,8 +23,8 @@ use axum::extract::State;
 use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
 use outvote_node::schema::text;
-use outvote_node::{ApiError, ExecutedBlock, ExecutedBlocks, NodeHandle, Report, Route};
-use outvote_types::{ResultKind, Sequence};
+use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Report, Route};
+use outvote_types::Sequence;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +48,7 @@ pub(crate) fn about() -> Route {
          rooms as in /api/v1/answers, and `evidence`; `room` is a hint to ask for news of a closed room of yours";
     Route::text(about, "text/event-stream").query(
         "question",
-        "a signed question for your rooms, to hear of closed ones, too",
+        "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
         text(),
     )
 }
@@ -171,15 +175,6 @@ async fn tell_evidence(mut reports: watch::Receiver<Report>, audience: Audience)
     }
 }
 
-/// What blocks have written in a room.
-#[derive(Clone, Copy, Default)]
-struct Written {
-    /// Operations that may have left an entry.
-    count: u32,
-    /// The index of the first one, if that was a message.
-    first: Option<u64>,
-}
-
 /// Follows what is written in rooms.
 struct Rooms {
     handle: NodeHandle,
@@ -192,7 +187,7 @@ struct Rooms {
 
 impl Rooms {
     async fn follow(mut self, mut executed: ExecutedBlocks) {
-        let mut round_at = Instant::now();
+        let (mut round_at, mut changes) = (Instant::now(), Changes::new(&self.handle));
         while let Some(first) = executed.next().await {
             if self.audience.is_empty() {
                 self.known.clear();
@@ -200,18 +195,20 @@ impl Rooms {
             }
             sleep_until(round_at).await;
             round_at = Instant::now() + ENTRIES_EVERY;
-            let (mut next, mut written) = (Some(first), BTreeMap::new());
+            let (mut next, mut changed) = (Some(first), Changed::default());
             while let Some(block) = next {
                 match block {
-                    Ok(block) => self.note(&block, &mut written).await,
-                    // Some blocks were missed: any room that is known may have news.
-                    Err(_) => {
-                        for room in self.known.keys() {
-                            written.entry(room.clone()).or_default();
-                        }
-                    }
+                    Ok(block) => changes.read(&block, &mut changed).await,
+                    Err(_) => changed.miss(),
                 }
                 next = executed.next().now_or_never().flatten();
+            }
+            let Changed { news, rooms: mut written, is_partial } = changed;
+            for news in news {
+                self.audience.tell(news).await;
+            }
+            for room in self.known.keys().filter(|_| is_partial) {
+                written.entry(room.clone()).or_default();
             }
             if self.known.len() >= ROOMS_KNOWN_MAX {
                 self.known.clear();
@@ -227,23 +224,11 @@ impl Rooms {
         }
     }
 
-    async fn note(&self, block: &ExecutedBlock, rooms: &mut BTreeMap<String, Written>) {
-        for result in block.results().filter(|result| result.kind == ResultKind::Applied) {
-            let Ok(answer) = ChatAnswer::parse(result.answer) else { continue };
-            for (room, person, is_in) in memberships(&answer, result.author) {
-                self.audience.tell(News::Membership { room: Arc::from(room), person, is_in }).await;
-            }
-            let Some(room) = answer.room() else { continue };
-            let first = if let ChatAnswer::Posted { index, .. } = answer { Some(index) } else { None };
-            let written = rooms.entry(room.into()).or_insert(Written { count: 0, first });
-            written.count = written.count.saturating_add(1);
-        }
-    }
-
     /// Tells listeners of a room's news, and says which entry is the next that they lack.
     async fn tell_of(&self, room: String, written: Written) -> (String, Option<u64>) {
         let sequence = *self.handle.last_executed().borrow();
-        let Ok((_, end)) = messages::page(&self.handle, &room, (Some(0), None), 1, None).await else {
+        let inside = Inside::of(&self.handle).await;
+        let Ok((_, end)) = messages::page(&inside, &room, (Some(0), None), 1, None).await else {
             // Not for everybody, or the replica cannot say now: who may read it asks for itself.
             self.audience.tell(News::Closed(Arc::from(room.as_str()))).await;
             return (room, None);
@@ -254,26 +239,38 @@ impl Rooms {
             return (room, Some(next));
         }
         let after = next.checked_sub(1).filter(|_| end - next <= ENTRIES_MAX.into());
-        let (mut events, told) = self.entries(&room, after, sequence).await.unwrap_or_default();
+        // Listeners get the machine's signed question, and must not read on with it.
+        let before = inside.vouches.then_some(end);
+        let (mut events, told) =
+            self.entries(&inside, &room, (before, after), sequence).await.unwrap_or_default();
         // What the answer does not hold pages ask for, and the next one brings it, too.
         let next = told.unwrap_or(next);
         if next < end {
             events += &event("room", &hint(&room, sequence).to_string());
         }
-        self.audience.tell_all(events).await;
+        self.audience.tell(News::of_room(events, &inside)).await;
         (room, Some(next))
     }
 
     /// The event with a room's signed entries, and the index behind the last of them.
-    async fn entries(&self, room: &str, after: Option<u64>, from: Sequence) -> Option<(String, Option<u64>)> {
-        let question = ChatQuestion::Entries { room: room.into(), before: None, after, limit: ENTRIES_MAX };
-        let client = self.gateway.client_for_all().await.ok()?;
-        let answered = client.query_at(question.encode(), from).await.ok()?;
+    async fn entries(
+        &self,
+        inside: &Inside,
+        room: &str,
+        (before, after): (Option<u64>, Option<u64>),
+        from: Sequence,
+    ) -> Option<(String, Option<u64>)> {
+        let question = ChatQuestion::Entries { room: room.into(), before, after, limit: ENTRIES_MAX };
+        let (asked, client) = (inside.bytes(&question).ok()?, self.gateway.client_for_all().await.ok()?);
+        let answered = client.query_at(asked.clone(), from).await.ok()?;
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;
         };
         let mut told = json!(self.handle.falsified(&answered).unwrap_or(answered).signed()?);
         (told["room"], told["after"], told["limit"]) = (room.into(), after.into(), ENTRIES_MAX.into());
+        if inside.vouches {
+            (told["before"], told["asked"]) = (before.into(), hex::encode(asked).into());
+        }
         Some((event("entries", &told.to_string()), entries.last().map(|entry| entry.index + 1)))
     }
 }

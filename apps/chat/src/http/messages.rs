@@ -1,13 +1,14 @@
 //! Messages as the page gets them: the fields that programs know since the first rules, and what
 //! the second ones add.
 
-use super::error::{ask, unexpected};
+use super::door::Inside;
+use super::error::unexpected;
 use crate::answer::ChatAnswer;
 use crate::content::Content;
 use crate::question::ChatQuestion;
 use crate::views::{EntryView, MessageView};
+use outvote_node::ApiError;
 use outvote_node::schema::{count, flag, hexadecimal, list, object, text};
-use outvote_node::{ApiError, NodeHandle};
 use outvote_types::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
@@ -95,17 +96,17 @@ impl ShownMessage {
     }
 }
 
-/// A page of messages, as far as they are for everybody, with `before` and `after` as in a
+/// A page of messages, as far as they are open to all in the chat, with `before` and `after` as in a
 /// [`ChatQuestion::History`], and the index that the next one will get.
 pub(crate) async fn page(
-    handle: &NodeHandle,
+    inside: &Inside,
     room: &str,
     (before, after): (Option<u64>, Option<u64>),
     limit: u32,
     reader: Option<PublicKey>,
 ) -> Result<(Vec<ShownMessage>, u64), ApiError> {
     let question = ChatQuestion::Entries { room: room.into(), before, after, limit };
-    match ask(handle, &question).await {
+    match inside.ask(&question).await {
         Ok(ChatAnswer::Entries { entries, next_index }) => {
             let shown = entries.into_iter().map(|entry| ShownMessage::of_entry(room, entry));
             return Ok((shown.collect(), next_index));
@@ -116,7 +117,7 @@ pub(crate) async fn page(
         Err(error) => return Err(error),
     }
     let question = ChatQuestion::History { room: room.into(), before, after, limit, reader };
-    match ask(handle, &question).await? {
+    match inside.ask(&question).await? {
         ChatAnswer::History { messages, next_index } => {
             Ok((messages.into_iter().map(ShownMessage::of_message).collect(), next_index))
         }

@@ -3,8 +3,10 @@
 //! The replica is an untrusted gateway here: operations arrive signed, and go out through the
 //! ordinary client; what comes back is a receipt that the page checks itself. So it is with what
 //! is read: `answers`, `statements` and `live` hand on what replicas signed. The other routes that
-//! read are this replica's word alone, for programs that trust it and for older pages.
+//! read are this replica's word alone, for programs that trust it and for older pages; `door` says
+//! who may use them.
 
+mod door;
 mod error;
 mod extract;
 
@@ -21,6 +23,7 @@ mod requests;
 mod start_over;
 mod traitor;
 
+mod changes;
 mod events;
 mod feed;
 mod heard;
@@ -30,11 +33,17 @@ mod answers;
 mod live;
 mod statements;
 
+mod let_in;
+mod owner;
 mod page;
 mod upgrade;
 
+pub use let_in::let_in;
+pub use owner::owner_link;
+
 use answers::Answers;
 use axum::extract::DefaultBodyLimit;
+use door::Door;
 use gateway::Gateway;
 use outvote_node::{AppRoutes, NodeHandle};
 use statements::Statements;
@@ -61,18 +70,20 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)
         .get("/api/v1/rules", ask::about_rules(), ask::rules)
         .get("/api/v1/cluster", cluster::about(), cluster::cluster)
-        .get("/api/v1/rooms", rooms::about_list(), rooms::list)
-        .get("/api/v1/rooms/{room}", rooms::about_one(), rooms::one)
-        .get("/api/v1/rooms/{room}/members", rooms::about_members(), rooms::members)
-        .get("/api/v1/rooms/{room}/messages", rooms::about_messages(), rooms::messages)
-        .get("/api/v1/identities/{key}", people::about_identity(), people::identity)
-        .get("/api/v1/names/{name}", people::about_name(), people::by_name)
         .get("/api/v1/invitations/{key}", invitations::about(), invitations::status)
         .get("/api/v1/sessions/{key}", people::about_session(), people::session)
         .get("/api/v1/heard", heard::about(), heard::heard)
         .post("/api/v1/start-over", start_over::about(), start_over::start_over)
         .post("/api/v1/keep-chat", start_over::about_keep(), start_over::keep)
         .with_state(handle.clone());
+    let reading = AppRoutes::new()
+        .get("/api/v1/rooms", rooms::about_list(), rooms::list)
+        .get("/api/v1/rooms/{room}", rooms::about_one(), rooms::one)
+        .get("/api/v1/rooms/{room}/members", rooms::about_members(), rooms::members)
+        .get("/api/v1/rooms/{room}/messages", rooms::about_messages(), rooms::messages)
+        .get("/api/v1/identities/{key}", people::about_identity(), people::identity)
+        .get("/api/v1/names/{name}", people::about_name(), people::by_name)
+        .with_state(Door::new(handle));
     let acting = AppRoutes::new()
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)
@@ -82,7 +93,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .with_state((gateway, handle.clone()));
     let events = AppRoutes::new().get("/api/v1/events", events::about(), events::events).with_state(feed);
     let page = AppRoutes::new().get("/", page::about(), page::page);
-    asking.merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {
+    asking.merge(reading).merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {
         router
             // The files that the page is made of.
             .fallback(page::page)

@@ -1,6 +1,6 @@
 //! Who is who, and where a session stands.
 
-use super::error::ask;
+use super::door::Inside;
 use super::extract::{Segment, key};
 use crate::answer::{ChatAnswer, IdentityView};
 use crate::question::ChatQuestion;
@@ -22,11 +22,8 @@ pub(crate) fn about_identity() -> Route {
 }
 
 /// `GET /api/v1/identities/{key}`
-pub(crate) async fn identity(
-    State(handle): State<NodeHandle>,
-    Segment(text): Segment,
-) -> Result<Json<IdentityView>, ApiError> {
-    view(ask(&handle, &ChatQuestion::Identity { key: key(&text)? }).await?)
+pub(crate) async fn identity(inside: Inside, Segment(text): Segment) -> Result<Json<IdentityView>, ApiError> {
+    view(inside.ask(&ChatQuestion::Identity { key: key(&text)? }).await?)
 }
 
 pub(crate) fn about_name() -> Route {
@@ -35,11 +32,8 @@ pub(crate) fn about_name() -> Route {
 }
 
 /// `GET /api/v1/names/{name}`
-pub(crate) async fn by_name(
-    State(handle): State<NodeHandle>,
-    Segment(name): Segment,
-) -> Result<Json<IdentityView>, ApiError> {
-    view(ask(&handle, &ChatQuestion::IdentityByName { name }).await?)
+pub(crate) async fn by_name(inside: Inside, Segment(name): Segment) -> Result<Json<IdentityView>, ApiError> {
+    view(inside.ask(&ChatQuestion::IdentityByName { name }).await?)
 }
 
 fn view(answer: ChatAnswer) -> Result<Json<IdentityView>, ApiError> {

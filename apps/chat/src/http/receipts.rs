@@ -2,6 +2,7 @@
 //! none of it either.
 
 use super::ask::QUESTION;
+use super::door::is_by_invitation;
 use super::error::{ask, ask_bytes, from_client};
 use super::extract::{Asked, optional_key};
 use super::gateway::Gateway;
@@ -38,7 +39,7 @@ pub(crate) struct ReceiptQuery {
     sequence: u64,
     position: u32,
     reader: Option<String>,
-    /// For a message of a closed room: a signed question for entries among which it stands.
+    /// For a message that is not for everybody: a signed question for entries among which it stands.
     question: Option<String>,
 }
 
@@ -56,6 +57,13 @@ pub(crate) async fn receipt(
         None => Vec::new(),
     };
     let is_proven = !payloads.is_empty();
+    // G34: blocks from before the fifth rules show what was said in open rooms.
+    let is_for_anybody = !is_by_invitation(&handle).await;
+    if !is_for_anybody && query.question.is_none() {
+        let hint = "add `question`: a signed one for the entries among which the message stands";
+        let message = "receipts are for the people of this chat";
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, hint));
+    }
     let Some(block) = handle.origin().block(sequence) else {
         let message = format!("block {sequence} was agreed on by a committee before this one");
         let hint = "a receipt that somebody saved then holds, with that committee's file";
@@ -73,7 +81,7 @@ pub(crate) async fn receipt(
         Ok(Err(error)) => return Err(from_client(&error)),
     };
     if let Some(receipt) = receipt
-        && (is_proven || is_for(reader, &receipt, &handle).await?)
+        && (is_proven || is_for_anybody && is_for(reader, &receipt, &handle).await?)
     {
         return Ok(axum::Json(receipt));
     }

@@ -1,5 +1,6 @@
 //! Signed requests, and what came of them with its receipt.
 
+use super::changes::person_of;
 use super::extract::Json;
 use super::gateway::Gateway;
 use crate::answer::{ChatAnswer, ChatError};
@@ -74,11 +75,27 @@ pub(crate) async fn submit(
     }
     let said: Vec<Vec<u8>> =
         request.body.operations.iter().take(1).map(|first| first.payload.to_vec()).collect();
-    let (client, finished) = gateway.submit(request).await?;
+    let (client, finished) = gateway.submit(request.clone()).await?;
+    let (asked, session) = (&request.body.operations, request.body.session);
+    let opens_direct = asked.iter().any(|operation| {
+        matches!(ChatOperation::decode(&operation.payload), Ok(ChatOperation::OpenDirect { .. }))
+    });
+    let by = if opens_direct { person_of(gateway.handle(), session).await } else { session };
+    // Blocks leave out rooms and people, which whoever has the request knows.
+    let completed = |index: usize, answer: &Answer| {
+        let operation = asked.get(index).filter(|operation| !operation.query);
+        let operation = operation.and_then(|operation| ChatOperation::decode(&operation.payload).ok());
+        operation.map_or_else(|| answer.clone(), |operation| operation.completed(&by, answer))
+    };
     Ok(axum::Json(match finished.outcome {
         Outcome::Committed(committed) => {
             let receipt = receipt_of(&client, finished.ticket, said, RECEIPT_PATIENCE).await;
-            let results: Vec<Value> = committed.results.iter().map(|result| shown(&result.answer)).collect();
+            let results: Vec<Value> = committed
+                .results
+                .iter()
+                .enumerate()
+                .map(|(index, result)| shown(&completed(index, &result.answer)))
+                .collect();
             json!({
                 "outcome": "committed",
                 "sequence": gateway.origin().number_of(committed.sequence).0,
@@ -89,7 +106,11 @@ pub(crate) async fn submit(
         }
         Outcome::Rejected(rejected) => {
             let receipt = receipt_of(&client, finished.ticket, said, REJECTED_RECEIPT_PATIENCE).await;
-            json!({"outcome": "rejected", "code": rejected.code, "reason": rejected.reason, "receipt": receipt})
+            let reason = match completed(0, &Answer::refused(&rejected.code, &rejected.reason)) {
+                Answer::Refused { message, .. } => message,
+                Answer::Done(_) => rejected.reason,
+            };
+            json!({"outcome": "rejected", "code": rejected.code, "reason": reason, "receipt": receipt})
         }
         Outcome::Pending => json!({"outcome": "pending"}),
     }))

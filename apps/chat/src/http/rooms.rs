@@ -1,13 +1,13 @@
 //! Rooms, members and messages, as this replica sees them.
 
-use super::error::{ask, unexpected};
+use super::door::Inside;
+use super::error::unexpected;
 use super::extract::{Asked, Segment, key, optional_key};
 use crate::answer::{ChatAnswer, RoomView};
 use crate::question::ChatQuestion;
 use axum::Json;
-use axum::extract::State;
 use outvote_node::schema::{self, count, hexadecimal, maybe, object, one_of, text, up_to, whole};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_node::{ApiError, Route};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -49,12 +49,9 @@ pub(crate) struct RoomsQuery {
 }
 
 /// `GET /api/v1/rooms`
-pub(crate) async fn list(
-    State(handle): State<NodeHandle>,
-    Asked(query): Asked<RoomsQuery>,
-) -> Result<Json<Value>, ApiError> {
+pub(crate) async fn list(inside: Inside, Asked(query): Asked<RoomsQuery>) -> Result<Json<Value>, ApiError> {
     let as_key = optional_key(query.as_key.as_deref())?;
-    match ask(&handle, &ChatQuestion::Rooms { as_key, after: query.after, limit: query.limit }).await? {
+    match inside.ask(&ChatQuestion::Rooms { as_key, after: query.after, limit: query.limit }).await? {
         ChatAnswer::Rooms { rooms, next } => Ok(Json(json!({"rooms": rooms, "next": next}))),
         _ => Err(unexpected()),
     }
@@ -78,12 +75,12 @@ pub(crate) struct RoomQuery {
 
 /// `GET /api/v1/rooms/{room}`
 pub(crate) async fn one(
-    State(handle): State<NodeHandle>,
+    inside: Inside,
     Segment(room): Segment,
     Asked(query): Asked<RoomQuery>,
 ) -> Result<Json<RoomView>, ApiError> {
     optional_key(query.reader.as_deref())?;
-    match ask(&handle, &ChatQuestion::Room { room }).await? {
+    match inside.ask(&ChatQuestion::Room { room }).await? {
         ChatAnswer::Room { room } => Ok(Json(room)),
         _ => Err(unexpected()),
     }
@@ -111,13 +108,13 @@ pub(crate) struct MembersQuery {
 
 /// `GET /api/v1/rooms/{room}/members`
 pub(crate) async fn members(
-    State(handle): State<NodeHandle>,
+    inside: Inside,
     Segment(room): Segment,
     Asked(query): Asked<MembersQuery>,
 ) -> Result<Json<Value>, ApiError> {
     let reader = optional_key(query.reader.as_deref())?;
     let after = query.after.as_deref().map(key).transpose()?;
-    match ask(&handle, &ChatQuestion::Members { room, reader, after, limit: query.limit }).await? {
+    match inside.ask(&ChatQuestion::Members { room, reader, after, limit: query.limit }).await? {
         ChatAnswer::Members { members, next } => {
             Ok(Json(json!({"members": members, "next": next.map(|key| key.to_hex())})))
         }
@@ -149,13 +146,13 @@ pub(crate) struct MessagesQuery {
 
 /// `GET /api/v1/rooms/{room}/messages`
 pub(crate) async fn messages(
-    State(handle): State<NodeHandle>,
+    inside: Inside,
     Segment(room): Segment,
     Asked(query): Asked<MessagesQuery>,
 ) -> Result<Json<Value>, ApiError> {
     let reader = optional_key(query.reader.as_deref())?;
     let after = query.after.map(|after| u64::try_from(after).unwrap_or(u64::MAX));
     let (messages, next) =
-        super::messages::page(&handle, &room, (query.before, after), query.limit, reader).await?;
+        super::messages::page(&inside, &room, (query.before, after), query.limit, reader).await?;
     Ok(Json(json!({"messages": messages, "next": next})))
 }

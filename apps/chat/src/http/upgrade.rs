@@ -34,7 +34,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(3600);
 const READ_AT_ONCE: usize = 256;
 
 /// Begins to gather for the rules that do not hold yet, one after the other: older members may know
-/// some of them. Ends with the node.
+/// some of them. Then this machine's owner is let in. Ends with the node.
 pub(crate) fn start(handle: &NodeHandle) {
     let handle = handle.clone();
     tokio::spawn(async move {
@@ -43,6 +43,7 @@ pub(crate) fn start(handle: &NodeHandle) {
                 gathering.run(&handle).await;
             }
         }
+        super::owner::open_seat(&handle).await;
     });
 }
 
@@ -67,7 +68,7 @@ struct Gathering {
 
 impl Gathering {
     fn new(version: u16, handle: &NodeHandle) -> Option<Self> {
-        let statement = rules_statement(version, Registration::Open);
+        let statement = rules_statement(version, Registration::of(version, &handle.committee().committee));
         let own = GivenApproval::from(handle.approve(statement)?);
         Some(Self {
             version,
@@ -185,7 +186,7 @@ impl Gathering {
 
     async fn submit(&mut self, handle: &NodeHandle) -> Result<(), ClientError> {
         let Some(approvals) = BoundedVec::new(self.approvals()) else { return Ok(()) };
-        let (version, registration) = (self.version, Registration::Open);
+        let (version, registration) = (self.version, Registration::of(self.version, &self.members.committee));
         let operation = ChatOperation::UseRules { version, registration, approvals };
         let client = match self.client.take() {
             Some(client) => client,

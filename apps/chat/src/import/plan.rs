@@ -2,7 +2,7 @@
 
 use super::lines::{LoggedFile, Message};
 use super::stamp::stamped;
-use crate::content::{Attachment, Content};
+use crate::content::{Attachment, Content, Nick};
 use crate::operation::{Access, ChatOperation, PIECE_BYTES};
 use outvote_crypto::{Sign, sign_author};
 use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
@@ -83,6 +83,8 @@ pub struct ImportPlan {
     operations_max: usize,
     /// Whether the chat knows a message's own time as a field: since the second rules.
     has_fields: bool,
+    /// Who signs everything, where nicks do not become people.
+    importer: Option<String>,
     seen: BTreeSet<String>,
     new_nicks: Vec<String>,
     /// What opens the room, and lets people in.
@@ -100,6 +102,7 @@ impl ImportPlan {
             room: room.into(),
             operations_max: operations_max.clamp(1, MAX_OPERATIONS_PER_REQUEST),
             has_fields: false,
+            importer: None,
             seen: registered.into_iter().collect(),
             new_nicks: Vec::new(),
             opening: Vec::new(),
@@ -112,6 +115,27 @@ impl ImportPlan {
     /// of it. That takes a chat of the second rules.
     pub fn keep_times_as_fields(&mut self) {
         self.has_fields = true;
+    }
+
+    /// Has this person, who is registered, post all lines, each with its nick.
+    pub fn post_as(&mut self, importer: &str) {
+        self.seen.insert(importer.into());
+        self.importer = Some(importer.into());
+    }
+
+    /// What is to be posted, as the bytes of its operations.
+    #[must_use]
+    pub fn payloads(&self) -> Vec<Vec<u8>> {
+        let messages = self.posts.iter().filter(|planned| planned.origin.is_some());
+        messages.map(|planned| planned.operation.encode()).collect()
+    }
+
+    /// Leaves out one message with these bytes, and the pieces of its file.
+    pub fn leave_out(&mut self, payload: &[u8]) {
+        if let Some(at) = self.posts.iter().position(|planned| planned.operation.encode() == payload) {
+            let before = self.posts[..at].iter().rposition(|planned| planned.origin.is_some());
+            self.posts.drain(before.map_or(0, |before| before + 1)..=at);
+        }
     }
 
     /// Opens the room first, for everybody. It belongs to `owner`.
@@ -140,6 +164,10 @@ impl ImportPlan {
         let file = self.files;
         self.files += 1;
         for Message { nick, text, time, line, file: sent } in messages {
+            let (nick, named) = match self.importer.clone() {
+                Some(importer) if importer != nick => (importer, Some(Nick(nick))),
+                _ => (nick, None),
+            };
             self.introduce(&nick);
             let said = time.as_wall().filter(|_| self.has_fields);
             let content = match (said, sent) {
@@ -148,10 +176,12 @@ impl ImportPlan {
                     Some(Content::File(Attachment { said, reply: None, ..sent.about.clone() }))
                 }
                 (Some(_), None) => Some(Content::Text { text: text.clone(), reply: None, said }),
-                (None, _) => None,
+                (None, _) => named.as_ref().map(|_| Content::text(stamped(time, text.clone()))),
             };
             let room = self.room.clone();
-            let operation = match content.and_then(|content| Blob::new(content.encode())) {
+            let bytes =
+                |content: Content| named.map_or_else(|| content.encode(), |named| named.behind(&content));
+            let operation = match content.map(bytes).and_then(Blob::new) {
                 Some(content) => ChatOperation::PostContent { room, notify: BoundedVec::default(), content },
                 None => ChatOperation::Post { room, text: stamped(time, text) },
             };

@@ -12,6 +12,9 @@ use std::collections::BTreeMap;
 /// What is added to a name that somebody else has.
 const LOG_NAME: &str = " (log";
 
+/// What stands between a nick and who brought its line in, as in `oak (via ada)`.
+pub(crate) const VIA: &str = " (via ";
+
 /// When a message of the room was said, as far as that is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum When {
@@ -113,7 +116,10 @@ fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
 fn key(name: &str, text: &str) -> (String, String) {
     let text = without_formatting(text.into());
     let text: Vec<_> = text.lines().map(|line| escape(line.trim_end())).collect();
-    (composed(without_signs(nick_of(name))), without_remarks(text.join("\n").trim_end()).into())
+    (
+        composed(without_signs(nick_of(without_importer(name)))),
+        without_remarks(text.join("\n").trim_end()).into(),
+    )
 }
 
 /// A text without what `chat history` says about it: ` (to message 3)`, ` (edited)`, and the signs
@@ -142,6 +148,13 @@ pub fn log_name(nick: &str, attempt: u32) -> String {
     let bytes_max = crate::names::MAX_NAME_BYTES - ending.len();
     let end = (0..=nick.len().min(bytes_max)).rev().find(|end| nick.is_char_boundary(*end)).unwrap_or(0);
     nick[..end].to_string() + &ending
+}
+
+/// The nick in `oak (via ada)`; any other name as it is.
+#[must_use]
+pub fn without_importer(name: &str) -> &str {
+    let parts = name.strip_suffix(')').and_then(|name| name.split_once(VIA));
+    parts.map(|(nick, _)| nick).filter(|nick| crate::names::is_name(nick)).unwrap_or(name)
 }
 
 /// The nick in such a name; any other name as it is.

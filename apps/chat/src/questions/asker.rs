@@ -1,12 +1,12 @@
 //! Who asks, and what is shown to them: what is for members takes a member's signature.
 
-use super::{Result, devices, entries, files, first, invitations, page, people, summary, titles};
+use super::{Result, devices, door, entries, files, first, invitations, page, people, summary, titles};
 use crate::answer::ChatAnswer;
 use crate::keys::Named;
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
-use crate::rules::LoadedRoom;
 use crate::rules::upgrade::VERIFIER;
+use crate::rules::{GivenApproval, LoadedRoom};
 use crate::store::Records;
 use outvote_crypto::{Check, Verify as _};
 use outvote_types::{PublicKey, Signature, WallTime};
@@ -28,10 +28,41 @@ pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
             }
             check(&reader, asked, &question, &signature, state)?;
             let question = ChatQuestion::decode(&question).map_err(|_| Refusal::BadOperation("question"))?;
-            answer_to(devices::asker(reader, &question, state)?, question, state)
+            at_the_door(devices::asker(reader, &question, state)?, question, state)
         }
+        ChatQuestion::Vouched { approval, question } if state.rules()?.has_door() => {
+            for_machine(&approval, &question, state)
+        }
+        question => at_the_door(Asker(None, None), question, state),
+    }
+}
+
+fn at_the_door(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
+    door::check(asker.0, &question, state)?;
+    answer_to(asker, question, state)
+}
+
+/// G34: a member's machine is told what is open to everybody in the chat, where a link leads, and
+/// whose a device is.
+fn for_machine(approval: &GivenApproval, question: &[u8], state: Records<'_>) -> Result {
+    if state.0.is_ordered() {
+        return Err(Refusal::AskAgain);
+    }
+    check_time(approval.time, state)?;
+    let statement = ChatQuestion::statement(question);
+    if !state.0.members().is_some_and(|members| approval.is_good(members, statement)) {
+        return Err(Refusal::BadOperation("question that a member signed"));
+    }
+    match ChatQuestion::decode(question).map_err(|_| Refusal::BadOperation("question"))? {
+        ChatQuestion::Ticket { key } => invitations::for_machine(&key, state),
+        ChatQuestion::Whose { keys } => devices::people_of(&keys, state),
         question => answer_to(Asker(None, None), question, state),
     }
+}
+
+fn check_time(asked: WallTime, state: Records<'_>) -> std::result::Result<(), Refusal> {
+    let now = state.time()?;
+    if asked.0.saturating_add(GOOD_FOR_US) < now.0 { Err(Refusal::QuestionOutdated(now)) } else { Ok(()) }
 }
 
 fn check(
@@ -41,10 +72,7 @@ fn check(
     signature: &Signature,
     state: Records<'_>,
 ) -> std::result::Result<(), Refusal> {
-    let now = state.time()?;
-    if asked.0.saturating_add(GOOD_FOR_US) < now.0 {
-        return Err(Refusal::QuestionOutdated(now));
-    }
+    check_time(asked, state)?;
     let bad = Refusal::BadOperation("question that its asker signed");
     let Some(members) = state.0.members() else { return Err(bad) };
     let bytes = ChatQuestion::signing_bytes(&members.clients, reader, asked, question);
@@ -111,6 +139,7 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::File { room, author, file, from } => {
             files::pieces(&asker.load_room(&room, state)?, &author, &file, from, state)
         }
+        ChatQuestion::Seats {} if state.rules()?.has_door() => invitations::seats(state),
         ChatQuestion::Signed { .. } => Err(Refusal::BadOperation("question")),
         older => first(proven(asker, older, state)?, state),
     }

@@ -102,6 +102,10 @@ pub(super) fn offer(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result
 
 pub(super) fn whose(asker: Asker, keys: &[PublicKey], state: Records<'_>) -> Result {
     check_is_person(asker, state)?;
+    people_of(keys, state)
+}
+
+pub(super) fn people_of(keys: &[PublicKey], state: Records<'_>) -> Result {
     let people = keys.iter().map(|key| state.person_of(key)).collect::<std::result::Result<_, _>>()?;
     Ok(ChatAnswer::Whose { people })
 }

@@ -3,15 +3,18 @@
 use super::Result;
 use super::asker::Asker;
 use crate::answer::{ChatAnswer, MemberView};
-use crate::invitation_state::{InvitationState, InvitationStatus, InvitationView, Opens};
+use crate::invitation_state::{InvitationState, InvitationStatus, InvitationView, Opens, SeatView};
 use crate::operation::Role;
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
-use crate::rules::LoadedRoom;
+use crate::rules::{LOBBY, LoadedRoom};
 use crate::store::Records;
 use crate::views::PersonName;
 use outvote_types::{PublicKey, WallTime};
 use std::cmp::Reverse;
+
+/// The end of a link that has none: the largest whole number that JSON carries exactly.
+const NEVER_US: u64 = (1 << 53) - 1;
 
 /// G24: moderators and owners see all links of a room, and others their own.
 pub(super) fn of_room(asker: Asker, room: &LoadedRoom, state: Records<'_>) -> Result {
@@ -47,22 +50,45 @@ fn view(
 /// What it opens, and who made it, is told to whoever holds the link: others saw its key when
 /// somebody came in by it.
 pub(super) fn one(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
-    let invitation = match state.invitation(key)? {
-        Some(invitation) => {
-            let now = invitation.state(state.time()?);
-            let came = u16::try_from(invitation.came.len()).unwrap_or(u16::MAX);
-            let Opens::Room { room, uses, .. } = invitation.opens;
-            let (room, by) = if now == InvitationState::Open && asker.0 == Some(*key) {
-                (Some(room), Some(PersonName { key: invitation.by, name: state.name_of(&invitation.by)? }))
-            } else {
-                (None, None)
-            };
-            InvitationStatus { state: now, uses, came, until_us: invitation.until.0, room, by }
-        }
-        None => {
-            let state = InvitationState::Unknown;
-            InvitationStatus { state, uses: 0, came: 0, until_us: 0, room: None, by: None }
-        }
+    let mut ticket = status(key, state)?;
+    if ticket.state != InvitationState::Open || asker.0 != Some(*key) {
+        (ticket.room, ticket.by) = (None, None);
+    }
+    Ok(ChatAnswer::Ticket { ticket })
+}
+
+/// A machine tells its listeners which room somebody came into, and blocks do not say.
+pub(super) fn for_machine(key: &PublicKey, state: Records<'_>) -> Result {
+    Ok(ChatAnswer::Ticket { ticket: status(key, state)? })
+}
+
+/// All that there is to say of a link.
+fn status(key: &PublicKey, state: Records<'_>) -> std::result::Result<InvitationStatus, Refusal> {
+    if let Some(seat) = state.seat(key)? {
+        let came = u16::from(seat.owner.is_some());
+        let state = if came == 0 { InvitationState::Open } else { InvitationState::UsedUp };
+        let room = Some(LOBBY.into());
+        return Ok(InvitationStatus { state, uses: 1, came, until_us: NEVER_US, room, by: None });
+    }
+    let Some(invitation) = state.invitation(key)? else {
+        let state = InvitationState::Unknown;
+        return Ok(InvitationStatus { state, uses: 0, came: 0, until_us: 0, room: None, by: None });
     };
-    Ok(ChatAnswer::Ticket { ticket: invitation })
+    let now = invitation.state(state.time()?);
+    let came = u16::try_from(invitation.came.len()).unwrap_or(u16::MAX);
+    let Opens::Room { room, uses, .. } = invitation.opens;
+    let by = Some(PersonName { key: invitation.by, name: state.name_of(&invitation.by)? });
+    Ok(InvitationStatus { state: now, uses, came, until_us: invitation.until.0, room: Some(room), by })
+}
+
+/// G32: who came in by which member's link.
+pub(super) fn seats(state: Records<'_>) -> Result {
+    let members = state.0.members().into_iter().flat_map(|members| members.committee.members.iter());
+    let mut seats = Vec::new();
+    for (member, replica) in members.zip(0..) {
+        let named = |key| state.name_of(&key).map(|name| PersonName { key, name });
+        let owner = state.owner_of(&member.consensus_key)?.map(named).transpose()?;
+        seats.push(SeatView { replica, owner });
+    }
+    Ok(ChatAnswer::Seats { seats })
 }

@@ -3,6 +3,7 @@
 
 mod asker;
 mod devices;
+mod door;
 mod entries;
 mod files;
 mod history;

@@ -2,8 +2,8 @@
 
 use super::Result;
 use super::asker::Asker;
+use super::door::opened_by;
 use crate::answer::ChatAnswer;
-use crate::invitation_state::{InvitationState, Opens};
 use crate::keys;
 use crate::question::RoomName;
 use crate::refusal::Refusal;
@@ -13,7 +13,7 @@ use crate::title::RoomTitle;
 /// G11: a title is told to the room's readers, and to the holder of a link that still opens it. Any
 /// other room is left out, like one without a title.
 pub(super) fn of_rooms(asker: Asker, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
-    let invited_to = opened_by(asker, state)?;
+    let invited_to = asker.0.map(|key| opened_by(&key, state)).transpose()?.flatten();
     let mut titles = Vec::new();
     for RoomName(room) in rooms {
         let name = match asker.load_room(&room, state) {
@@ -25,14 +25,4 @@ pub(super) fn of_rooms(asker: Asker, rooms: Vec<RoomName>, state: Records<'_>) -
         titles.extend(state.load(&keys::title(&name))?.map(|shown| RoomTitle { room, shown }));
     }
     Ok(ChatAnswer::Titles { titles })
-}
-
-/// The room that the asker's key opens, if it is the key of a link that works.
-fn opened_by(asker: Asker, state: Records<'_>) -> std::result::Result<Option<String>, Refusal> {
-    let Some(key) = asker.0 else { return Ok(None) };
-    let now = state.time()?;
-    let open = state.invitation(&key)?.filter(|invitation| invitation.state(now) == InvitationState::Open);
-    Ok(open.map(|invitation| match invitation.opens {
-        Opens::Room { room, .. } => room,
-    }))
 }

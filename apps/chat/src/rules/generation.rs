@@ -40,6 +40,11 @@ impl Rules {
         self.version >= 4
     }
 
+    /// Links into open rooms, machines that let their owners in, and answers that name nobody.
+    pub(crate) const fn has_door(self) -> bool {
+        self.version >= 5
+    }
+
     /// A person has a list of devices.
     pub(crate) const fn has_devices(self) -> bool {
         self.version >= 5
@@ -57,6 +62,11 @@ impl Records<'_> {
         Ok(self
             .stored_rules()?
             .unwrap_or_else(|| Rules { version: self.initial_rules(), since: WallTime(0) }))
+    }
+
+    /// Whether only the invited get in. A demonstration is for everybody.
+    pub(crate) fn is_by_invitation(&self) -> Result<bool, Refusal> {
+        Ok(self.rules()?.has_door() && !self.0.members().is_some_and(|members| members.committee.demo))
     }
 
     /// The state says nothing of the first rules, and nothing before the chat's first operation.

@@ -1,14 +1,14 @@
 //! Invitation links: making one, coming in by it, and withdrawing it.
 //!
-//! An invitation lets so many people into a closed room until a time. The log knows the public half
+//! An invitation lets so many people into a room until a time. The log knows the public half
 //! of its key, which the wire format calls a ticket. The secret half stands in the link.
 
-use super::{Outcome, Result, presence, register};
+use super::{Outcome, Result, presence, register, seats};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::invitation_state::{InvitationState, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens};
 use crate::keys;
-use crate::operation::Role;
+use crate::operation::{Access, Role};
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
 use crate::store::Writer;
@@ -31,7 +31,11 @@ pub(super) fn create(
         return Err(Refusal::BadOperation("invitation"));
     }
     let room = state.read().load_room(&typed)?;
-    room.check_inviter(context)?;
+    if room.record.access == Access::Public && state.read().rules()?.has_door() {
+        room.check_role(context, Role::Moderator)?;
+    } else {
+        room.check_inviter(context)?;
+    }
     if until <= context.time {
         return Err(Refusal::TicketOver(InvitationState::Expired));
     }
@@ -80,6 +84,9 @@ pub(super) fn redeem(
     }
     let (key, person) = (context.author, context.session);
     let context = &Context { author: person, ..*context };
+    if let Some(seat) = state.read().seat(&key)? {
+        return seats::take(context, (key, seat), name, state);
+    }
     let mut invitation =
         state.read().invitation(&key)?.ok_or(Refusal::TicketOver(InvitationState::Unknown))?;
     let Opens::Room { room: opened, .. } = &invitation.opens;
@@ -92,11 +99,14 @@ pub(super) fn redeem(
         }
         room.check_not_banned(context, &person, state.read())?;
         if state.read().identity(&person)?.is_none() {
-            register::apply(context, name, state)?;
+            register::take_name(context, name, state)?;
         }
         presence::check_in(context, state)?;
         room.let_in(context, &person, state);
-        room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+        // Who comes and goes in a public room is no news.
+        if room.record.access == Access::InviteOnly {
+            room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+        }
         // It is for so many people: who left and comes back takes nobody's place.
         if invitation.came.iter().all(|(guest, _)| *guest != person) {
             invitation.came.push((person, context.time));

@@ -30,6 +30,7 @@ mod register;
 mod remove;
 mod rename;
 mod roles;
+mod seats;
 mod set_devices;
 
 // Which rules hold.
@@ -42,6 +43,7 @@ pub(crate) mod upgrade;
 pub use generation::NEWEST_RULES;
 pub(crate) use generation::Rules;
 pub(crate) use room::LoadedRoom;
+pub use seats::{seat_opening, seat_statement};
 pub use upgrade::{GivenApproval, Registration, rules_statement};
 
 use crate::answer::ChatAnswer;
@@ -52,7 +54,7 @@ use acting::Acting;
 use outvote_ledger::Context;
 
 /// The room that always exists.
-pub(crate) const LOBBY: &str = "lobby";
+pub const LOBBY: &str = "lobby";
 /// Microseconds of a day.
 const DAY_US: u64 = 24 * 3600 * 1_000_000;
 
@@ -73,6 +75,9 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
     }
     if rules.are_first() {
         return first::apply(context, operation, state);
+    }
+    if let ChatOperation::OpenSeat { key, approval } = operation {
+        return seats::open(context, key, &approval, state);
     }
     let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
     if !matches!(
@@ -138,7 +143,9 @@ fn dispatch(
         ChatOperation::ProposeDevice { encryption_key, label } => {
             offers::propose(context, encryption_key, label, state)
         }
-        // Members submit this one, not people.
-        ChatOperation::UseRules { .. } => Err(Refusal::BadOperation("operation")),
+        // Members submit these, not people.
+        ChatOperation::UseRules { .. } | ChatOperation::OpenSeat { .. } => {
+            Err(Refusal::BadOperation("operation"))
+        }
     }
 }

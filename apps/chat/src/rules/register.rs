@@ -10,8 +10,16 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// G4: a name is unique, first come, and for ever. Its composed and decomposed forms are one.
+/// G31: outside demonstrations it takes a link.
 pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
+    if state.read().is_by_invitation()? {
+        return Err(Refusal::InvitationNeeded);
+    }
+    take_name(context, typed, state)
+}
+
+/// G4: a name is unique, first come, and for ever. Its composed and decomposed forms are one.
+pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let name = composed(typed);
     if !is_name(typed) || !is_name(&name) {
         return Err(Refusal::BadName(typed.into()));

@@ -11,7 +11,7 @@ use crate::store::Writer;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::{Check, Verifier};
 use outvote_ledger::{Context, Members};
-use outvote_types::{Approval, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
+use outvote_types::{Approval, Committee, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
 use std::sync::LazyLock;
 
 /// After so long the members who cannot follow are not waited for any more.
@@ -28,8 +28,17 @@ pub(crate) static VERIFIER: LazyLock<Verifier> = LazyLock::new(Verifier::default
 pub enum Registration {
     /// Everybody.
     Open = 0,
-    /// People with an invitation. No rules have that yet.
+    /// People with an invitation.
     ByTicket = 1,
+}
+
+impl Registration {
+    /// G31: who may under these rules, in a chat of this committee.
+    #[must_use]
+    pub const fn of(version: u16, committee: &Committee) -> Self {
+        let rules = Rules { version, since: WallTime(0) };
+        if rules.has_door() && !committee.demo { Self::ByTicket } else { Self::Open }
+    }
 }
 
 /// A member's approval of rules, as an operation carries it.
@@ -88,16 +97,14 @@ pub(super) fn apply(
 ) -> Result {
     // One after the other: whoever knows fewer follows as far as it can.
     let is_next = rules.version.checked_add(1) == Some(version) && version <= NEWEST_RULES;
-    let is_next = is_next && registration == Registration::Open;
     let statement = rules_statement(version, registration);
     // Old approvals may be repeated for ever: they are looked at only where they can still do
     // something.
     let is_due = is_next
-        && state
-            .0
-            .reader()
-            .members()
-            .is_some_and(|members| suffice(members, context.time, statement, approvals));
+        && state.0.reader().members().is_some_and(|members| {
+            registration == Registration::of(version, &members.committee)
+                && suffice(members, context.time, statement, approvals)
+        });
     // Until then it is what it is to a program that does not know it.
     if !is_due {
         return Err(Refusal::BadOperation("operation"));

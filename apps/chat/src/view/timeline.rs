@@ -1,6 +1,6 @@
 //! A room as people read it: messages with their replies, reactions, edits and deletions.
 
-use crate::content::{Attachment, Change, Content, Reported};
+use crate::content::{Attachment, Change, Content, Nick, Reported};
 use crate::views::{EntryView, hex_key};
 use outvote_types::PublicKey;
 use serde::{Serialize, Serializer};
@@ -52,6 +52,9 @@ pub struct MessageItem {
     pub time_us: u64,
     /// When it was said elsewhere, if it was brought in.
     pub said_us: Option<u64>,
+    /// Who said it there, if not the author: the author's word.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nick: Option<String>,
     /// What it says now; of a file what was said with it.
     pub text: String,
     /// What it said before it was edited.
@@ -239,6 +242,7 @@ impl Timeline {
             key: entry.key,
             time_us: entry.time_us,
             said_us: None,
+            nick: None,
             text: String::new(),
             first_text: None,
             is_edited: false,
@@ -259,6 +263,7 @@ impl Timeline {
             return message;
         }
         message.notify.clone_from(&entry.notify);
+        message.nick = Nick::read(&entry.content).map(|nick| nick.0);
         message.reactions = self.reactions(entry.index);
         match content {
             Some(Content::Text { text, reply, said }) => {

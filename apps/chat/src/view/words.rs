@@ -1,6 +1,7 @@
 //! A message as one text, as a terminal and a transcript have it.
 
 use super::timeline::MessageItem;
+use crate::import::VIA;
 use crate::terminal::{escape, escape_name};
 
 /// Characters of a message that an answer repeats at most.
@@ -9,6 +10,15 @@ const QUOTED: usize = 60;
 pub(crate) const UNKNOWN_KIND: &str = "(this takes a newer version of this program)";
 
 impl MessageItem {
+    /// Who said it. A nick never stands alone, since its author may write any.
+    #[must_use]
+    pub fn speaker(&self) -> String {
+        match &self.nick {
+            Some(nick) => format!("{nick}{VIA}{})", self.author),
+            None => self.author.clone(),
+        }
+    }
+
     /// The text, with the name of the file that it goes with.
     #[must_use]
     pub fn said(&self) -> String {
@@ -25,7 +35,7 @@ impl MessageItem {
         let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
         let quoted: String = said.chars().take(QUOTED).collect();
         let rest = if quoted.len() < said.len() { "..." } else { "" };
-        format!("{}: {}{rest}", escape_name(&self.author), escape(&quoted))
+        format!("{}: {}{rest}", escape_name(&self.speaker()), escape(&quoted))
     }
 
     /// What was said, with what there is to say about it.

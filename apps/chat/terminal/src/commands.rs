@@ -10,6 +10,7 @@ use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
+use std::path::PathBuf;
 use std::pin::Pin;
 
 /// The group chat from a terminal.
@@ -61,6 +62,12 @@ pub(crate) enum Command {
 type Telling<'a> = Pin<Box<dyn Future<Output = Result<Told, Failure>> + std::marker::Send + 'a>>;
 
 impl Chat {
+    /// `outvote chat join LINK` in this home, under this name.
+    #[must_use]
+    pub const fn join(link: String, home: PathBuf, name: Option<String>) -> Self {
+        Self { who: Who { home: Some(home), name }, command: Command::Join(rooms::Join { room: link }) }
+    }
+
     /// Runs the command that was typed.
     pub fn run(self, output: Output) -> Result<(), Failure> {
         let speaker = Speaker::from(self.who);

@@ -1,27 +1,35 @@
-//! Who is let into an invite-only room: somebody by name, or whoever has a link.
+//! Who is let into a room: somebody by name, or whoever has a link.
 
 use crate::answers::misfit;
+use crate::reader::Reader;
+use crate::register::name_of;
 use crate::roles::duration;
-use crate::speaker::Speaker;
+use crate::speaker::{Speaker, check_name};
 use crate::told::Told;
 use clap::{Args, value_parser};
 use outvote::KeyPair;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, MAX_GUESTS, Opens,
+    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationStatus, InvitationView,
+    MAX_GUESTS, Opens,
 };
 use outvote_command::failure::Failure;
+use outvote_command::identities::Identities;
 use outvote_command::time_words::{now_us, span};
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_types::{Digest, PublicKey, Sequence, WallTime};
 use serde_json::json;
+use std::sync::Arc;
 use std::time::Duration;
 
-/// Lets somebody into an invite-only room, or makes a link that does.
+/// Makes a link into a room, or lets somebody into an invite-only one.
 ///
-/// Without a name it makes a link, which lets so many people in.
+/// Without a name it makes a link, which lets so many people in. New people come into the chat by
+/// one, mostly into the lobby.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat invite plans ben\n         \
-    outvote chat invite plans --people 5 --for 7d --label 'For the hut'")]
+#[command(
+    after_help = "Example: outvote chat invite lobby\n         outvote chat invite plans ben\n         \
+    outvote chat invite plans --people 5 --for 7d --label 'For the hut'"
+)]
 pub(super) struct Invite {
     /// Which room.
     room: String,
@@ -164,7 +172,7 @@ pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
     is_link.then(|| Invitation::parse(text).ok_or_else(whole))
 }
 
-/// Comes in by a link.
+/// Comes in by a link. A name that has no key here gets one.
 pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<Told, Failure> {
     let folder = &speaker.folder;
     let mut known = vec![folder.committee()?.committee.cluster_id()];
@@ -175,14 +183,59 @@ pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<
             folder.path().display()
         )));
     }
-    let operation = ChatOperation::RedeemTicket {
-        name: speaker.sender()?.name().into(),
-        encryption_key: [0; 32],
-        previous: Digest::ZERO,
+    let identities = Identities::of(folder);
+    let is_new = match &speaker.name {
+        Some(name) => {
+            check_name(name)?;
+            identities.load_or_create(name)?.1
+        }
+        None if identities.names().is_empty() => {
+            return Err(Failure::usage("under which name? Say --as NAME: it is yours for good"));
+        }
+        None => false,
     };
-    let (answer, sequence) = speaker.act_by(Some(&invitation.ticket), &operation).await?;
-    let ChatAnswer::TicketRedeemed { room, .. } = &answer else { return Err(misfit()) };
-    let mut told = Told::of(&answer, format!("you are in {}", escape_name(room)))?;
+    let (sender, opens) = (speaker.sender()?, status(speaker, &invitation.ticket).await?);
+    let (mut answer, sequence) = match come_by(speaker, &invitation.ticket).await {
+        // A key that surely has no name is of no use.
+        Err(failure) if is_new && failure.is_rejection() && matches!(name_of(speaker).await, Ok(None)) => {
+            sender.forget_identity();
+            return Err(failure);
+        }
+        came => came?,
+    };
+    if is_new {
+        identities.set_default(sender.name())?;
+    }
+    let ChatAnswer::TicketRedeemed { room, name, .. } = &mut answer else { return Err(misfit()) };
+    let name = escape_name(name).into_owned();
+    let words = match (opens.room, opens.by) {
+        (Some(opened), by) => {
+            *room = opened;
+            let by =
+                by.map_or("its machine's owner".into(), |by| format!("invited by {}", escape_name(&by.name)));
+            format!("you are in {} as {name}, {by}", escape_name(room))
+        }
+        // A link that is over does not say where it led.
+        (None, _) => format!("you are in already, as {name}"),
+    };
+    let mut told = Told::of(&answer, words)?;
     told.value["sequence"] = folder.origin().number_of(sequence).0.into();
     Ok(told)
+}
+
+/// How the link with this key stands, as its holder is told.
+pub(super) async fn status(speaker: &Speaker, link: &KeyPair) -> Result<InvitationStatus, Failure> {
+    let holder = Some(Arc::new(KeyPair::from_seed(*link.seed())));
+    let holder = Reader::new(speaker.client().await?.clone(), holder, speaker.folder.origin());
+    match holder.ask(&ChatQuestion::Ticket { key: link.public_key() }).await? {
+        (ChatAnswer::Ticket { ticket }, _) => Ok(ticket),
+        _ => Err(misfit()),
+    }
+}
+
+/// Has the link with this key let the speaker in.
+pub(super) async fn come_by(speaker: &Speaker, link: &KeyPair) -> Result<(ChatAnswer, Sequence), Failure> {
+    let name = speaker.sender()?.name().into();
+    let operation = ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous: Digest::ZERO };
+    speaker.act_by(Some(link), &operation).await
 }

@@ -1,8 +1,8 @@
 //! Reads the chat under somebody's name: what is for members takes a member's signature.
 
-use crate::answers::{ask, misfit, parse};
+use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
 use outvote::{Answered, Client, KeyPair};
-use outvote_chat::{ChatAnswer, ChatError, ChatQuestion, Content, EntryView, MessageView};
+use outvote_chat::{ChatAnswer, ChatError, ChatQuestion, Content, EntryView, MessageView, Registration};
 use outvote_command::failure::Failure;
 use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
 use std::sync::Arc;
@@ -54,9 +54,15 @@ impl Reader {
                 // This machine's clock is behind: the chat's own time does.
                 "question-outdated" => asked = self.time().await?,
                 // The first rules take a reader at their word.
-                "bad-operation" => break,
+                "bad-operation" if self.rules().await? == 1 => return ask(&self.client, question).await,
+                "bad-operation" => return Err(not_yet()),
+                INVITATION_NEEDED => return Err(not_invited()),
                 _ => return Ok((parse(&answer)?, sequence)),
             }
+        }
+        // Replicas that never stand at the same block order the question, where it is for all.
+        if self.is_by_invitation().await? {
+            return Err(Failure::failed("the replicas are too busy to give the same answer: try again"));
         }
         ask(&self.client, question).await
     }
@@ -76,6 +82,12 @@ impl Reader {
             Ok(ChatAnswer::Rules { version, .. }) => version,
             _ => 1,
         })
+    }
+
+    /// Whether only the invited get in, and read.
+    pub(super) async fn is_by_invitation(&self) -> Result<bool, Failure> {
+        let committee = &self.client.committee().committee;
+        Ok(!committee.demo && Registration::of(self.rules().await?, committee) == Registration::ByTicket)
     }
 
     pub(super) async fn has_second_rules(&self) -> Result<bool, Failure> {

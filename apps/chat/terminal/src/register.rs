@@ -1,15 +1,16 @@
 //! `outvote chat register`: a key of one's own and a name for it.
 
-use crate::answers::{ask, misfit, parse};
-use crate::import;
+use crate::answers::{INVITATION_NEEDED, misfit, parse};
 use crate::speaker::{Speaker, check_name};
 use crate::told::Told;
+use crate::{door, import, invitations};
 use clap::Args;
-use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_command::connection::settled;
+use outvote::Outcome;
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, Refusal};
+use outvote_command::connection::{refused, settled};
 use outvote_command::failure::Failure;
 use outvote_command::identities::Identities;
-use outvote_command::sending::Sender;
+use outvote_types::limits::MAX_REPLICAS;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -21,7 +22,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Takes a name: makes a key for it here and registers it, for ever.
 ///
-/// The first who asks for a name has it.
+/// The first who asks for a name has it. Outside demonstrations this works in the home of one of
+/// the chat's machines, or of somebody who may invite to the lobby. Everybody else comes by a link:
+/// `outvote chat join LINK --as NAME`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat register ada\nThe key stays in client/identities/ada.key of the home: everybody who has that file is ada."
@@ -39,11 +42,11 @@ impl Register {
         let is_adopted = import::adopt(&folder, &self.name)?;
         let (identity, is_new) = identities.load_or_create(&self.name)?;
         let (name, key, file) = (identity.name, identity.keys.public_key(), identity.file);
-        let sender = Speaker::new(folder, Some(name.clone())).sender()?;
-        let operation = ChatOperation::Register { name: name.clone() };
-        match sender.say(operation.encode()).await.and_then(settled) {
-            Ok((_, committed)) => drop(committed.answer().map(parse).transpose()?),
-            Err(failure) if failure.is_rejection() => match name_of(&sender).await {
+        let speaker = Speaker::new(folder, Some(name.clone()));
+        let sender = speaker.sender()?;
+        match take_name(&speaker, &name).await {
+            Ok(()) => {}
+            Err(failure) if failure.is_rejection() => match name_of(&speaker).await {
                 // A person who asks for it again has it.
                 Ok(Some(held)) if held == name => {}
                 held => {
@@ -58,7 +61,7 @@ impl Register {
             Err(failure) if failure.is_pending() => return Err(failure),
             // Another command that asks for the same name may have sent this one's request, and had
             // its outcome.
-            Err(failure) if !is_held(&sender, &name).await => return Err(failure),
+            Err(failure) if !is_held(&speaker, &name).await => return Err(failure),
             Err(_) => {}
         }
         identities.set_default(&name)?;
@@ -67,10 +70,37 @@ impl Register {
     }
 }
 
-/// Whether the sender's key has this name, also if that was agreed on just now.
-async fn is_held(sender: &Sender, name: &str) -> bool {
+/// Registers, by a link of this home where the chat takes one.
+async fn take_name(speaker: &Speaker, name: &str) -> Result<(), Failure> {
+    let operation = ChatOperation::Register { name: name.into() };
+    let finished = speaker.sender()?.say(operation.encode()).await?;
+    let is_shut = matches!(&finished.outcome, Outcome::Rejected(why) if why.code == INVITATION_NEEDED);
+    if !is_shut {
+        return settled(finished)?.1.answer().map(parse).transpose().map(drop);
+    }
+    // Who has a name uses up no link.
+    if let Some(held) = name_of(speaker).await? {
+        let refusal = Refusal::AlreadyRegistered(held);
+        return Err(refused(refusal.code(), &refusal.to_string()));
+    }
+    let mut tries = 0;
+    loop {
+        let link = door::own_link(speaker).await?;
+        let Err(failure) = invitations::come_by(speaker, &link).await else { return Ok(()) };
+        // Another command may have been quicker with the same link.
+        tries += 1;
+        let is_gone = failure.is_rejection()
+            && invitations::status(speaker, &link).await?.state == InvitationState::UsedUp;
+        if !is_gone || tries > MAX_REPLICAS {
+            return Err(failure);
+        }
+    }
+}
+
+/// Whether the speaker's key has this name, also if that was agreed on just now.
+async fn is_held(speaker: &Speaker, name: &str) -> bool {
     for _ in 0..LOOKS {
-        match name_of(sender).await {
+        match name_of(speaker).await {
             Ok(None) => sleep(LOOK_EVERY).await,
             held => return matches!(held, Ok(Some(held)) if held == name),
         }
@@ -78,9 +108,10 @@ async fn is_held(sender: &Sender, name: &str) -> bool {
     false
 }
 
-/// The name under which the sender's key is registered, if it is.
-async fn name_of(sender: &Sender) -> Result<Option<String>, Failure> {
-    match ask(sender.links().await?, &ChatQuestion::Identity { key: sender.key() }).await {
+/// The name under which the speaker's key is registered, if it is.
+pub(super) async fn name_of(speaker: &Speaker) -> Result<Option<String>, Failure> {
+    let key = speaker.sender()?.key();
+    match speaker.reader().await?.ask(&ChatQuestion::Identity { key }).await {
         Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.name)),
         Ok(_) => Err(misfit()),
         Err(failure) if failure.is_rejection() => Ok(None),

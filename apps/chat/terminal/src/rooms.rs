@@ -47,8 +47,8 @@ pub(super) struct Create {
     after_help = "Example: outvote chat join lobby\n         outvote chat join 'https://chat.example.org/#0123...'"
 )]
 pub(super) struct Join {
-    /// Which room, or the whole link.
-    room: String,
+    /// Which room, or the whole link. A new name behind --as gets a key here.
+    pub(super) room: String,
 }
 
 /// Leaves a room.

@@ -1,6 +1,6 @@
 //! `outvote chat show`: all that there is about one message.
 
-use crate::answers::{ask, misfit};
+use crate::answers::misfit;
 use crate::reader::Reader;
 use crate::say::MessageArgs;
 use crate::shown::{self, Shown};
@@ -70,7 +70,7 @@ impl Show {
         for key in &message.notify {
             if !names.contains_key(key)
                 && let (ChatAnswer::Identity { identity }, _) =
-                    ask(speaker.client().await?, &ChatQuestion::Identity { key: *key }).await?
+                    reader.ask(&ChatQuestion::Identity { key: *key }).await?
             {
                 names.insert(*key, identity.name);
             }
@@ -109,6 +109,9 @@ fn in_words(message: &Shown, names: &BTreeMap<PublicKey, String>, answered: Opti
         format!("#{} by {}, {said} UTC", message.index, people.shown(&message.key, &message.author)),
         format!("  {}", text(&message.said())),
     ];
+    lines.extend(
+        message.nick.as_ref().map(|nick| format!("brought in from a log, as said by {}", escape_name(nick))),
+    );
     lines.extend(answered.map(|answered| format!("answers {answered}")));
     lines.extend(message.first_text.as_ref().map(|first| format!("said at first: {}", text(first))));
     let reactions = message.reactions.iter();

@@ -1,6 +1,6 @@
 //! Who talks, where, and over which links.
 
-use crate::answers::{ask, misfit, not_yet, parse};
+use crate::answers::{complete, misfit, not_yet, parse};
 use crate::notify::Levels;
 use crate::reader::Reader;
 use crate::say::open_direct;
@@ -29,10 +29,10 @@ pub(super) struct Who {
     /// A replica's home, or the folder of a demo or a trial network; `outvote-demo` unless told
     /// otherwise.
     #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
-    home: Option<PathBuf>,
+    pub(super) home: Option<PathBuf>,
     /// Under which of the names registered here; the last registered one unless told otherwise.
     #[arg(id = "as", long = "as", value_name = "NAME", global = true)]
-    name: Option<String>,
+    pub(super) name: Option<String>,
 }
 
 /// Somebody at this terminal. One set of links serves all that a command does.
@@ -86,7 +86,7 @@ impl Speaker {
         }
     }
 
-    /// Reads under the speaker's name. Reading public rooms takes none.
+    /// Reads under the speaker's name. In a demonstration, public rooms take none.
     pub(super) async fn reader(&self) -> Result<Reader, Failure> {
         let me = Identities::of(&self.folder).key_if_any(self.name.as_deref())?;
         let (client, keys) = (self.client().await?.clone(), me.map(|(_, keys)| keys));
@@ -146,7 +146,14 @@ impl Speaker {
         let name = escape_name(&identity.name);
         let next_time = format!("what you do next as {name}; `{again}` sends it at once");
         let links = self.links.get().cloned();
-        let sender = Arc::new(Sender::new(&self.folder, identity, links, next_time, hearer)?);
+        let key = identity.keys.public_key();
+        let hearer: Hearer = Box::new(move |operation, outcome| {
+            let mut outcome = outcome.cloned();
+            outcome.iter_mut().for_each(|outcome| complete(&key, operation, outcome));
+            hearer(operation, outcome.as_ref());
+        });
+        let sender = Sender::new(&self.folder, identity, links, next_time, hearer)?;
+        let sender = Arc::new(sender.completing(complete));
         Ok(Arc::clone(self.sender.get_or_init(|| sender)))
     }
 
@@ -242,7 +249,7 @@ impl Speaker {
         if name == typed {
             return Ok(name);
         }
-        let found = ask(self.client().await?, &ChatQuestion::Room { room: typed.into() }).await;
+        let found = self.reader().await?.ask(&ChatQuestion::Room { room: typed.into() }).await;
         Ok(if found.is_ok() { typed.into() } else { name })
     }
 
@@ -270,7 +277,7 @@ impl Speaker {
         names.dedup();
         let mut unknown = None;
         for name in names {
-            match ask(self.client().await?, &ChatQuestion::IdentityByName { name }).await {
+            match self.reader().await?.ask(&ChatQuestion::IdentityByName { name }).await {
                 Ok((ChatAnswer::Identity { identity }, _)) if identity.key.to_hex().starts_with(tag) => {
                     let (key, name) = (identity.key, identity.name);
                     self.named.lock().unwrap_or_else(PoisonError::into_inner).push((key, name));

@@ -92,7 +92,7 @@ impl Transcript {
         };
         // In a name this would pass for the end of a shorter one, and what follows for its owner's
         // words.
-        let author = escape_name(&message.author).replace(": ", "\\u{3a} ");
+        let author = escape_name(&message.speaker()).replace(": ", "\\u{3a} ");
         let number = if self.is_numbered { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
         let indent = head.chars().count();

@@ -7,6 +7,7 @@ pub(crate) mod demo;
 pub(crate) mod doctor;
 pub(crate) mod evidence;
 pub(crate) mod init;
+pub(crate) mod join;
 pub(crate) mod kv;
 #[cfg_attr(not(feature = "laboratory"), path = "elsewhere.rs")]
 pub(crate) mod laboratory;

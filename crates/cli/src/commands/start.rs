@@ -15,7 +15,7 @@ use outvote_node::{LogFormat, RunningNode};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
@@ -25,7 +25,8 @@ const OPEN_FILES_BESIDES: u64 = 3072;
 
 /// Runs one replica in the foreground.
 ///
-/// SIGINT (Ctrl-C) and SIGTERM end it.
+/// It prints the link that lets this machine's owner into the chat, until that is used. SIGINT
+/// (Ctrl-C) and SIGTERM end it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote start --home ./outvote-demo/replica-0")]
 pub(crate) struct Start {
@@ -46,7 +47,8 @@ impl Start {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         Moved::check(self.folder.path(), self.anyway)?;
         let home = Home::new(self.folder.path());
-        let node = match App::of_home(self.folder.path(), self.app)? {
+        let app = App::of_home(self.folder.path(), self.app)?;
+        let node = match app {
             App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),
             App::Kv => Node::open(home, outvote_kv::Kv)?,
         };
@@ -65,10 +67,10 @@ impl Start {
             .enable_all()
             .build()
             .map_err(Failure::failed)?;
-        runtime.block_on(self.serve(node, output))
+        runtime.block_on(self.serve(node, app, output))
     }
 
-    async fn serve(self, node: Node, output: Output) -> Result<(), Failure> {
+    async fn serve(self, node: Node, app: App, output: Output) -> Result<(), Failure> {
         let http = node.config().network.http;
         let mut running = node.start().await?;
         // Before anybody hears that it runs: a signal that comes then must find it listening.
@@ -80,8 +82,17 @@ impl Start {
         if let Some(found) = open_demo(running.handle().committee()) {
             tracing::warn!("this cluster is for trials alone; {found}");
         }
+        let link = match app {
+            App::Chat => outvote_chat::owner_link(&running.handle()).await,
+            App::Kv => None,
+        };
+        let link = link.map(|link| format!("http://{}/#{link}", to_open(http)));
         if output == Output::Json {
-            self.greet(&running, http)?;
+            self.greet(&running, http, link.as_deref())?;
+        } else if let Some(link) = link {
+            note(&format!(
+                "This machine lets you in, once. Keep the link to yourself, and open it when most machines run:\n  {link}"
+            ));
         }
         let parent = parent_gone(self.with_parent);
         tokio::select! {
@@ -98,15 +109,25 @@ impl Start {
     }
 
     /// The line for a program that started this one and waits until it serves.
-    fn greet(&self, running: &RunningNode, http: SocketAddr) -> Result<(), Failure> {
+    fn greet(&self, running: &RunningNode, http: SocketAddr, link: Option<&str>) -> Result<(), Failure> {
         let (handle, committee) = (running.handle(), running.handle().committee());
         let greeting = json!({
             "id": handle.me().0, "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
-            "http": format!("http://{http}"),
+            "http": format!("http://{http}"), "link": link,
         });
         line(&greeting.to_string())
     }
+}
+
+/// Where a browser on this machine finds what listens there.
+fn to_open(mut listening: SocketAddr) -> SocketAddr {
+    match listening.ip() {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => listening.set_ip(Ipv4Addr::LOCALHOST.into()),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => listening.set_ip(Ipv6Addr::LOCALHOST.into()),
+        _ => {}
+    }
+    listening
 }
 
 /// Ends when standard input does; never if that was not asked for.

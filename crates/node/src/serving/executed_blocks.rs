@@ -1,8 +1,8 @@
 //! Executed blocks on their way to the application's routes.
 
 use outvote_ledger::ArchivedBlock;
-use outvote_types::{Answer, Origin, PublicKey, ResultKind, Sequence, WallTime};
-use std::collections::VecDeque;
+use outvote_types::{Answer, Digest, Origin, PublicKey, ResultKind, Sequence, WallTime};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use tokio::sync::broadcast::{self, WeakSender};
 
@@ -90,6 +90,22 @@ pub struct ExecutedResult<'a> {
     pub answer: &'a Answer,
 }
 
+/// The request that an executed operation stands in.
+#[derive(Clone, Copy, Debug)]
+pub struct ExecutedRequest<'a> {
+    /// Its digest.
+    pub digest: Digest,
+    /// Its session.
+    pub session: PublicKey,
+    /// The operation's index in it.
+    pub index: u32,
+    /// What the operation says, also if it is concealed. `None` if an earlier block ordered it,
+    /// which has it as [`ResultKind::Held`].
+    pub payload: Option<&'a [u8]>,
+    /// Whether it is known to only read.
+    pub is_query: bool,
+}
+
 impl ExecutedBlock {
     /// The block's place, as the application was told it.
     #[must_use]
@@ -107,6 +123,20 @@ impl ExecutedBlock {
     pub fn payloads(&self) -> impl Iterator<Item = &[u8]> {
         let requests = self.0.block().batches.iter().flat_map(|batch| batch.requests.iter());
         requests.flat_map(|request| request.body.operations.iter()).map(|operation| &operation.payload[..])
+    }
+
+    /// For each of its [results](Self::results), what was asked for.
+    pub fn requests(&self) -> impl Iterator<Item = ExecutedRequest<'_>> {
+        let ordered = self.0.block().batches.iter().flat_map(|batch| batch.requests.iter());
+        let ordered: BTreeMap<_, _> = ordered.map(|request| (request.body.digest(), request)).collect();
+        self.0.results.iter().map(move |result| {
+            let (digest, index) = (result.leaf.request, result.leaf.index);
+            let operation =
+                ordered.get(&digest).and_then(|request| request.body.operations.get(index as usize));
+            let payload = operation.map(|operation| &operation.payload[..]);
+            let is_query = operation.is_some_and(|operation| operation.query);
+            ExecutedRequest { digest, session: result.session, index, payload, is_query }
+        })
     }
 
     /// What came of its operations, in order.

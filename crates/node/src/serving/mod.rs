@@ -15,7 +15,7 @@ mod state;
 mod statement;
 
 pub(crate) use executed_blocks::ExecutedSender;
-pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedResult};
+pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
 pub(crate) use gateway::{
     ClientPorts, ConnectionContext, Gateway, GatewayJob, GatewaySender, Listening, LookupJob, Lookups,
     QueueLatency, accept, answerers,

@@ -2,7 +2,7 @@
 
 use outvote_chat::import::{LogTime, LoggedFile, Message, read_stamp};
 use outvote_chat::view::file_name;
-use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, is_name};
+use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, Nick, is_name};
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
 use std::fs::File;
@@ -25,6 +25,9 @@ pub(super) enum Export {
 #[derive(Deserialize)]
 pub(super) struct Exported {
     author: String,
+    /// Who said it where its author brought it from.
+    #[serde(default)]
+    nick: Option<String>,
     text: String,
     time_us: u64,
     #[serde(default)]
@@ -61,7 +64,9 @@ impl Export {
 impl Exported {
     /// The message, if the chat takes it. Its file may lie in this folder, under its digest.
     pub(super) fn read(&self, files: &Path, line: u64) -> Option<Message> {
-        let content = hex::decode(&self.content).ok().and_then(|bytes| Content::read(&bytes));
+        let bytes = hex::decode(&self.content).unwrap_or_default();
+        let (content, nick) = (Content::read(&bytes), Nick::read(&bytes).map(|nick| nick.0));
+        let nick = nick.or_else(|| self.nick.clone()).unwrap_or_else(|| self.author.clone());
         let (said, of_page) = match content {
             Some(Content::Text { said, .. }) => (said, None),
             Some(Content::File(file)) => (file.said, Some(Attachment { text: self.text.clone(), ..file })),
@@ -78,9 +83,9 @@ impl Exported {
             (None, Some((time, text))) => (time, text.into()),
             (None, None) => (LogTime::of_agreed(self.time_us), text),
         };
-        let is_taken = is_name(&self.author) && (1..=MAX_TEXT_BYTES).contains(&text.len());
+        let is_taken = is_name(&nick) && (1..=MAX_TEXT_BYTES).contains(&text.len());
         let file = about.and_then(|about| kept(files, about)).map(Arc::new);
-        is_taken.then(|| Message { nick: self.author.clone(), text, time, line, file })
+        is_taken.then(|| Message { nick, text, time, line, file })
     }
 
     fn attachment(&self, file: &ExportedFile) -> Option<Attachment> {

@@ -1,5 +1,5 @@
-//! `outvote chat import`: real chat from logs, each nick with a key of its own, in the files'
-//! order, at speed.
+//! `outvote chat import`: real chat from logs, in the files' order, at speed. The importer posts
+//! each line with its nick; in a demonstration each nick becomes a person with a key of their own.
 //!
 //! The room itself says what was imported before: its messages are read and compared first, whoever
 //! posted them. So the same command goes on after an interruption, and again when a log has grown.
@@ -13,7 +13,9 @@ mod room;
 mod run;
 mod session;
 
+use crate::answers::not_invited;
 use crate::reader::Reader;
+use crate::register::name_of;
 use crate::speaker::Speaker;
 use clap::Args;
 use keys::NickKeys;
@@ -21,7 +23,7 @@ pub(super) use keys::adopt;
 use logs::Logs;
 use names::Names;
 use outvote::{KeyPair, Nonce};
-use outvote_chat::import::{ImportPlan, LogDay, Message};
+use outvote_chat::import::{ImportPlan, LogDay, Message, without_importer};
 use outvote_chat::{composed, is_name};
 use outvote_command::failure::Failure;
 use outvote_command::files;
@@ -48,9 +50,9 @@ be taken back, so look with --dry-run first.
 
 Example: outvote chat import logs/*.log --room ubuntu --dry-run
          outvote chat import today.log --room garden --date 2026-12-14
-The nicks' keys stay in client/import of the home.";
+You post each line, with its nick. In a demonstration each nick becomes a person, whose key stays in client/import of the home.";
 
-/// Brings in logs of other chats, each nick with a key of its own.
+/// Brings in logs of other chats.
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(super) struct Import {
@@ -183,12 +185,18 @@ impl Import {
         logs: Logs,
     ) -> Result<Planned, Failure> {
         let identities = Identities::of(&speaker.folder);
-        let found = room::read(reader, &self.room, &keys.used_by_imports(&identities)).await?;
+        let importer = identities.key_if_any(speaker.name.as_deref())?;
+        let poster = match reader.is_by_invitation().await? {
+            true => Some(name_of(speaker).await?.zip(importer.clone()).ok_or_else(not_invited)?),
+            false => None,
+        };
+        let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
+        let found = room::read(reader, &self.room, &keys.used_by_imports(&identities), posters_name).await?;
         let is_new_room = found.is_none();
         let mut summary = Summary::new(&self.room, &logs);
-        let Found { mut posted, is_closed } = found.unwrap_or_default();
+        let Found { mut posted, is_closed, deleted } = found.unwrap_or_default();
         // One person, however the nick was typed.
-        let named = |message: Message| Message { nick: composed(&message.nick), ..message };
+        let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };
         let new_of = |(file, messages)| {
             let is_on_dial = logs.twelve_hours.contains(&file);
             let new = if is_on_dial { posted.new_of_twelve_hours(messages) } else { posted.new_of(messages) };
@@ -196,27 +204,39 @@ impl Import {
         };
         let new: Vec<Vec<Message>> = logs.messages.into_iter().enumerate().map(new_of).collect();
 
-        let importer = identities.key_if_any(speaker.name.as_deref())?;
+        if let Some((name, (_, key))) = poster {
+            let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), []);
+            plan.keep_times_as_fields();
+            plan.post_as(&name);
+            summary.owner = is_new_room.then(|| name.clone());
+            summary.owner.iter().for_each(|owner| plan.open_room(owner));
+            new.into_iter().for_each(|messages| plan.add_file(messages));
+            room::leave_out(&deleted, reader, &mut plan).await;
+            summary.importer = Some(name.clone());
+            let names = Names { own: [(name, key)].into(), ..Names::default() };
+            summary.add_plan(&plan, &names);
+            return Ok(Planned { plan, names, summary, inviter: None });
+        }
         let first = new.iter().flatten().next().map(|message| message.nick.clone());
         // A room without an owner who is there could never be looked after.
         let importers_name = importer.as_ref().map(|(name, _)| name.clone());
         let owner = first.filter(|_| is_new_room).map(|first| importers_name.unwrap_or(first));
         let nicks = new.iter().flatten().map(|message| message.nick.clone()).chain(owner.clone());
-        let names = Names::find(&reader.client, &identities, keys, nicks.collect()).await?;
+        let names = Names::find(reader, &identities, keys, nicks.collect()).await?;
 
         let registered = names.registered.iter().cloned();
         let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), registered);
         if reader.has_second_rules().await? {
             plan.keep_times_as_fields();
         }
-        let name_of = |nick: String| names.of_nicks.get(&nick).cloned().unwrap_or(nick);
-        summary.owner = owner.map(name_of);
+        let known_as = |nick: String| names.of_nicks.get(&nick).cloned().unwrap_or(nick);
+        summary.owner = owner.map(known_as);
         if let Some(owner) = &summary.owner {
             plan.open_room(owner);
         }
         for messages in new {
             plan.add_file(
-                messages.into_iter().map(|message| Message { nick: name_of(message.nick), ..message }),
+                messages.into_iter().map(|message| Message { nick: known_as(message.nick), ..message }),
             );
         }
         summary.add_plan(&plan, &names);

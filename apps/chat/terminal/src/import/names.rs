@@ -1,8 +1,9 @@
 //! Under which name each nick of the logs speaks here, and with which key.
 
 use super::keys::NickKeys;
-use crate::answers::{ask, misfit};
-use outvote::{Client, KeyPair};
+use crate::answers::misfit;
+use crate::reader::Reader;
+use outvote::KeyPair;
 use outvote_chat::import::log_name;
 use outvote_chat::{ChatAnswer, ChatQuestion};
 use outvote_command::failure::Failure;
@@ -31,7 +32,7 @@ pub(super) struct Names {
 impl Names {
     /// Finds a name for each nick: its own if it is free, otherwise `oak (log)`.
     pub(super) async fn find(
-        client: &Client,
+        reader: &Reader,
         identities: &Identities,
         keys: &NickKeys,
         nicks: BTreeSet<String>,
@@ -43,8 +44,8 @@ impl Names {
             let mut asked = JoinSet::new();
             for (nick, attempt) in open.split_off(open.len().saturating_sub(ASKED_AT_ONCE)) {
                 let name = if attempt == 0 { nick.clone() } else { log_name(&nick, attempt) };
-                let client = client.clone();
-                asked.spawn(async move { (holder_of(&client, &name).await, name, nick, attempt) });
+                let reader = reader.clone();
+                asked.spawn(async move { (holder_of(&reader, &name).await, name, nick, attempt) });
             }
             // In the order of the nicks, so that the same logs give the same names.
             let mut answers = asked.join_all().await;
@@ -80,8 +81,8 @@ fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, 
 }
 
 /// Whose a name is.
-async fn holder_of(client: &Client, name: &str) -> Result<Option<PublicKey>, Failure> {
-    match ask(client, &ChatQuestion::IdentityByName { name: name.into() }).await {
+async fn holder_of(reader: &Reader, name: &str) -> Result<Option<PublicKey>, Failure> {
+    match reader.ask(&ChatQuestion::IdentityByName { name: name.into() }).await {
         Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.key)),
         Ok(_) => Err(misfit()),
         Err(failure) if failure.is_rejection() => Ok(None),

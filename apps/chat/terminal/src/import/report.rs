@@ -20,6 +20,8 @@ pub(super) struct Summary {
     room: String,
     /// Who opens the room, if there is none.
     pub(super) owner: Option<String>,
+    /// Who posts all lines, if the nicks do not.
+    pub(super) importer: Option<String>,
     messages: u64,
     nicks: usize,
     new: u64,
@@ -72,6 +74,9 @@ impl Summary {
         }
         if let Some(owner) = &self.owner {
             lines.push(format!("{room} is a new room; it belongs to {}", escape_name(owner)));
+        }
+        if let Some(importer) = &self.importer {
+            lines.push(format!("{} posts each line, with its nick", escape_name(importer)));
         }
         if !self.renamed.is_empty() {
             let pairs = self

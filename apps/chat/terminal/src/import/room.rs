@@ -4,14 +4,22 @@ use crate::answers::misfit;
 use crate::export::all;
 use crate::reader::Reader;
 use crate::told::counted;
-use outvote_chat::import::Posted;
+use outvote_chat::import::{ImportPlan, Posted};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{Item, MessageItem, Timeline};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, Sequence};
 use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// Deleted messages whose receipts are asked for at once, and how long: of one that is in no log
+/// none comes.
+const ASKED_AT_ONCE: usize = 16;
+const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
 
 /// A room that is there.
 #[derive(Default)]
@@ -20,6 +28,8 @@ pub(super) struct Found {
     pub(super) posted: Posted,
     /// Whether people have to be let in before they speak there.
     pub(super) is_closed: bool,
+    /// The places of the importer's messages that were deleted, where replicas conceal them.
+    pub(super) deleted: Vec<(Sequence, u32)>,
 }
 
 /// The nicks would be refused there.
@@ -31,11 +41,12 @@ pub(super) fn is_for_others(room: &str) -> Failure {
 }
 
 /// The room with its messages; `None` if there is no such room yet. `imports` are the keys with
-/// which imports spoke, and until when.
+/// which imports spoke, and until when. `importer` posts everything, if somebody does.
 pub(super) async fn read(
     reader: &Reader,
     room: &str,
     imports: &BTreeMap<PublicKey, u64>,
+    importer: Option<&str>,
 ) -> Result<Option<Found>, Failure> {
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     let is_closed = match reader.ask(&ChatQuestion::Room { room: room.into() }).await {
@@ -44,7 +55,7 @@ pub(super) async fn read(
         Err(failure) if failure.is_rejection() => return Ok(None),
         Err(failure) => return Err(failure),
     };
-    if is_closed {
+    if is_closed && importer.is_none() {
         let role = match reader.ask(&ChatQuestion::Summary { mark }).await? {
             (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
             _ => None,
@@ -56,17 +67,22 @@ pub(super) async fn read(
     }
     let mut timeline = Timeline::default();
     all(reader, room).await?.into_iter().for_each(|entry| timeline.take(entry));
-    let (mut posted, mut forgotten) = (Posted::default(), 0);
+    let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Vec::new(), 0);
     for item in timeline.items() {
         let Item::Message(message) = item else { continue };
         let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
-        let hidden = if message.is_deleted { words_of_hidden(reader, &message).await } else { None };
+        let is_shown = message.is_deleted && importer.is_none();
+        let hidden = if is_shown { words_of_hidden(reader, &message).await } else { None };
+        if message.is_deleted && importer == Some(&message.author) {
+            deleted.extend(reader.block(message.sequence).map(|block| (block, message.position)));
+        }
+        let nick = message.nick.as_ref().unwrap_or(&message.author);
         forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
         // A log has the first text or the present one.
         for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
             match message.said_us {
-                Some(said_us) => posted.add_said(&message.author, text, said_us),
-                None => posted.add(&message.author, text, message.time_us, is_import),
+                Some(said_us) => posted.add_said(nick, text, said_us),
+                None => posted.add(nick, text, message.time_us, is_import),
             }
         }
     }
@@ -76,7 +92,27 @@ pub(super) async fn read(
             "{count} of an earlier committee cannot be compared: a log that has one says it again"
         ));
     }
-    Ok(Some(Found { posted, is_closed }))
+    Ok(Some(Found { posted, is_closed, deleted }))
+}
+
+/// Takes out of the plan what was posted at these places and deleted since. Replicas do not say
+/// what that was, and prove it to somebody who knows.
+pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
+    for some in deleted.chunks(ASKED_AT_ONCE) {
+        if plan.messages() == 0 {
+            return;
+        }
+        let (mut asked, payloads) = (JoinSet::new(), plan.payloads());
+        for &(block, position) in some {
+            let (client, payloads) = (reader.client.clone(), payloads.clone());
+            asked.spawn(async move {
+                timeout(RECEIPT_PATIENCE, client.receipt_of(block, position, payloads)).await
+            });
+        }
+        for receipt in asked.join_all().await.into_iter().flatten().flatten() {
+            plan.leave_out(&receipt.operation.payload.0);
+        }
+    }
 }
 
 /// What a message said that was taken away, by its receipt: no import brings it back.

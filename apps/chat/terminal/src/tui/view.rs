@@ -202,7 +202,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         // In the place of the indent.
         let number = format!("#{}", message.index);
         first.spans[0] = Span::styled(format!("{number:>5} {}", clock(message.time_us)), GREY);
-        let author = format!(" {} ", escape_name(&message.author));
+        let author = format!(" {} ", escape_name(&message.speaker()));
         let is_to_me = message.notify.contains(&state.key);
         let style = if is_to_me { TO_ME } else { Style::new().fg(Color::Cyan) };
         first.spans.insert(1, Span::styled(author, style));

@@ -23,9 +23,10 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     demo.done(&["chat", "create", "attic", "--invite-only"]);
     let link = invite(&demo, &["--people", "1", "--label", "For the hut"]);
     assert!(link.starts_with("https://chat.example.org/#") && link.len() == 26 + 154, "{link}");
-    for _ in 0..2 {
+    // A link that is used up does not say where it led.
+    for room in ["attic", ""] {
         let came = demo.json(&["chat", "join", &link, "--as", "ben"]);
-        assert_eq!((&came["kind"], &came["room"]), (&"ticket-redeemed".into(), &"attic".into()));
+        assert_eq!((&came["kind"], &came["room"]), (&"ticket-redeemed".into(), &room.into()));
     }
     demo.done(&["chat", "send", "attic", "thank you", "--as", "ben"]);
     let late = demo.run(&["chat", "join", &link, "--as", "eve"]);

@@ -3,10 +3,10 @@
 
 use super::town::{Town, committee, member, person, refused, text};
 use outvote_chat::{
-    Chat, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, ReadMark, Registration, rules_statement,
+    ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, ReadMark, Registration, rules_statement,
 };
 use outvote_crypto::sign_body;
-use outvote_ledger::{Members, Sandbox};
+use outvote_ledger::Members;
 use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, marked_salt};
 
 fn members(rules: u16) -> Members {
@@ -14,7 +14,7 @@ fn members(rules: u16) -> Members {
 }
 
 fn begun_with(rules: u16) -> Town {
-    Town { sandbox: Sandbox::new(Chat).with_members(members(rules)), ..Town::before() }
+    Town::of(members(rules).committee)
 }
 
 /// What a page asks before anybody has a name.

@@ -13,9 +13,9 @@ fn claim(town: &mut Town, who: &KeyPair) -> Result<PublicKey, String> {
     }
 }
 
-/// Ben and then Eve came into Ada's attic.
+/// Ben and then Eve came into Ada's attic. The fourth rules are the last whose answers name the heir.
 fn attic() -> (Town, KeyPair, KeyPair, KeyPair) {
-    let mut town = Town::new();
+    let mut town = Town::with_rules(4);
     let (ada, ben, eve) = (person(1), person(2), person(3));
     town.invite(&ada, "attic", &ben).unwrap();
     town.invite(&ada, "attic", &eve).unwrap();

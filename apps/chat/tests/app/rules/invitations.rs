@@ -77,12 +77,22 @@ impl Town {
 // G22
 #[test]
 fn new_and_known_people_come_in_by_a_link_until_it_is_used_up() {
-    let mut town = Town::new();
+    come_in_until_used_up(Town::with_rules(4), |who, name| {
+        Ok(ChatAnswer::TicketRedeemed { room: "attic".into(), person: who.public_key(), name: name.into() })
+    });
+    // G35
+    come_in_until_used_up(Town::new(), |_, _| {
+        Ok(ChatAnswer::TicketRedeemed {
+            room: String::new(),
+            person: outvote_types::PublicKey::default(),
+            name: String::new(),
+        })
+    });
+}
+
+fn come_in_until_used_up(mut town: Town, came: fn(&KeyPair, &str) -> Result<ChatAnswer, String>) {
     let (ada, ben, kim, eve) = (person(1), person(2), person(4), person(3));
     town.create_link(&ada, 0, 2).unwrap();
-    let came = |who: &KeyPair, name: &str| {
-        Ok(ChatAnswer::TicketRedeemed { room: "attic".into(), person: who.public_key(), name: name.into() })
-    };
     assert_eq!(town.redeem(&ben, 0, ""), came(&ben, "ben"));
     // The name is kept as all names are, and who has one keeps it.
     assert_eq!(refused(town.redeem(&kim, 0, "ada")), "name-taken");
@@ -211,7 +221,7 @@ fn what_no_link_can_be_is_refused() {
     }
     assert_eq!(bad(&mut town, &|_, until, _| *until = WallTime(1)), "revoked");
     assert_eq!(bad(&mut town, &|opens, _, _| *opens = room("nowhere", 1)), "no-such-room");
-    assert_eq!(bad(&mut town, &|opens, _, _| *opens = room("lobby", 1)), "bad-operation");
+    assert_eq!(bad(&mut Town::with_rules(4), &|opens, _, _| *opens = room("lobby", 1)), "bad-operation");
     let direct = outvote_chat::direct_name(&ada.public_key(), &person(2).public_key());
     town.act(&ada, &ChatOperation::OpenDirect { person: person(2).public_key() }).unwrap();
     assert_eq!(bad(&mut town, &|opens, _, _| *opens = room(&direct, 1)), "room-is-sealed");

@@ -51,7 +51,7 @@ async fn a_stranger_comes_in_by_a_link_and_who_sees_it_cannot_use_it() {
     assert_eq!(stolen["error"]["code"], "bad-signature");
     let came = hand_in(&cluster, &kim, coming("kim"), author).await;
     let answer =
-        json!({"kind": "ticket-redeemed", "room": "attic", "person": kim.public().to_hex(), "name": "kim"});
+        json!({"kind": "ticket-redeemed", "room": "", "person": kim.public().to_hex(), "name": "kim"});
     assert_eq!(came["answer"], answer);
     let status = cluster.get_until(0, &path, is("used-up")).await.json();
     assert_eq!((&status["uses"], &status["came"]), (&json!(1), &json!(1)));

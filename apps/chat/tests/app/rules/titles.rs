@@ -61,7 +61,8 @@ fn those_who_look_after_a_room_rename_it_and_a_note_says_so() {
 // G11
 #[test]
 fn a_title_is_told_to_readers_and_to_the_holder_of_a_link_that_works() {
-    let (mut town, ada, link) = (Town::new(), person(1), person(50));
+    // Strangers are told nothing at all by the newest rules.
+    let (mut town, ada, link) = (Town::with_rules(4), person(1), person(50));
     town.act(&ada, &rename("attic", climbing())).unwrap();
     town.act(&ada, &rename("lobby", Title { title: "Hall".into(), ..Title::default() })).unwrap();
     let (key, opens) = (link.public_key(), Opens::room("attic".into(), 1));

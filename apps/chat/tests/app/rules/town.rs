@@ -4,13 +4,13 @@
 
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Content, EntryView, GivenApproval,
-    NEWEST_RULES, Registration, RoomSummary, rules_statement,
+    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, rules_statement, seat_statement,
 };
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
 use outvote_types::{
-    Answer, Approval, Blob, BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId,
-    WallTime,
+    Answer, Approval, Blob, BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey,
+    ReplicaId, WallTime,
 };
 
 pub const DAY_US: u64 = 24 * 3600 * 1_000_000;
@@ -41,7 +41,7 @@ pub fn approval(id: u16, time: WallTime) -> GivenApproval {
 }
 
 pub fn approval_of(version: u16, id: u16, time: WallTime) -> GivenApproval {
-    let statement = rules_statement(version, Registration::Open);
+    let statement = rules_statement(version, Registration::of(version, &committee()));
     let approval = Approval { replica: ReplicaId(id), time, statement };
     sign_body(&member(id), &committee().domain(), approval).into()
 }
@@ -52,7 +52,7 @@ pub fn use_rules(approvals: Vec<GivenApproval>) -> ChatOperation {
 
 pub fn use_rules_of(version: u16, approvals: Vec<GivenApproval>) -> ChatOperation {
     let approvals = BoundedVec::new(approvals).unwrap();
-    ChatOperation::UseRules { version, registration: Registration::Open, approvals }
+    ChatOperation::UseRules { version, registration: Registration::of(version, &committee()), approvals }
 }
 
 /// Somebody with a key.
@@ -62,6 +62,7 @@ pub fn person(number: u8) -> KeyPair {
 
 pub struct Town {
     pub sandbox: Sandbox<Chat>,
+    pub committee: Committee,
     pub ada: KeyPair,
     pub ben: KeyPair,
     pub eve: KeyPair,
@@ -70,8 +71,13 @@ pub struct Town {
 impl Town {
     /// The first rules hold, and nobody is here.
     pub fn before() -> Self {
-        let sandbox = Sandbox::new(Chat).with_members(Members::of(&committee()));
-        Self { sandbox, ada: person(1), ben: person(2), eve: person(3) }
+        Self::of(committee())
+    }
+
+    /// Nobody is here, and the rules hold that this committee names.
+    pub fn of(committee: Committee) -> Self {
+        let sandbox = Sandbox::new(Chat).with_members(Members::of(&committee));
+        Self { sandbox, committee, ada: person(1), ben: person(2), eve: person(3) }
     }
 
     /// All members can follow: the newest rules hold.
@@ -104,16 +110,69 @@ impl Town {
     }
 
     pub fn act(&mut self, who: &KeyPair, operation: &ChatOperation) -> Result<ChatAnswer, String> {
-        code(&self.sandbox.apply(who.public_key(), &operation.encode()))
+        let answer = self.sandbox.apply(who.public_key(), &operation.encode());
+        code(&operation.completed(&who.public_key(), &answer))
     }
 
+    /// What is open to everybody in the chat: where that takes a signature, a machine asks.
     pub fn ask(&self, question: &ChatQuestion) -> Result<ChatAnswer, String> {
+        match self.ask_as_stranger(question) {
+            Err(code) if code == "invitation-needed" && !matches!(question, ChatQuestion::Signed { .. }) => {
+                let time = self.sandbox.context.time;
+                self.ask_as_stranger(
+                    &question.vouched(|statement| Some(self.approval(0, time, statement))).unwrap(),
+                )
+            }
+            answer => answer,
+        }
+    }
+
+    pub fn ask_as_stranger(&self, question: &ChatQuestion) -> Result<ChatAnswer, String> {
         code(&self.sandbox.query(&question.encode()))
+    }
+
+    /// A member's signature under a statement.
+    pub fn approval(&self, id: u16, time: WallTime, statement: Digest) -> GivenApproval {
+        sign_body(&member(id), &self.committee.domain(), Approval { replica: ReplicaId(id), time, statement })
+            .into()
+    }
+
+    /// This member makes the link for its owner.
+    pub fn open_seat(&mut self, id: u16) -> KeyPair {
+        let link = Invitation::of_machine(self.committee.cluster_id(), &member(id)).ticket;
+        let key = link.public_key();
+        let approval = self.approval(id, WallTime(0), seat_statement(&key));
+        self.act(&link, &ChatOperation::OpenSeat { key, approval }).unwrap();
+        link
+    }
+
+    /// Comes in by a link, under this name unless the key has one.
+    pub fn come_by(&mut self, link: &KeyPair, who: &KeyPair, name: &str) -> Result<ChatAnswer, String> {
+        let operation = ChatOperation::RedeemTicket {
+            name: name.into(),
+            encryption_key: [0; 32],
+            previous: Digest::ZERO,
+        };
+        let answer = self.sandbox.apply_in(who.public_key(), link.public_key(), &operation.encode());
+        code(&operation.completed(&who.public_key(), &answer))
+    }
+
+    /// A new link for one person into the lobby, by its owner.
+    fn link_to_lobby(&mut self) -> KeyPair {
+        let Ok(ChatAnswer::Room { room }) = self.ask(&ChatQuestion::Room { room: "lobby".into() }) else {
+            panic!("there is a lobby")
+        };
+        let link = KeyPair::from_seed(Digest::of(&self.sandbox.context.sequence.0.to_le_bytes()).0);
+        let (key, opens) = (link.public_key(), Opens::room("lobby".into(), 1));
+        let operation =
+            ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
+        code(&self.sandbox.apply(room.owner, &operation.encode())).unwrap();
+        link
     }
 
     /// Asks with a signature of this person's.
     pub fn ask_as(&self, who: &KeyPair, question: &ChatQuestion) -> Result<ChatAnswer, String> {
-        let clients = Members::of(&committee()).clients;
+        let clients = Members::of(&self.committee).clients;
         self.ask(&question.signed(who, &clients, self.sandbox.context.time))
     }
 
@@ -122,8 +181,29 @@ impl Town {
         self.sandbox.context.time.0 += us;
     }
 
+    /// Takes a name, and is in no room. Where that needs a link, the first four own the machines,
+    /// and the lobby's owner invites the others.
     pub fn register(&mut self, who: &KeyPair, name: &str) -> Result<ChatAnswer, String> {
-        self.act(who, &ChatOperation::Register { name: name.into() })
+        match self.act(who, &ChatOperation::Register { name: name.into() }) {
+            Err(code) if code == "invitation-needed" => {}
+            answer => return answer,
+        }
+        if self.ask(&ChatQuestion::Identity { key: who.public_key() }).is_ok() {
+            return Err("already-registered".into());
+        }
+        let Ok(ChatAnswer::Seats { seats }) = self.ask(&ChatQuestion::Seats {}) else {
+            panic!("there are seats")
+        };
+        let free = seats.iter().find(|seat| seat.owner.is_none());
+        let link = match free {
+            Some(seat) => self.open_seat(seat.replica),
+            None => self.link_to_lobby(),
+        };
+        self.come_by(&link, who, name)?;
+        if free.is_none() {
+            self.act(who, &ChatOperation::Leave { room: "lobby".into() })?;
+        }
+        Ok(ChatAnswer::Registered { name: outvote_chat::composed(name) })
     }
 
     pub fn create(&mut self, who: &KeyPair, room: &str, access: Access) -> Result<ChatAnswer, String> {

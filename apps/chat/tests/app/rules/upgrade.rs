@@ -39,7 +39,9 @@ impl Program {
     }
 
     fn knows_question(&self, question: &[u8]) -> bool {
-        question.first().is_none_or(|number| *number <= [7, 15, 17, u8::MAX][usize::from(self.newest) - 1])
+        question
+            .first()
+            .is_none_or(|number| *number <= [7, 15, 17, 18, u8::MAX][usize::from(self.newest) - 1])
     }
 }
 

@@ -8,30 +8,27 @@ use crate::output::{Output, note};
 use crate::stopping::unless_stopped;
 use crate::trust::Trust;
 use clap::{Args, ValueEnum};
+use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
-use outvote_bench::{BenchError, Fall, Options, PageQuestions, PagesPlan, Phrases, Signatures};
-use outvote_chat::{Access, ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
-use outvote_types::{BoundedVec, WallTime};
+use outvote_bench::{BenchError, Cost, Fall, Options, PagesPlan, Phrases, Signatures};
+use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
+use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Messages a second that people write for `--pages`, unless told otherwise.
 const MESSAGES_PER_SECOND: u64 = 200;
-/// What people do there.
+/// What people do there, and what their pages ask.
 const PHRASES: Phrases = Phrases {
-    register: |name| ChatOperation::Register { name: name.into() }.encode(),
-    open: |room| ChatOperation::CreateRoom { room: room.into(), access: Access::Public }.encode(),
+    let_in: |home, people| Box::pin(outvote_chat::let_in(home, people)),
     say: |room, text| ChatOperation::Post { room: room.into(), text: text.into() }.encode(),
-};
-/// What their pages ask.
-const QUESTIONS: PageQuestions = PageQuestions {
     own_rooms: |person, clients, room, page| {
         let seen = BoundedVec::truncated(vec![ReadMark { room: room.into(), next: u64::MAX }]);
-        // A time that never comes keeps it good, and tells one page's question from another's.
-        let asked = WallTime(u64::MAX - u64::from(page));
-        hex::encode(ChatQuestion::MyRooms { seen, limit: MAX_PAGE }.signed(person, clients, asked).encode())
+        of_page(&ChatQuestion::MyRooms { seen, limit: MAX_PAGE }, person, clients, page)
     },
-    public_rooms: || hex::encode(ChatQuestion::Rooms { as_key: None, after: None, limit: MAX_PAGE }.encode()),
+    public_rooms: |person, clients, page| {
+        of_page(&ChatQuestion::Rooms { as_key: None, after: None, limit: MAX_PAGE }, person, clients, page)
+    },
 };
 /// A day is the longest measurement.
 const SECONDS_MAX: u64 = 86_400;
@@ -116,12 +113,20 @@ pub(crate) struct Bench {
     /// With --pages: measures what signed answers cost, in so many pairs of runs with and without.
     #[arg(long, requires = "pages", value_parser = clap::value_parser!(u16).range(1..))]
     pairs: Option<u16>,
+    /// With --pairs: measures what signed questions cost instead.
+    #[arg(long, requires = "pairs")]
+    questions: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Signed {
     Each,
     Envelope,
+}
+
+/// A time that never comes keeps a question good, and tells one page's from another's.
+fn of_page(question: &ChatQuestion, person: &KeyPair, clients: &Domain, page: u32) -> String {
+    hex::encode(question.signed(person, clients, WallTime(u64::MAX - u64::from(page))).encode())
 }
 
 /// A measurement's error as the failure of its command.
@@ -218,7 +223,8 @@ impl Bench {
             let rate = self.rate.unwrap_or(MESSAGES_PER_SECOND);
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
             if let Some(pairs) = self.pairs.map(usize::from) {
-                let pairs = outvote_bench::signing(&mut cluster, (PHRASES, QUESTIONS), plan, pairs, progress);
+                let cost_of = if self.questions { Cost::Questions } else { Cost::Answers };
+                let pairs = outvote_bench::signing(&mut cluster, (PHRASES, cost_of), plan, pairs, progress);
                 output.print(&pairs.await.map_err(failure_of)?, |report| report.in_words())?;
             } else {
                 let run = outvote_bench::pages(&mut cluster, PHRASES, plan, progress);

@@ -1,0 +1,132 @@
+//! What stands in blocks of a concealed operation.
+//!
+//! Everybody who reaches a client port can follow the answers, and clients check their digests, so
+//! the engine cannot blank them. So the answer itself leaves out rooms and people, and whoever has
+//! the operation puts them back.
+
+use crate::answer::ChatAnswer;
+use crate::names::{composed, direct_name, quoted};
+use crate::operation::ChatOperation;
+use outvote_types::{Answer, PublicKey};
+
+/// What stands in a sentence for a name, and for a key.
+const NO_NAME: &str = "\"…\"";
+const NO_KEY: &str = "the key …";
+const KEY_BEGINS: &str = "the key ";
+
+/// Where an answer to an operation names a room, a person's key and a person's name.
+#[derive(Default)]
+struct Named<'a> {
+    room: Option<&'a mut String>,
+    person: Option<&'a mut PublicKey>,
+    name: Option<&'a mut String>,
+}
+
+impl ChatAnswer {
+    fn named(&mut self) -> Named<'_> {
+        match self {
+            Self::Registered { name } => Named { name: Some(name), ..Named::default() },
+            Self::TicketRedeemed { room, person, name } => {
+                Named { room: Some(room), person: Some(person), name: Some(name) }
+            }
+            Self::Invited { room, member: person }
+            | Self::Removed { room, member: person }
+            | Self::DirectOpened { room, person }
+            | Self::RoleSet { room, person, .. }
+            | Self::Restricted { room, person, .. }
+            | Self::RoomClaimed { room, owner: person, .. } => {
+                Named { room: Some(room), person: Some(person), name: None }
+            }
+            Self::RoomCreated { room }
+            | Self::Joined { room }
+            | Self::Left { room }
+            | Self::Posted { room, .. }
+            | Self::TicketCreated { room, .. }
+            | Self::TicketRevoked { room, .. }
+            | Self::MessageHidden { room, .. }
+            | Self::PieceStored { room, .. }
+            | Self::FileDropped { room, .. }
+            | Self::RoomRenamed { room } => Named { room: Some(room), ..Named::default() },
+            _ => Named::default(),
+        }
+    }
+}
+
+/// G35: the answer without rooms and people.
+pub(crate) fn nameless(answer: Answer) -> Answer {
+    match (ChatAnswer::parse(&answer), answer) {
+        (Ok(mut said), _) => {
+            let Named { room, person, name } = said.named();
+            room.into_iter().chain(name).for_each(String::clear);
+            person.into_iter().for_each(|person| *person = PublicKey::default());
+            Answer::done(said.encode())
+        }
+        (_, Answer::Refused { code, mut message }) => {
+            // Every name in a sentence is quoted, and may have quotes of its own.
+            if let Some((first, last)) = message.find('"').zip(message.rfind('"')) {
+                message.replace_range(first..=last, NO_NAME);
+            }
+            if let Some(at) = message.find(KEY_BEGINS) {
+                let (from, to) = (at + KEY_BEGINS.len(), at + KEY_BEGINS.len() + 64);
+                if message.get(from..to).and_then(PublicKey::from_hex).is_some() {
+                    message.replace_range(at..to, NO_KEY);
+                }
+            }
+            Answer::Refused { code, message }
+        }
+        (_, other) => other,
+    }
+}
+
+impl ChatOperation {
+    /// The person whom it is about, if that is not the one who does it.
+    const fn person(&self) -> Option<PublicKey> {
+        match self {
+            Self::Invite { member: person, .. }
+            | Self::Remove { member: person, .. }
+            | Self::OpenDirect { person }
+            | Self::SetRole { person, .. }
+            | Self::Restrict { person, .. } => Some(*person),
+            _ => None,
+        }
+    }
+
+    /// The answer to this operation of the person `by`, with what blocks leave out of it. An
+    /// operation does not say where a link leads, nor who has the best claim: that stays empty.
+    #[must_use]
+    pub fn completed(&self, by: &PublicKey, answer: &Answer) -> Answer {
+        let (room, name, person) = match self {
+            Self::OpenDirect { person } => (Some(direct_name(by, person)), None, Some(*person)),
+            Self::Register { name } | Self::RedeemTicket { name, .. } => {
+                (None, Some(composed(name)), Some(*by))
+            }
+            _ => (self.room().map(composed), None, self.person()),
+        };
+        match (ChatAnswer::parse(answer), answer) {
+            (Ok(mut said), _) => {
+                let named = said.named();
+                for (place, text) in [named.room.zip(room), named.name.zip(name)].into_iter().flatten() {
+                    if place.is_empty() {
+                        *place = text;
+                    }
+                }
+                if let Some((place, person)) = named.person.zip(person)
+                    && *place == PublicKey::default()
+                {
+                    *place = person;
+                }
+                Answer::done(said.encode())
+            }
+            (_, Answer::Refused { code, message }) => {
+                let key = format!("{KEY_BEGINS}{}", person.unwrap_or(*by).to_hex());
+                let mut message = message.replacen(NO_KEY, &key, 1);
+                let is_about_name = ["name-taken", "bad-name"].contains(&code.as_str());
+                if let Some(text) = name.filter(|_| is_about_name).or(room) {
+                    message = message.replacen(NO_NAME, &quoted(&text), 1);
+                }
+                Answer::refused(code, &message)
+            }
+            _ => answer.clone(),
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Brings people into a new chat as its machine's owner would, for tests and measurements.
+
+use crate::invitation::Invitation;
+use crate::invitation_state::{MAX_GUESTS, Opens};
+use crate::operation::ChatOperation;
+use crate::rules::{LOBBY, seat_opening};
+use outvote_client::{Client, Outcome};
+use outvote_crypto::{KeyPair, sign_author};
+use outvote_node::Home;
+use outvote_types::{Blob, Digest, Domain, Operation, PublicKey, WallTime};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Gives each of these sessions its name and a place in the lobby. The first one comes by the link
+/// of the replica with this home, owns the lobby, and invites the others.
+///
+/// # Errors
+/// When that link is used, a name is taken, or the cluster does not answer.
+pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Result<(), String> {
+    let Some((first, guests)) = people.split_first() else { return Ok(()) };
+    let committee = &first.0.committee().committee;
+    let member = Home::new(home).keys().map_err(|error| error.to_string())?.consensus;
+    let opening = seat_opening(committee, &member, WallTime(0)).ok_or("this is no member's home")?;
+    let own = Arc::new(Invitation::of_machine(committee.cluster_id(), &member).ticket);
+    let redeeming = |name: &String| ChatOperation::RedeemTicket {
+        name: name.clone(),
+        encryption_key: [0; 32],
+        previous: Digest::ZERO,
+    };
+    does(first, Some(&own), &opening).await?;
+    does(first, Some(&own), &redeeming(&first.2)).await?;
+    does(first, None, &ChatOperation::Join { room: LOBBY.into() }).await?;
+    for guests in guests.chunks(MAX_GUESTS.into()) {
+        let link = Arc::new(KeyPair::generate().map_err(|error| error.to_string())?);
+        let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), MAX_GUESTS));
+        let until = WallTime(u64::MAX);
+        does(first, None, &ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;
+        for guest in guests {
+            does(guest, Some(&link), &redeeming(&guest.2)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Sees an operation through, which a link may sign.
+async fn does(
+    (client, session, name): &(Client, PublicKey, String),
+    link: Option<&Arc<KeyPair>>,
+    operation: &ChatOperation,
+) -> Result<(), String> {
+    let clients = Domain::clients(&client.committee().committee.cluster_id());
+    let (session, link, payload) =
+        (*session, link.cloned(), Blob::new(operation.encode()).unwrap_or_default());
+    let submission = client.start_with(move |nonce| {
+        let plain = Operation { author: None, query: false, payload: payload.clone() };
+        let author =
+            link.as_ref().map(|link| sign_author(&**link, &clients, &session, nonce, 0, &plain).into());
+        vec![Operation { author, ..plain }]
+    });
+    let mut finished = submission.finished().await.map_err(|error| error.to_string())?;
+    loop {
+        finished = match finished.outcome {
+            Outcome::Committed(_) => return Ok(()),
+            Outcome::Rejected(why) => return Err(format!("{name} is not let in: {}", why.reason)),
+            Outcome::Pending => client.ask_again(finished.ticket).await.map_err(|error| error.to_string())?,
+        };
+    }
+}

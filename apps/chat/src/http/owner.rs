@@ -1,0 +1,73 @@
+//! The link by which this machine lets its owner in.
+
+use super::door::is_by_invitation;
+use super::error::ask;
+use crate::answer::ChatAnswer;
+use crate::invitation::Invitation;
+use crate::invitation_state::InvitationState;
+use crate::operation::ChatOperation;
+use crate::question::ChatQuestion;
+use crate::rules::seat_statement;
+use outvote_client::{Client, ClientError, Outcome, SessionKey};
+use outvote_crypto::KeyPair;
+use outvote_node::{Home, NodeHandle};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How soon the link is looked at again: later each time, up to the second.
+const AGAIN_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
+
+fn own(handle: &NodeHandle) -> Option<Invitation> {
+    let keys = Home::new(handle.home()).keys().ok()?;
+    Some(Invitation::of_machine(handle.committee().committee.cluster_id(), &keys.consensus))
+}
+
+async fn state_of(link: &KeyPair, handle: &NodeHandle) -> Option<InvitationState> {
+    match ask(handle, &ChatQuestion::Ticket { key: link.public_key() }).await {
+        Ok(ChatAnswer::Ticket { ticket }) => Some(ticket.state),
+        _ => None,
+    }
+}
+
+/// The link that lets this machine's owner in, unless this replica knows that it was used, or
+/// everybody gets in without. It works once the members have agreed on it, which takes a quorum.
+pub async fn owner_link(handle: &NodeHandle) -> Option<Invitation> {
+    let link = own(handle).filter(|_| !handle.committee().committee.demo)?;
+    let is_used = state_of(&link.ticket, handle).await == Some(InvitationState::UsedUp);
+    (!is_used).then_some(link)
+}
+
+/// G32: signs the link, and sees to it that the chat knows it. Ends then, or with the node.
+pub(super) async fn open_seat(handle: &NodeHandle) {
+    let Some(link) = owner_link(handle).await else { return };
+    let (link, mut blocks) = (Arc::new(link.ticket), handle.executed());
+    let opening = async {
+        let mut pause = AGAIN_AFTER[0];
+        while state_of(&link, handle).await.is_none_or(|state| state == InvitationState::Unknown) {
+            if is_by_invitation(handle).await {
+                match submit(&link, handle).await {
+                    Ok(Outcome::Rejected(why)) if why.code == "too-many" => {
+                        return tracing::warn!("the owner's link does not work: {}", why.reason);
+                    }
+                    Ok(Outcome::Committed(_)) => return,
+                    outcome => tracing::debug!(?outcome, "the owner's link waits"),
+                }
+            }
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(AGAIN_AFTER[1]);
+        }
+    };
+    tokio::select! {
+        () = opening => {}
+        // Only the blocks say that the node has stopped.
+        () = async { while blocks.next().await.is_some() {} } => {}
+    }
+}
+
+async fn submit(link: &Arc<KeyPair>, handle: &NodeHandle) -> Result<Outcome, ClientError> {
+    let key = link.public_key();
+    let approval = handle.approve(seat_statement(&key)).ok_or(ClientError::Closed)?.into();
+    let session = Arc::clone(link) as SessionKey;
+    let client = Client::builder(handle.committee().clone()).identity(session).connect().await?;
+    Ok(client.submit_bytes(ChatOperation::OpenSeat { key, approval }.encode()).await?.outcome)
+}

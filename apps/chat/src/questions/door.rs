@@ -1,0 +1,48 @@
+//! What is told to those who are not in the chat, where only the invited get in.
+
+use crate::invitation_state::{InvitationState, Opens};
+use crate::question::{ChatQuestion, RoomName};
+use crate::refusal::Refusal;
+use crate::rules::LOBBY;
+use crate::store::Records;
+use outvote_types::PublicKey;
+
+/// G33: questions are answered to people. `asker` has signed this one.
+pub(super) fn check(
+    asker: Option<PublicKey>,
+    question: &ChatQuestion,
+    state: Records<'_>,
+) -> Result<(), Refusal> {
+    if !state.is_by_invitation()? {
+        return Ok(());
+    }
+    let is_answered = match (question, asker) {
+        (ChatQuestion::Rules {} | ChatQuestion::Ticket { .. }, _) => true,
+        (_, None) => false,
+        (_, Some(asker)) if state.identity(&asker)?.is_some() => true,
+        (ChatQuestion::Identity { key }, Some(asker)) => *key == asker,
+        // A new device hears of itself, and of the offer whose code it has.
+        (ChatQuestion::MyDevices {} | ChatQuestion::Offer { .. }, _) => true,
+        // A guest sees where the link leads, and whether a name is free.
+        (ChatQuestion::IdentityByName { .. } | ChatQuestion::Seals { .. }, Some(asker)) => {
+            opened_by(&asker, state)?.is_some()
+        }
+        (ChatQuestion::Titles { rooms }, Some(asker)) => {
+            opened_by(&asker, state)?.is_some_and(|opened| rooms.iter().all(|RoomName(room)| *room == opened))
+        }
+        _ => false,
+    };
+    if is_answered { Ok(()) } else { Err(Refusal::InvitationNeeded) }
+}
+
+/// The room that this key opens, if it is the key of a link that works.
+pub(super) fn opened_by(key: &PublicKey, state: Records<'_>) -> Result<Option<String>, Refusal> {
+    if let Some(seat) = state.seat(key)? {
+        return Ok(seat.owner.is_none().then(|| LOBBY.into()));
+    }
+    let now = state.time()?;
+    let open = state.invitation(key)?.filter(|invitation| invitation.state(now) == InvitationState::Open);
+    Ok(open.map(|invitation| match invitation.opens {
+        Opens::Room { room, .. } => room,
+    }))
+}

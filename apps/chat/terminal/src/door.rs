@@ -1,0 +1,75 @@
+//! The ways into a chat that takes an invitation, for somebody on one of its machines.
+
+use crate::answers::not_invited;
+use crate::invitations::status;
+use crate::speaker::Speaker;
+use outvote::{Home, KeyPair};
+use outvote_chat::{
+    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, LOBBY, Opens, ReadMark,
+    seat_opening,
+};
+use outvote_command::failure::Failure;
+use outvote_command::identities::Identities;
+use outvote_command::time_words::now_us;
+use outvote_types::WallTime;
+
+/// How long a link works that is used at once.
+const BRIEFLY_US: u64 = 3600 * 1_000_000;
+
+/// The key of a link for the speaker: that of a machine in this folder, or else a new one by
+/// somebody here who may invite to the lobby.
+pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
+    match link_of_machine(speaker).await? {
+        Some(link) => Ok(link),
+        None => link_of_inviter(speaker).await?.ok_or_else(not_invited),
+    }
+}
+
+async fn link_of_machine(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> {
+    let (folder, committee) = (speaker.folder.path(), speaker.folder.committee()?.committee);
+    let within = (0..committee.members.len()).map(|id| folder.join(format!("replica-{id}")));
+    for home in [folder.to_path_buf()].into_iter().chain(within) {
+        // Mostly it is no replica's home, or somebody else's.
+        let Ok(keys) = Home::new(home).keys() else { continue };
+        let Some(opening) = seat_opening(&committee, &keys.consensus, WallTime(now_us())) else { continue };
+        let link = Invitation::of_machine(committee.cluster_id(), &keys.consensus).ticket;
+        match status(speaker, &link).await?.state {
+            InvitationState::Open => {}
+            // Its replica has only just started, or does not run.
+            InvitationState::Unknown => drop(speaker.act_by(Some(&link), &opening).await?),
+            _ => continue,
+        }
+        return Ok(Some(link));
+    }
+    Ok(None)
+}
+
+async fn link_of_inviter(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> {
+    for name in Identities::of(&speaker.folder).names() {
+        let inviter = Speaker::new(speaker.folder.clone(), Some(name));
+        if !may_invite(&inviter).await? {
+            continue;
+        }
+        let link =
+            KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+        let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), 1));
+        let until = WallTime(now_us().saturating_add(BRIEFLY_US));
+        inviter.act(&ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;
+        return Ok(Some(link));
+    }
+    Ok(None)
+}
+
+async fn may_invite(inviter: &Speaker) -> Result<bool, Failure> {
+    // A key that cannot be read here invites nobody.
+    let Ok(reader) = inviter.reader().await else { return Ok(false) };
+    let mark = ReadMark { room: LOBBY.into(), next: u64::MAX };
+    match reader.ask(&ChatQuestion::Summary { mark }).await {
+        Ok((ChatAnswer::Summary { summary }, _)) => {
+            let mut staff = summary.owners.iter().chain(&summary.moderators);
+            Ok(staff.any(|one| Some(&one.name) == inviter.name.as_ref()))
+        }
+        Err(failure) if !failure.is_rejection() => Err(failure),
+        _ => Ok(false),
+    }
+}
