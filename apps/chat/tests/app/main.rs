@@ -10,6 +10,7 @@ mod closed;
 mod cluster;
 mod common;
 mod damage;
+mod devices;
 mod imported;
 #[cfg(feature = "routes")]
 mod openapi;

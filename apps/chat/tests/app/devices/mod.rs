@@ -1,0 +1,5 @@
+//! Lists of devices and recovery codes.
+
+mod home;
+mod rules;
+mod vectors;

@@ -1,0 +1,268 @@
+//! What replicas do with devices, offers and codes.
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
+use super::home::{Home, cluster, list_of, new, set, signed, signed_for};
+use crate::rules::town::{Town, code, person, refused, text};
+use outvote_chat::devices::{Chain, Listed, ListsAfter, OfferView, Standing};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, Opens};
+use outvote_crypto::KeyPair;
+use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
+
+const MINUTE_US: u64 = 60_000_000;
+
+fn offer(home: &mut Home, by: &KeyPair, key: &KeyPair, until: u64) -> Result<ChatAnswer, String> {
+    home.town.act(by, &ChatOperation::OfferDevice { key: key.public_key(), until: WallTime(until) })
+}
+
+fn propose(home: &mut Home, offer: &KeyPair, device: &KeyPair) -> Result<ChatAnswer, String> {
+    let Listed { key, encryption_key, label } = new(device);
+    home.send(&signed_for(cluster(), offer, key, &ChatOperation::ProposeDevice { encryption_key, label }))
+}
+
+fn offer_told(home: &Home, asker: &KeyPair, offer: &KeyPair) -> Option<OfferView> {
+    match home.town.ask_as(asker, &ChatQuestion::Offer { key: offer.public_key() }) {
+        Ok(ChatAnswer::Offer { offer }) => offer,
+        other => panic!("an offer is expected, not {other:?}"),
+    }
+}
+
+fn lists_of(people: &[PublicKey]) -> ChatQuestion {
+    let people = people.iter().map(|person| ListsAfter { person: *person, after: 0 });
+    ChatQuestion::Devices { people: BoundedVec::new(people.collect()).unwrap() }
+}
+
+/// Ada has a laptop, a phone and a paper, and a week has passed.
+fn settled() -> (Home, [KeyPair; 3]) {
+    let (mut home, keys) = (Home::new(), [1, 11, 13].map(person));
+    let [laptop, phone, paper] = &keys;
+    assert_eq!(home.list(laptop, &[laptop, phone], &[]), Ok(true));
+    assert_eq!(home.list(laptop, &[laptop, phone], &[paper]), Ok(true));
+    home.wait_days(7);
+    (home, keys)
+}
+
+/// G36, G38, G42.
+#[test]
+fn a_second_device_answers_an_offer_and_is_the_same_person() {
+    let (mut home, [laptop, ben, phone, spy, code]) = (Home::new(), &[1, 2, 11, 21, 40].map(person));
+    let both = list_of(&home.chain, &[laptop, phone], &[]);
+    assert_eq!(refused(home.send(&signed(laptop, &set(&both)))), "not-allowed", "the phone did not ask");
+    offer(&mut home, laptop, code, u64::MAX).unwrap();
+    assert_eq!(refused(propose(&mut home, code, ben)), "key-taken");
+    propose(&mut home, code, phone).unwrap();
+    // Somebody photographed the code.
+    assert_eq!(refused(propose(&mut home, code, spy)), "revoked");
+    assert_eq!(refused(offer(&mut home, ben, code, u64::MAX)), "key-taken");
+    assert_eq!(refused(offer(&mut home, laptop, code, u64::MAX)), "key-taken");
+    let told = offer_told(&home, code, code).unwrap();
+    assert_eq!((&*told.name, told.answer.as_ref().unwrap().device), ("ada", phone.public_key()));
+    assert_eq!((offer_told(&home, laptop, code), offer_told(&home, ben, code)), (Some(told), None));
+    assert!(home.town.say(phone, "attic", &text("not yet")).is_err());
+
+    let other_key = Listed { encryption_key: [6; 32], ..new(phone) };
+    let other_key = home.chain.next(|_, _| true, vec![other_key], Vec::new()).unwrap();
+    assert_eq!(refused(home.send(&signed(laptop, &set(&other_key)))), "not-allowed");
+    assert_eq!(refused(home.town.act(laptop, &set(&both))), "signature-missing");
+    home.send(&signed(laptop, &set(&both))).unwrap();
+    assert_eq!(refused(home.send(&signed(laptop, &set(&both)))), "list-changed");
+    assert_eq!(offer_told(&home, laptop, code), None);
+
+    home.town.wait(5 * MINUTE_US);
+    let written = home.town.sandbox.context.time.0;
+    home.town.say(phone, "attic", &text("from the phone")).unwrap();
+    let entry = home.town.entries(phone, "attic").unwrap().pop().unwrap();
+    assert_eq!((&*entry.author, entry.key), ("ada", laptop.public_key()));
+    home.town.hide(laptop, "attic", entry.index).unwrap();
+    assert_eq!(home.town.rooms(phone, &[]), home.town.rooms(laptop, &[]));
+    let own = home.own(phone);
+    assert_eq!((own.person, own.standing, own.number), (laptop.public_key(), Standing::Device, 1));
+    assert!(own.used.iter().any(|used| (used.key, used.time_us) == (phone.public_key(), written)));
+    let keys = BoundedVec::new(vec![phone.public_key(), spy.public_key()]).unwrap();
+    let people = vec![Some(laptop.public_key()), None];
+    assert_eq!(home.town.ask_as(ben, &ChatQuestion::Whose { keys }), Ok(ChatAnswer::Whose { people }));
+    assert!(home.town.ask_as(spy, &lists_of(&[laptop.public_key()])).is_err());
+    assert_eq!(refused(home.town.ask_as(spy, &ChatQuestion::MyDevices {})), "not-registered");
+}
+
+/// G42.
+#[test]
+fn an_offer_ends_after_ten_minutes_when_withdrawn_and_with_its_device() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let [tablet, late, withdrawn, replaced, orphan] = &[12, 40, 41, 42, 43].map(person);
+    offer(&mut home, &phone, late, u64::MAX).unwrap();
+    home.town.wait(10 * MINUTE_US);
+    assert_eq!(refused(propose(&mut home, late, tablet)), "revoked");
+    offer(&mut home, &phone, withdrawn, u64::MAX).unwrap();
+    offer(&mut home, &phone, withdrawn, 0).unwrap();
+    assert_eq!(refused(propose(&mut home, withdrawn, tablet)), "revoked");
+    offer(&mut home, &phone, replaced, u64::MAX).unwrap();
+    offer(&mut home, &phone, orphan, u64::MAX).unwrap();
+    assert_eq!(refused(propose(&mut home, replaced, tablet)), "revoked");
+    home.list(&laptop, &[&laptop], &[&paper]).unwrap();
+    assert_eq!(refused(propose(&mut home, orphan, tablet)), "revoked");
+}
+
+/// G38.
+#[test]
+fn no_key_changes_its_person() {
+    let (mut home, [laptop, phone, _]) = settled();
+    let ben = &person(2);
+    assert_eq!(refused(home.list(&laptop, &[&laptop, ben], &[])), "key-taken");
+    assert_eq!(refused(home.list(&laptop, &[&laptop], &[ben])), "key-taken");
+    home.list(&laptop, &[&laptop], &[]).unwrap();
+    let bens = list_of(&Chain::new(ben.public_key()), &[ben, &phone], &[]);
+    assert_eq!(refused(home.send(&signed_for(cluster(), ben, phone.public_key(), &set(&bens)))), "key-taken");
+    let adas = list_of(&home.chain, &[&laptop], &[&person(30)]);
+    assert_eq!(refused(home.send(&signed(ben, &set(&adas)))), "list-changed");
+}
+
+/// G36, G41, G45: a stolen, unlocked phone.
+#[test]
+fn a_phone_that_is_struck_off_neither_writes_nor_reads_and_its_links_end() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let links = [40, 41].map(person);
+    for (device, link) in [&phone, &laptop].into_iter().zip(&links) {
+        let (key, opens) = (link.public_key(), Opens::room("attic".into(), 5));
+        let create =
+            ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
+        home.town.act(device, &create).unwrap();
+    }
+    let states = |home: &Home| {
+        links.each_ref().map(|link| match home.town.ask(&ChatQuestion::Ticket { key: link.public_key() }) {
+            Ok(ChatAnswer::Ticket { ticket }) => ticket.state,
+            other => panic!("a link is expected, not {other:?}"),
+        })
+    };
+    home.list(&laptop, &[&laptop], &[&paper]).unwrap();
+    assert_eq!(states(&home), [InvitationState::Withdrawn, InvitationState::Open]);
+    let redeem =
+        ChatOperation::RedeemTicket { name: "kim".into(), encryption_key: [0; 32], previous: Digest::ZERO };
+    let (ada, ben) = (laptop.public_key(), person(2).public_key());
+    let by_dead_link = home.town.sandbox.apply_in(ben, links[0].public_key(), &redeem.encode());
+    assert_eq!(refused(code(&by_dead_link)), "revoked");
+    for (keys, standing, why) in
+        [(&phone, Standing::StruckOff, "revoked"), (&paper, Standing::Code, "not-allowed")]
+    {
+        assert_eq!(refused(home.town.say(keys, "attic", &text("hello"))), why);
+        assert_eq!(refused(offer(&mut home, keys, &person(42), u64::MAX)), why);
+        assert_eq!(
+            refused(home.send(&signed(keys, &ChatOperation::SetEncryptionKey { key: [6; 32], version: 1 }))),
+            why
+        );
+        let as_guest = home.town.sandbox.apply_in(keys.public_key(), links[1].public_key(), &redeem.encode());
+        assert_eq!(refused(code(&as_guest)), why);
+        for room in ["attic", "lobby"] {
+            assert_eq!(refused(home.town.entries(keys, room)), "revoked");
+        }
+        assert_eq!(refused(home.town.ask_as(keys, &lists_of(&[ada, ben]))), "revoked");
+        assert!(home.town.ask_as(keys, &lists_of(&[ada])).is_ok());
+        assert_eq!(home.own(keys).standing, standing);
+    }
+    assert_eq!(home.chain.key(&phone.public_key()).unwrap().struck.unwrap().by, ada);
+    // The phone is found again, and the laptop, whose key is the person's, is lost.
+    assert_eq!(home.list(&paper, &[&phone], &[&paper]), Ok(true));
+    assert_eq!(states(&home), [InvitationState::Withdrawn; 2]);
+    assert_eq!(refused(home.town.entries(&laptop, "attic")), "revoked");
+    home.town.say(&phone, "attic", &text("back")).unwrap();
+}
+
+/// G37, G40.
+#[test]
+fn of_two_devices_that_strike_each_other_off_the_first_counts_and_the_code_settles_it() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let laptops = list_of(&home.chain, &[&laptop], &[&paper]);
+    assert_eq!(home.list(&phone, &[&phone], &[]), Ok(true));
+    assert_eq!(refused(home.sign(&laptop, &laptops)), "list-changed");
+    assert_eq!(home.list(&laptop, &[&laptop], &[&paper]), Ok(false));
+    home.wait_days(89);
+    assert_eq!(home.list(&paper, &[&laptop], &[&paper]), Ok(true));
+    assert_eq!(home.list(&phone, &[&phone], &[]), Ok(false), "alone it only waits");
+    assert_eq!(
+        [&laptop, &phone].map(|keys| home.own(keys).standing),
+        [Standing::Device, Standing::StruckOff]
+    );
+}
+
+/// G39, G40, K2: a finder of the recovery code.
+#[test]
+fn who_finds_the_code_is_seen_and_two_older_devices_end_it() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let [finder, friend, again] = &[21, 22, 23].map(person);
+    home.list(&paper, &[&laptop, &phone, finder], &[&paper]).unwrap();
+    home.list(finder, &[&laptop, &phone, finder, friend], &[&paper]).unwrap();
+    assert_eq!(home.chain.let_in_by(&finder.public_key()), [friend.public_key()]);
+    assert_eq!(home.chain.let_in_by(&paper.public_key()).len(), 2);
+    home.list(finder, &[&laptop, &phone], &[&paper]).unwrap();
+    let [used] = home.chain.code_uses() else { panic!("it was used once") };
+    assert_eq!((used.list, &used.brought[..]), (3, &[finder.public_key()][..]));
+
+    assert_eq!(home.list(&laptop, &[&laptop, &phone], &[]), Ok(true));
+    assert!(home.chain.has_vote(&paper.public_key(), home.town.sandbox.context.time));
+    for _ in 0..2 {
+        assert_eq!(home.list(&laptop, &[&laptop, &phone], &[]), Ok(false));
+    }
+    assert_eq!(home.own(&phone).ballots.len(), 1);
+    assert_eq!(home.list(&phone, &[&laptop, &phone], &[]), Ok(true));
+    assert!(home.own(&phone).ballots.is_empty());
+    assert_eq!(refused(home.list(&paper, &[again], &[&paper])), "not-allowed");
+}
+
+/// G43, K6: an old copy of one's own data is restored.
+#[test]
+fn a_device_sets_its_next_encryption_key_four_times_a_day() {
+    let (mut home, [laptop, phone, _]) = settled();
+    let key =
+        |version| ChatOperation::SetEncryptionKey { key: [u8::try_from(version).unwrap(); 32], version };
+    assert_eq!(refused(home.town.act(&phone, &key(1))), "signature-missing");
+    for version in 1..=4 {
+        for wrong in [version - 1, version + 1] {
+            assert_eq!(refused(home.send(&signed(&phone, &key(wrong)))), "key-outdated");
+        }
+        assert_eq!(home.send(&signed(&phone, &key(version))), Ok(ChatAnswer::EncryptionKeySet { version }));
+    }
+    assert_eq!(refused(home.send(&signed(&phone, &key(5)))), "too-many");
+    home.wait_days(1);
+    home.send(&signed(&phone, &key(5))).unwrap();
+    home.look();
+    let keys = [&laptop, &phone].map(|keys| home.chain.key(&keys.public_key()).unwrap().encryption_key);
+    assert_eq!(keys, [[0; 32], [5; 32]], "the laptop is asleep");
+}
+
+/// G44, G45.
+#[test]
+fn a_thief_cannot_use_up_the_day_and_long_chains_come_in_parts() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let notes: Vec<_> = (50..73).map(person).collect();
+    let new = &person(21);
+    home.list(&phone, &[&phone, new], &[]).unwrap();
+    let taken = notes.iter().filter(|note| home.list(new, &[&phone, new], &[note]).is_ok()).count();
+    assert_eq!(taken, 19);
+    assert_eq!(home.list(&phone, &[&phone], &[]), Ok(true));
+    assert_eq!(refused(home.list(&phone, &[&phone], &[&notes[22]])), "too-many");
+    assert_eq!(home.list(&paper, &[&laptop], &[&paper]), Ok(true));
+
+    let question = lists_of(&[laptop.public_key(); 800]);
+    let Ok(ChatAnswer::Devices { people }) = home.town.ask_as(&laptop, &question) else {
+        panic!("it is answered")
+    };
+    let (last, mut chain) = (people.last().unwrap(), Chain::new(laptop.public_key()));
+    chain.extend(last, &[cluster()]).unwrap();
+    assert!(people.len() < 800 && chain.number() < last.number);
+    chain.extend(&home.told(chain.number()), &[cluster()]).unwrap();
+    assert_eq!(chain, home.chain);
+}
+
+#[test]
+fn older_rules_know_no_devices_and_their_links_end_with_the_first_key() {
+    let mut home = Home { town: Town::with_rules(4), ..Home::new() };
+    let [laptop, phone, link] = &[1, 11, 40].map(person);
+    assert_eq!(refused(home.list(laptop, &[laptop, phone], &[])), "bad-operation");
+    assert_eq!(refused(home.town.ask_as(laptop, &ChatQuestion::MyDevices {})), "bad-operation");
+    let (key, opens) = (link.public_key(), Opens::room("attic".into(), 5));
+    let create = ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
+    home.town.act(laptop, &create).unwrap();
+    home.town.upgrade_through(5..=5);
+    assert_eq!(home.list(laptop, &[phone], &[]), Ok(true));
+    let told = home.town.ask(&ChatQuestion::Ticket { key });
+    assert!(matches!(told, Ok(ChatAnswer::Ticket { ticket }) if ticket.state == InvitationState::Withdrawn));
+}
