@@ -3,6 +3,7 @@
   import { MediaQuery } from 'svelte/reactivity';
   import Conversation from './Conversation.svelte';
   import Dialog from './Dialog.svelte';
+  import Door from './Door.svelte';
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
@@ -31,8 +32,16 @@
     void import('../stage/recorder.svelte.ts').then(({ recorder }) => recorder.begin(chat));
   }
 
+  /** This browser is on its way to a name that exists, or was removed from one. */
+  let isElsewhere = $derived(chat.devices.way !== null || chat.devices.isStruckOff);
   let isWaiting = $derived(
-    later.parts === null && (view.dialog !== null || view.panel === 'details' || view.isAskingMachines || chat.arrival.isAsking),
+    later.parts === null &&
+      (isElsewhere ||
+        chat.devices.warning !== null ||
+        view.dialog !== null ||
+        view.panel === 'details' ||
+        view.isAskingMachines ||
+        chat.arrival.isAsking),
   );
   $effect(() => {
     if (isWaiting) {
@@ -46,7 +55,11 @@
 
   /** Another tab has read on, or changed a wish. */
   function stored() {
-    rooms.reading.take(rooms.list);
+    chat.followOtherTabs();
+    chat.devices.read();
+    if (!chat.isOutside) {
+      rooms.reading.take(rooms.list);
+    }
     blocked.read();
     notices.read();
   }
@@ -73,7 +86,18 @@
   onkeydown={keyed}
 />
 
-{#if chat.name === null}
+{#if isElsewhere}
+  {#if later.parts !== null}
+    <later.parts.Entrance />
+  {:else if later.hasFailed}
+    <main class="alone">
+      <h1>This part of the page has not come</h1>
+      <p>Load the page anew once you are online.</p>
+    </main>
+  {/if}
+{:else if chat.isOutside && chat.arrival.invitation === null && !chat.arrival.isEntering}
+  <Door />
+{:else if chat.name === null}
   <Welcome />
 {:else}
   <div class={['app', view.panel]} data-at={at}>

@@ -4,6 +4,10 @@
   import { getChat } from '../state/context.ts';
   import { notices } from '../state/notices.svelte.ts';
   import { view } from '../state/view.svelte.ts';
+  import AddDevice from './devices/AddDevice.svelte';
+  import CodeUsed from './devices/CodeUsed.svelte';
+  import RecoveryCode from './devices/RecoveryCode.svelte';
+  import RemoveDevice from './devices/RemoveDevice.svelte';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
   import Evidence from './Evidence.svelte';
@@ -50,6 +54,8 @@
 
 {#if chat.arrival.isAsking}
   <Join />
+{:else if chat.devices.warning !== null && dialog === null}
+  {#key chat.devices.warning}<CodeUsed number={chat.devices.warning} />{/key}
 {:else if chat.arrival.trouble !== '' && dialog === null}
   <Dialog title="Invitation" onclose={() => (chat.arrival.trouble = '')}><p>{escapeName(chat.arrival.trouble)}</p></Dialog>
 {/if}
@@ -60,6 +66,12 @@
     <NewRoom />
   {:else if dialog?.kind === 'profile'}
     <Profile />
+  {:else if dialog?.kind === 'add-device'}
+    <AddDevice />
+  {:else if dialog?.kind === 'remove-device'}
+    <RemoveDevice key={dialog.key} />
+  {:else if dialog?.kind === 'recovery'}
+    <RecoveryCode />
   {:else if dialog?.kind === 'machines'}
     <Machines isDialog />
   {:else if dialog?.kind === 'notices'}

@@ -18,8 +18,9 @@
   const COPIED_MS = 2_000;
   let info = $derived(chat.rooms.info(room.name));
   let direct = $derived(info?.direct);
-  let isPublic = $derived(info?.access === 'public');
-  let hasLink = $derived(isPublic || (chat.version > 2 && info?.role !== 'member'));
+  /** Whether the room's address alone lets a friend in. */
+  let isPublic = $derived(info?.access === 'public' && !chat.isShut);
+  let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
   let isCopied = $state(false);
   let wasCopied = $state(false);
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });

@@ -22,7 +22,7 @@
 </script>
 
 <Dialog title="Invite to {title}">
-  {#if isPublic || !hasLinks}
+  {#if (isPublic && !chat.isShut) || !hasLinks}
     {#if !isPublic}<InviteByName {room} />{/if}
     <LinkBox url="{home()}/#{encodeURIComponent(room)}" isMain={isPublic}>
       <p>
@@ -31,8 +31,15 @@
           : 'Here they find the room, once you let them in.'}
       </p>
     </LinkBox>
-  {:else if info?.role === 'member'}
-    <p>Only those who look after this room can invite{hosts.length === 0 ? '' : `: ask ${[...new Set(hosts)].join(' or ')}`}.</p>
+  {:else if info?.role !== 'owner' && info?.role !== 'moderator'}
+    <p>
+      Only those who look after this room can invite{isPublic ? ' new people' : ''}{hosts.length === 0
+        ? ''
+        : `: ask ${[...new Set(hosts)].join(' or ')}`}.
+    </p>
+    {#if isPublic}
+      <LinkBox url="{home()}/#{encodeURIComponent(room)}"><p>This link leads here whoever is in the chat already.</p></LinkBox>
+    {/if}
   {:else}
     <InviteByLink {room} {chat} />
   {/if}

@@ -9,6 +9,7 @@
   /** Somebody who has a name opened an invitation link: others will see that they came. */
   const { arrival } = chat;
   let inviter = $derived(chat.people.shown(arrival.inviter));
+  let room = $derived(arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null }, arrival.look));
   let isBusy = $state(false);
 
   function join() {
@@ -22,15 +23,16 @@
   }
 </script>
 
-<Dialog
-  title="Join {arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null }, arrival.look)}?"
-  onclose={decline}
->
+<Dialog title={arrival.isSeat ? 'Is this your machine?' : `Join ${room}?`} onclose={decline}>
   <p>
-    {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
+    {#if arrival.isSeat}
+      This link is for its owner, and works once. Everybody here will see that the machine is yours.
+    {:else}
+      {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
+    {/if}
   </p>
   <div class="ends">
     <button class="btn" onclick={() => view.dismiss()}>Not now</button>
-    <button class="btn main" disabled={isBusy} data-first onclick={join}>Join</button>
+    <button class="btn main" disabled={isBusy} data-first onclick={join}>{arrival.isSeat ? 'It is mine' : 'Join'}</button>
   </div>
 </Dialog>

@@ -1,9 +1,9 @@
 <script lang="ts">
   import { type Snippet, untrack } from 'svelte';
-  import { encode } from 'uqr';
   import { copy } from '../lib/copy.ts';
   import { isLocal as isLocalAddress } from '../lib/home.ts';
   import Icon from './Icon.svelte';
+  import Qr from './Qr.svelte';
 
   /**
    * A link with its QR code, and what it is good for. It may still be on its way. `ongive` is
@@ -13,8 +13,6 @@
   let { url, isMain = true, ongive, children }: Props = $props();
   /** Then no phone can follow the code. */
   const isLocal = isLocalAddress();
-  let code = $derived(encode(url, { border: 0 }));
-  let path = $derived(code.data.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : []))).join(''));
   let isCopied = $state(false);
 
   // Nobody tells when a phone has scanned the code.
@@ -42,11 +40,7 @@
         machine can put a web server with HTTPS before it.
       </p>{/if}
   </div>
-  {#if !isLocal}<div class="qr">
-      {#if url !== ''}<svg viewBox="0 0 {code.size} {code.size}" role="img" aria-label="QR code of the link">
-          <path d={path} />
-        </svg>{/if}
-    </div>{/if}
+  {#if !isLocal}<Qr {url} label="QR code of the link" />{/if}
 </div>
 <div class="linkbox">
   <input class="field" readonly aria-label="Link" value={url} oncopy={ongive} />

@@ -1,9 +1,11 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
+  import { dayName } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Choice from './Choice.svelte';
+  import DeviceRows from './devices/DeviceRows.svelte';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
@@ -12,6 +14,12 @@
 
   let name = $derived(chat.name ?? '');
   const { key } = chat;
+  let code = $derived(chat.devices.listed.findLast(({ isCode }) => isCode));
+
+  function becomeAnother() {
+    view.dismiss();
+    chat.devices.way = 'device';
+  }
 
   $effect(() => blocked.keys.forEach((one) => chat.people.hear(one, '')));
 </script>
@@ -21,19 +29,27 @@
     <Face {name} size="l" />
     <div class="grow">
       <b data-testid="own-name"><bdi>{escapeName(name)}</bdi></b>
-      <p class="t13 dim">Only this browser can write as <bdi>{escapeName(name)}</bdi>.</p>
+      <p class="t13 dim">
+        Only {chat.hasDevices ? 'your own devices' : 'this browser'} can write as <bdi>{escapeName(name)}</bdi>.
+      </p>
     </div>
   </div>
-  <p>
-    The key of your name is kept in this browser, for this address.
-    {#if !key.isLasting}
-      This window forgets it when you close it.
-    {:else}
-      If you clear the data of this page, your name is gone.
-    {/if}
-  </p>
-  {#if key.isExtractable}<p>This browser cannot lock the key away: it lies in the data of this page.</p>{/if}
+  {#if !key.isLasting}
+    <p>This window forgets your name when you close it.</p>
+  {:else if !chat.hasDevices}
+    <p>If you clear the data of this page, your name is gone.</p>
+  {/if}
+  {#if chat.hasDevices}<DeviceRows />{/if}
   <ul class="rows">
+    {#if chat.hasDevices}
+      <Choice
+        icon="key"
+        words="Recovery code"
+        about={code === undefined ? 'None yet' : `On paper since ${dayName(code.sinceUs).replace('Today', 'today')}`}
+        asks
+        onclick={() => (view.dialog = { kind: 'recovery' })}
+      />
+    {/if}
     <Choice
       icon="laptop"
       words="Machines"
@@ -52,7 +68,14 @@
     <dl>
       <dt>Your public key</dt>
       <dd>
-        <code>{chat.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it. Proofs name it as the author of what you write.
+        <code>{chat.me.match(/.{8}/g)?.join(' ')}</code><br />Others can see it.
+      </dd>
+      <dt>This device</dt>
+      <dd>
+        {#if chat.device !== chat.me}<code>{chat.device.match(/.{8}/g)?.join(' ')}</code><br />{/if}
+        Its key is kept in this browser, for this address, and proofs name it as the author of what you write here.
+        {#if key.isExtractable}This browser cannot lock the key away: it lies in the data of this page.{/if}
+        {#if chat.hasDevices}<br /><button class="link" onclick={becomeAnother}>Use it for another name of yours</button>{/if}
       </dd>
     </dl>
   </details>

@@ -12,6 +12,7 @@
   import type { Rooms } from '../state/rooms.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
+  import Told from './devices/Told.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
   import Mark from './Mark.svelte';
@@ -128,6 +129,7 @@
       {/each}
     </ul>
   </nav>
+  <Told />
   <div class="foot">
     <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>
   </div>

@@ -16,8 +16,16 @@
   const chat = getChat();
 
   /** Who signed, what that proves, and the proof itself. */
-  type Props = { verdict: VerifiedReceipt; receipt: Json; about: string; hint?: string; line?: LineAddress; more?: Snippet };
-  let { verdict, receipt, about, hint, line, more }: Props = $props();
+  type Props = {
+    verdict: VerifiedReceipt;
+    receipt: Json;
+    about: string;
+    hint?: string;
+    line?: LineAddress;
+    person?: string;
+    more?: Snippet;
+  };
+  let { verdict, receipt, about, hint, line, person = chat.me, more }: Props = $props();
   const { committee } = chat;
   /** In which block each liar was caught first. */
   let lies = $derived.by(() => {
@@ -26,7 +34,16 @@
       proven.sort((a, b) => Number(b.sequence - a.sequence)).map(({ accused, sequence }) => [accused, Number(sequence)]),
     );
   });
-  let author = $derived(chat.people.nameOf(toHex(verdict.author)));
+  /** A proof names a device. It is its person's if one of that person's lists had it. */
+  let vouched = $state('');
+  let author = $derived(chat.people.nameOf(vouched || toHex(verdict.author)));
+  $effect(() => {
+    const [whose, device] = [person, toHex(verdict.author)];
+    void chat.lists.vouches(whose, device).then(
+      (isTheirs) => (vouched = isTheirs ? whose : ''),
+      () => undefined,
+    );
+  });
   const SHAPES = {
     signed: 'M1.5.5h7a1 1 0 0 1 1 1v7a1 1 0 0 1-1 1h-7a1 1 0 0 1-1-1v-7a1 1 0 0 1 1-1z',
     // A proof has as many signatures as decide. More would prove nothing more.

@@ -6,6 +6,7 @@
   import { notices } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
+  import Reminder from './devices/Reminder.svelte';
   import Icon from './Icon.svelte';
   import Restart from './Restart.svelte';
 
@@ -91,5 +92,7 @@
     <span class="phone">Get a notification of answers?</span>
     <button class="link wide" onclick={() => notices.allow()}>Yes</button>
     <button class="link wide" onclick={() => notices.decline()}>No</button>
+  {:else}
+    <Reminder />
   {/if}
 </div>

@@ -4,14 +4,13 @@
   import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
   import { home } from '../lib/home.ts';
-  import { readAlong } from '../lib/words.ts';
   import { whyNot } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import type { Sending } from '../state/sending.svelte.ts';
   import { nameFromBefore } from '../state/traitor.ts';
   import Face from './Face.svelte';
   import KeepingHint from './KeepingHint.svelte';
-  import Mark from './Mark.svelte';
+  import Hello from './Hello.svelte';
 
   const chat = getChat();
 
@@ -21,7 +20,8 @@
 
   let name = $state(chat.nameBefore);
   let field = $state<HTMLInputElement | null>(null);
-  let sending = $state.raw<Sending | null>(null);
+  let registering = $state.raw<Sending | null>(null);
+  let sending = $derived(registering ?? chat.arrival.sending);
   let isBusy = $state(false);
   let trouble = $state('');
   /** A name like the wanted one that nobody has. */
@@ -38,6 +38,7 @@
   /** Who invites, if they are known here. */
   let inviter = $derived(chat.people.shown(chat.arrival.inviter));
   let isGuest = $derived(chat.arrival.invitation !== null);
+  let { isSeat } = $derived(chat.arrival);
   let room = $derived(titleOf({ name: chat.arrival.room, direct: null }, chat.arrival.look));
 
   $effect(() => untrack(() => field)?.focus());
@@ -53,6 +54,11 @@
     return '';
   }
 
+  async function register(wanted: string) {
+    registering = chat.sender.send({ kind: 'register', name: wanted });
+    return { end: await registering.end, room: null };
+  }
+
   async function take(wanted: string) {
     const { arrival } = chat;
     if (wanted === '' || isBusy) {
@@ -66,15 +72,12 @@
       return;
     }
     const { invitation } = arrival;
-    sending =
-      invitation === null ? chat.sender.send({ kind: 'register', name: wanted }) : arrival.redeem(chat, invitation, wanted);
-    const end = await sending.end;
-    const came = invitation === null ? null : arrival.take(end);
-    if (came !== null) {
-      await chat.welcome(came.name, came.room);
-    } else if (end.kind === 'agreed') {
+    const { end, room } = invitation === null ? await register(wanted) : await arrival.redeem(chat, invitation, wanted);
+    if (end.kind === 'agreed') {
+      // Replicas keep a name in one form, and their answer to a link does not tell it.
       const { answer } = end.verdict;
-      await chat.welcome(('done' in answer && readRegistered(answer.done)) || wanted);
+      const kept = ('done' in answer && readRegistered(answer.done)) || (await chat.source.nameOf(chat.me));
+      await chat.welcome(kept ?? wanted, room);
     } else if (end.kind === 'rejected' && end.code === 'name-taken') {
       [taken, free] = [wanted, await findFree(wanted)];
     } else if (arrival.trouble === '') {
@@ -98,9 +101,10 @@
   }
 </script>
 
-<main class="hello">
-  <p class="logo"><Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote</p>
-  {#if isGuest}
+<Hello>
+  {#if isGuest && isSeat}
+    <h1 class="invitation" aria-live="polite">Your machine lets you in</h1>
+  {:else if isGuest}
     <div class="pair">
       {#if inviter !== ''}<Face name={chat.people.nameOf(chat.arrival.inviter)} size="l" />{/if}
       {#if room !== ''}<Face name={room} kind="room" size="l" look={chat.arrival.look} />{/if}
@@ -188,14 +192,24 @@
   </p>
   {#if taken !== ''}
     <div class="asks">
-      {#if !isSame}<button class="btn" onclick={() => (isSame = true)}>Yes, that is me</button>{/if}
+      {#if !isSame}<button class="btn" onclick={() => (chat.hasDevices ? (chat.devices.way = 'device') : (isSame = true))}>
+          Yes, that is me
+        </button>{/if}
       {#if free !== ''}<button class="btn" onclick={() => take(free)}>
           <span class="cut">{isSame ? 'Here' : 'No,'} I am <bdi>{escapeName(free)}</bdi></span>
         </button>{/if}
     </div>
   {/if}
   <small>
-    {isTrusting ? 'A machine that lies is believed. ' : ''}{readAlong(committee.n)}
-    {isSecureContext ? '' : 'At this address, so can others in your network.'}
+    {#if isGuest && chat.arrival.isSealed}Only the people there will read what you write.{/if}
+    {isTrusting ? 'A machine that lies is believed.' : ''}
+    {isSecureContext ? '' : 'At this address, others in your network can read along.'}
   </small>
-</main>
+  {#if chat.hasDevices && taken === ''}
+    <small class="been">
+      Been here before?<br />
+      <button class="link" onclick={() => (chat.devices.way = 'device')}>I have another device</button>
+      <button class="link" onclick={() => (chat.devices.way = 'code')}>I lost everything</button>
+    </small>
+  {/if}
+</Hello>

@@ -2,4 +2,5 @@
 
 export { default as Details } from './Details.svelte';
 export { default as Dialogs } from './Dialogs.svelte';
+export { default as Entrance } from './devices/Entrance.svelte';
 export { default as Machines } from './Machines.svelte';

@@ -9,7 +9,7 @@ import type { Json } from './json.ts';
 import { carryKeys } from './keys.ts';
 import { field } from './replicas.ts';
 import { decodeCommittee } from './verify/committee.ts';
-import { leads, leadsFromCluster } from './verify/handover.ts';
+import { clustersBefore, leads, leadsFromCluster } from './verify/handover.ts';
 
 const place = (cluster: string) => `outvote.before.${cluster}`;
 
@@ -21,6 +21,11 @@ export function clusterBefore(cluster: string): string | null {
 function handoversIn(cluster: Json): Uint8Array[] {
   const list = field(cluster, 'handovers');
   return (Array.isArray(list) ? list : []).flatMap((one) => (typeof one === 'string' ? (fromHex(one) ?? []) : []));
+}
+
+/** The chat's name now, and those under which it was kept before. */
+export function clustersOf(description: Json, now: Uint8Array): string[] {
+  return [now, ...clustersBefore(handoversIn(description), fromHex(String(field(description, 'committee'))) ?? now)].map(toHex);
 }
 
 /** Whether the committee that a replica shows keeps the chat of this name. */

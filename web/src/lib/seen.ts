@@ -19,6 +19,14 @@ export function readSeen(cluster: string, store: Pick<Store, 'getItem'>): Seen |
   }
 }
 
+/** Another device's visitor begins here. Either nothing was read, or this is their first visit. */
+export function clearSeen(cluster: string, store: Pick<Storage, 'setItem' | 'removeItem'>, isAllNew: boolean): void {
+  store.removeItem(place(cluster));
+  if (isAllNew) {
+    store.setItem(place(cluster), '[]');
+  }
+}
+
 /** Adds to what is kept. Other tabs do so in the same place: the furthest counts. */
 export function keepSeen(cluster: string, store: Store, rooms: Iterable<readonly [string, number]>): Seen {
   const seen = new Map(readSeen(cluster, store));

@@ -3,13 +3,16 @@
  * that the page can be loaded anew meanwhile.
  */
 
-import { isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
+import { claimsOf, isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
 import type { Look } from '../lib/chat/rooms.ts';
-import { readRedeemed, whyOver } from '../lib/chat/issued-invitations.ts';
+import { whyOver } from '../lib/chat/issued-invitations.ts';
 import { keeps } from '../lib/handover.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
+
+/** What a sealed room is called in the log. */
+const SEALED_NAME = /^[0-9a-f]{32}$/;
 
 export class Arrival {
   invitation = $state.raw<Secret | null>(null);
@@ -17,10 +20,22 @@ export class Arrival {
   inviter = $state('');
   room = $state('');
   look = $state.raw<Look | undefined>();
+  /** Whether only the room's people can read there. */
+  isSealed = $state(false);
+  /** Whether it is a machine's link for its owner. */
+  isSeat = $state(false);
+  /** The request to go in, once it is on its way. */
+  sending = $state.raw<Sending | null>(null);
+  #claims = { inviter: '', title: '' };
   /** Whether somebody who has a name is asked before they go in. */
   isAsking = $state(false);
   /** Why a link lets nobody in. */
   trouble = $state('');
+
+  /** Whether a link has let the visitor in, and the rooms are on their way. */
+  get isEntering(): boolean {
+    return this.sending?.state.kind === 'agreed';
+  }
 
   /** Says whether the address is an invitation to this chat. */
   read(cluster: Uint8Array): boolean {
@@ -29,7 +44,7 @@ export class Arrival {
       return false;
     }
     [this.invitation, this.inviter, this.room] = [readInvitation(text), '', ''];
-    [this.isAsking, this.trouble] = [false, ''];
+    [this.isAsking, this.trouble, this.isSealed, this.isSeat, this.#claims] = [false, '', false, false, claimsOf(text)];
     if (this.invitation === null) {
       this.end('This invitation is not whole: ask whoever sent it for the whole link.');
     }
@@ -59,7 +74,8 @@ export class Arrival {
       return;
     }
     const ticket = ticketOf(invitation.seed);
-    const { state, room, by } = await source.invitation(ticket).catch(() => ({ state: '', room: '', by: '' }));
+    source.guest = isNew ? ticket : null;
+    const { state, room, by } = await source.invitation(ticket).catch(() => ({ state: '', room: '', by: null }));
     const looks = room === '' ? null : await source.titles([room], ticket).catch(() => null);
     // A name may have been taken with it meanwhile.
     if (this.invitation !== invitation) {
@@ -69,28 +85,39 @@ export class Arrival {
     if (isNew && why !== '') {
       this.end(why);
     }
-    [this.room, this.inviter, this.look] = [room, by, looks?.get(room)];
-    if (by !== '') {
-      people.hear(by, '');
+    const { title } = this.#claims;
+    // No replica knows the title of a sealed room.
+    this.isSealed = title !== '' && SEALED_NAME.test(room);
+    this.look = this.isSealed ? { title, sign: '', hue: null } : looks?.get(room);
+    [this.room, this.inviter, this.isSeat] = [room, by?.key ?? '', room !== '' && by === null];
+    if (by !== null) {
+      people.hear(by.key, by.name);
     }
     // Who is in the room already is led there, also by a link that is over.
-    this.isAsking = !isNew && why === '' && (rooms.info(room)?.role ?? null) === null;
+    this.isAsking = !isNew && why === '' && (this.isSeat || (rooms.info(room)?.role ?? null) === null);
   }
 
-  /** Goes in, under this name if the visitor has none yet. */
-  redeem({ sender }: Chat, invitation: Secret, name: string): Sending {
-    return sender.send({ kind: 'redeem-ticket', name }, null, ticketOf(invitation.seed));
-  }
-
-  /** The room into which it led, and the visitor's name there; `null` if into none. */
-  take(end: SendingState): { room: string; name: string } | null {
-    const came = end.kind === 'agreed' && 'done' in end.verdict.answer ? readRedeemed(end.verdict.answer.done) : null;
+  /** Goes in, under this name if the visitor has none yet. A machine's link leads into no room. */
+  async redeem(chat: Chat, invitation: Secret, name: string): Promise<{ end: SendingState; room: string | null }> {
+    const ticket = ticketOf(invitation.seed);
+    let room: string | null;
+    let end: SendingState;
+    try {
+      // The answer names no room.
+      const opens = await chat.source.invitation(ticket);
+      room = opens.by === null ? null : opens.room;
+      this.sending = chat.sender.send({ kind: 'redeem-ticket', name }, null, ticket);
+      end = await this.sending.end;
+    } catch (error) {
+      // The link is as good as before.
+      return { end: { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }, room: null };
+    }
     const why = end.kind === 'rejected' ? end.reason : end.kind === 'unsent' ? end.why : '';
     // Another name may do.
     const isAboutName = end.kind === 'rejected' && ['name-taken', 'bad-name'].includes(end.code);
     if (!isAboutName) {
       this.end(sentence(why));
     }
-    return came;
+    return { end, room: end.kind === 'agreed' ? room : null };
   }
 }

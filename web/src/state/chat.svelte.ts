@@ -12,7 +12,7 @@ import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
 import { namesOf, ownMachine } from '../lib/machine-names.ts';
 import { Notifications } from '../lib/notifications.ts';
-import { clusterBefore } from '../lib/handover.ts';
+import { clusterBefore, clustersOf } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
 import type { Signer } from '../lib/request.ts';
@@ -22,6 +22,8 @@ import type { Committee } from '../lib/verify/committee.ts';
 import { Arrival } from './arrival.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
+import { CheckedLists } from './devices/lists.ts';
+import { OwnDevices } from './devices/own.svelte.ts';
 import { Live } from './live.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
@@ -52,12 +54,15 @@ export class Chat {
   readonly replicas: Replicas;
   readonly source: Source;
   readonly people: People;
+  readonly lists: CheckedLists;
+  readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: Sender;
   readonly cluster = new Cluster();
   readonly arrival = new Arrival();
   readonly attachments = new Attachments(this);
-  readonly notifier = new Notifier(this, new Notifications(({ room, index }) => this.goTo(room, index)));
+  readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
+  readonly notifier = new Notifier(this, this.notifications);
   /** Whether the demonstration that this browser knew was begun again meanwhile. */
   readonly isAnew: boolean;
   /** Whether the visitor came just now, and is to write at once. */
@@ -89,10 +94,12 @@ export class Chat {
     const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const asker = new Asker(this.replicas, committee, this.#statements, onLie);
-    this.source = new Source(asker, key, committee.clientDomain);
+    this.source = new Source(asker, key, committee.clientDomain, committee.demo);
     const { replicas, source, me } = this;
     const receipts = new Receipts(replicas, committee, onLie);
     this.people = new People(source);
+    this.lists = new CheckedLists(source, clustersOf(description, committee.cluster));
+    this.devices = new OwnDevices(this);
     this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
     this.sender = new Sender(
       key,
@@ -112,11 +119,12 @@ export class Chat {
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
     // Who is new takes a name with it.
     chat.arrival.read(committee.cluster);
+    chat.devices.begin();
     chat.#live.start();
     dropKeptTexts();
     // No room waits for what an earlier visit has sent: one silent replica would keep it closed.
     void chat.sender.resume().catch(() => undefined);
-    void chat.rooms.refresh().then(() => chat.follow());
+    void (chat.isOutside ? Promise.resolve() : chat.rooms.refresh()).then(() => chat.follow());
     return chat;
   }
 
@@ -127,6 +135,27 @@ export class Chat {
     const named = asked.then((name) => this.#named(name ?? this.name));
     if (this.name === null) {
       await Promise.race([named, new Promise((resolve) => setTimeout(resolve, NAME_MS))]);
+    }
+  }
+
+  /** Whether replicas tell this browser nothing: it has no name behind the door, or was removed. */
+  get isOutside(): boolean {
+    return this.devices.isStruckOff || (this.name === null && this.isShut);
+  }
+
+  /** Whether people come by invitation alone. */
+  get isShut(): boolean {
+    return this.version > 1 && this.source.isShut;
+  }
+
+  get hasDevices(): boolean {
+    return this.version > 1 && this.source.hasDevices;
+  }
+
+  /** Another tab may have taken a name, or become somebody's device: this one follows it. */
+  followOtherTabs(): void {
+    if (this.devices.isReplaced || (this.name === null && this.isShut && localStorage.getItem(this.#nameSlot) !== null)) {
+      location.reload();
     }
   }
 
@@ -152,6 +181,7 @@ export class Chat {
   #named(name: string | null): void {
     this.name = name;
     if (name !== null) {
+      this.source.guest = null;
       this.people.hear(this.me, name);
       try {
         localStorage.setItem(this.#nameSlot, name);
@@ -169,7 +199,7 @@ export class Chat {
   async welcome(name: string, room: string | null = null): Promise<void> {
     // The key is here alone: a browser that runs out of room would else throw it away.
     void navigator.storage?.persist().catch(() => false);
-    this.arrival.trouble = '';
+    [this.arrival.trouble, this.source.guest] = ['', null];
     await this.learnVersion();
     await this.rooms.refresh();
     if (room !== null) {
@@ -208,11 +238,14 @@ export class Chat {
     view.target = { room, index };
   }
 
-  /** Follows the address: an invitation, or a room. */
+  /** Follows the address: another device's code, an invitation, or a room. */
   follow(): void {
+    if (this.devices.readAddress()) {
+      return;
+    }
     if (this.arrival.read(this.committee.cluster)) {
       void this.#arrive();
-    } else {
+    } else if (!this.isOutside) {
       this.#lead(namedRoom());
     }
   }
@@ -250,23 +283,27 @@ export class Chat {
     if (name === null || arrival.invitation === null) {
       return;
     }
-    const came = arrival.take(await arrival.redeem(this, arrival.invitation, name).end);
-    if (came === null) {
+    const { room } = await arrival.redeem(this, arrival.invitation, name);
+    if (room === null) {
       arrival.end(arrival.trouble);
       this.follow();
     } else {
-      await this.rooms.learn(came.room);
-      this.rooms.enter(came.room);
-      this.open(came.room);
+      await this.rooms.learn(room);
+      this.rooms.enter(room);
+      this.open(room);
     }
+  }
+
+  /** Whatever is asked from now on shows what the visitor did. */
+  reached({ sequence }: { sequence: bigint }): void {
+    this.#statements.reached(Number(sequence));
   }
 
   /** A proven agreement: a message shows at its place at once, proof included. */
   #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): void {
     const { rooms } = this;
-    // Whatever is asked from now on shows what the visitor did.
-    this.#statements.reached(Number(verdict.sequence));
-    const entry = provenEntry(verdict, this.name ?? '');
+    this.reached(verdict);
+    const entry = provenEntry(verdict, this.name ?? '', this.me);
     if (entry === null) {
       void rooms.refresh();
       return;

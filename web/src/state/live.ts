@@ -18,6 +18,8 @@ import type { Chat } from './chat.svelte.ts';
 const LOOK_MS = 250;
 /** While something happens, the open room and the list of rooms are asked for so often. */
 const [ROOM_MS, LIST_MS] = [1_000, 2_000];
+/** And the visitor's own devices so often. */
+const DEVICES_MS = 3_000;
 /** All replicas are asked how the members are: so often in doubt, and while one is away. */
 const [DOUBT_MS, AWAY_MS] = [1_000, 5_000];
 /** And so often while all is well: clocks drift, and old statements would come to look fresh. */
@@ -54,6 +56,8 @@ export class Live {
   /** The connection, in the tab that holds it. */
   #events: Events | null = null;
   #isResting = false;
+  /** Whether replicas tell this browser nothing: then it holds no stream. */
+  #isOutside = false;
   /** By member, when the newest statement that the stream brought was signed. */
   readonly #carried = new Map<number, number>();
   #openedMs = 0;
@@ -89,14 +93,15 @@ export class Live {
   }
 
   start(): void {
-    this.#stream.start();
+    this.#isOutside = this.#chat.isOutside;
+    this.#listen();
     setInterval(() => this.#look(), LOOK_MS);
     let rest: ReturnType<typeof setTimeout> | undefined;
     document.addEventListener('visibilitychange', () => {
       clearTimeout(rest);
       if (document.visibilityState === 'visible') {
         this.#isResting = false;
-        this.#stream.start();
+        this.#listen();
         // The page's clock stands still while its computer sleeps.
         void this.survey();
       } else if (!this.#stream.isShared) {
@@ -108,6 +113,14 @@ export class Live {
     });
     for (const change of ['online', 'offline']) {
       addEventListener(change, () => this.#chat.cluster.look());
+    }
+  }
+
+  #listen(): void {
+    if (this.#isOutside || this.#isResting) {
+      this.#stream.stop();
+    } else {
+      this.#stream.start();
     }
   }
 
@@ -169,6 +182,18 @@ export class Live {
     const { cluster, committee, rooms, sender, source } = this.#chat;
     const { mark, present, isDoubtful, all } = this.#statements;
     cluster.take(all);
+    if (this.#isOutside !== this.#chat.isOutside) {
+      this.#isOutside = !this.#isOutside;
+      this.#listen();
+    }
+    this.#lookAtDevices(mark);
+    if (this.#isOutside) {
+      // Without fresh statements an old answer would pass.
+      if (this.#surveys === 0 && this.#isDue('survey', LIST_MS)) {
+        void this.survey();
+      }
+      return;
+    }
     const isPoor = this.#carries() < Math.min(committee.quorum, present);
     const isMissed = present < committee.n || cluster.isOwnSilent;
     if (this.#surveys === 0 && this.#isDue('survey', isDoubtful || isPoor ? DOUBT_MS : isMissed ? AWAY_MS : CALM_MS)) {
@@ -193,6 +218,14 @@ export class Live {
       if (this.#isDue(`evidence ${id}`, EVIDENCE_MS)) {
         void this.#fetchEvidence(id);
       }
+    }
+  }
+
+  /** Another device, or the recovery code, may have changed the visitor's list. */
+  #lookAtDevices(mark: number): void {
+    const { devices, source } = this.#chat;
+    if (source.hasDevices && devices.block < mark && this.#isDue('devices', DEVICES_MS)) {
+      void devices.look();
     }
   }
 

@@ -6,7 +6,8 @@
 import type { LineAddress } from '../lib/chat/content.ts';
 
 export type Dialog =
-  | { kind: 'search' | 'new-room' | 'profile' | 'machines' | 'notices' }
+  | { kind: 'search' | 'new-room' | 'profile' | 'machines' | 'notices' | 'add-device' | 'recovery' }
+  | { kind: 'remove-device'; key: string }
   | { kind: 'invite' | 'leave' | 'rename'; room: string }
   | { kind: 'person'; room: string; key: string }
   | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'report'; room: string; index: number }

@@ -12,21 +12,22 @@ import type { Look, Named, Person, RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** Items of a list and bytes of a text at most: no answer is longer. */
-const MOST = 1 << 20;
+export const MOST = 1 << 20;
 const ACCESS: readonly Access[] = ['public', 'invite-only'];
 const STATES = ['open', 'used-up', 'expired', 'withdrawn', 'unknown'] as const;
 
 /** Entries without a gap, the oldest first, and the index that the room's next entry gets. */
 export type EntryPage = { entries: Entry[]; nextIndex: number };
-export type Invitation = { state: string; room: string; by: string };
+/** One that has a room and no maker is a machine's link for its owner. */
+export type Invitation = { state: string; room: string; by: Named | null };
 
-const text = (reader: Reader) => reader.string(MOST);
-const number = (reader: Reader) => Number(reader.u64());
-const key = (reader: Reader) => toHex(reader.fixed(32));
+export const text = (reader: Reader) => reader.string(MOST);
+export const number = (reader: Reader) => Number(reader.u64());
+export const key = (reader: Reader) => toHex(reader.fixed(32));
 const named = (reader: Reader): Named => ({ key: key(reader), name: text(reader) });
 const role = (reader: Reader): Role => oneOf(ROLES, reader);
 
-function oneOf<T>(values: readonly T[], reader: Reader): T {
+export function oneOf<T>(values: readonly T[], reader: Reader): T {
   const value = values[reader.u8()];
   if (value === undefined) {
     throw new BorshError('this answer needs a newer version of the page');
@@ -35,7 +36,7 @@ function oneOf<T>(values: readonly T[], reader: Reader): T {
 }
 
 /** Reads an answer by its number. What follows the fields that the page uses is left unread. */
-function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reader) => T>): T {
+export function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reader) => T>): T {
   const reader = new Reader(answer);
   const form = forms[reader.u8()];
   if (form === undefined) {
@@ -176,7 +177,7 @@ export function readInvitation(answer: Uint8Array): Invitation {
     142: (reader) => {
       const state = oneOf(STATES, reader);
       reader.fixed(12); // For how many it is, how many came, and until when it works.
-      return { state, room: reader.option(text) ?? '', by: reader.option(named)?.key ?? '' };
+      return { state, room: reader.option(text) ?? '', by: reader.option(named) };
     },
   });
 }

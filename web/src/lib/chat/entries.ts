@@ -58,20 +58,24 @@ export function readRegistered(answer: Uint8Array): string | null {
   }
 }
 
-/** The entry that a proof is about, whatever replicas say; `null` if it is about none. */
-export function provenEntry(verdict: VerifiedReceipt, author = ''): Entry | null {
+/**
+ * The entry that a proof is about, whatever replicas say; `null` if it is about none. A proof names
+ * the device that wrote, and not its person.
+ */
+export function provenEntry(verdict: VerifiedReceipt, author = '', person = toHex(verdict.author)): Entry | null {
   const written = decodeWritten(verdict.payload);
   const posted = verdict.kind === 'applied' && 'done' in verdict.answer ? readPosted(verdict.answer.done) : null;
   return written === null || posted === null
     ? null
     : {
-        room: posted.room,
+        // The answer to a concealed operation names no room.
+        room: posted.room || written.room,
         index: posted.index,
         // The chat's own numbers: where it went on under a new committee, that one's begin anew.
         sequence: Number(posted.sequence),
         position: posted.position,
         author,
-        key: toHex(verdict.author),
+        key: person,
         timeUs: Number(posted.timeUs),
         notify: written.notify,
         content: toHex(written.content),
@@ -82,5 +86,8 @@ export function provenEntry(verdict: VerifiedReceipt, author = ''): Entry | null
 /** Whether a receipt, sound in itself, is the one of this entry. */
 export function isReceiptOf(entry: Entry, verdict: VerifiedReceipt): boolean {
   const proven = provenEntry(verdict);
-  return proven?.room === entry.room && proven.index === entry.index;
+  // Its author may have spelled the room's name otherwise. No two entries have one place in a block.
+  const isAtItsPlace = proven?.sequence === entry.sequence && proven.position === entry.position;
+  const isUnnamed = 'done' in verdict.answer && readPosted(verdict.answer.done)?.room === '';
+  return proven?.index === entry.index && (isUnnamed ? isAtItsPlace : proven.room === entry.room);
 }

@@ -5,7 +5,7 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { concat } from '../bytes.ts';
+import { concat, toHex } from '../bytes.ts';
 import type { Signer } from '../request.ts';
 
 ed25519.hashes.sha512 = sha512;
@@ -23,7 +23,7 @@ export type Invitation = Secret & {
   inviter: Uint8Array;
 };
 
-const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
+export const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
 const BYTES = 3 * 32;
 const LENGTH = Math.ceil((8 * BYTES) / 5);
 /** Room names are no longer, but for those of direct rooms, which begin with an @. */
@@ -39,6 +39,14 @@ function number(bit: (at: number) => number, from: number, count: number): numbe
 function letters(bytes: Uint8Array): string {
   const bit = (at: number) => ((bytes[at >> 3] ?? 0) >> (7 - (at & 7))) & 1;
   return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) => LETTERS.charAt(number(bit, 5 * at, 5))).join('');
+}
+
+/** `null` unless `letters` writes some bytes so. */
+function bytesOf(text: string): Uint8Array | null {
+  const values = Array.from(text, (letter) => LETTERS.indexOf(letter));
+  const bit = (at: number) => ((values[Math.floor(at / 5)] ?? 0) >> (4 - (at % 5))) & 1;
+  const bytes = Uint8Array.from({ length: Math.floor((5 * text.length) / 8) }, (_, at) => number(bit, 8 * at, 8));
+  return letters(bytes) === text ? bytes : null;
 }
 
 export function writeInvitation({ cluster, seed, inviter }: Invitation): string {
@@ -60,13 +68,21 @@ function lettersIn(text: string): string {
 
 /** Of a link, or of what stands behind its `#`; `null` if it is not whole. */
 export function readInvitation(text: string): Secret | null {
-  const values = Array.from(lettersIn(text), (letter) => LETTERS.indexOf(letter));
-  const bit = (at: number) => ((values[Math.floor(at / 5)] ?? 0) >> (4 - (at % 5))) & 1;
-  if (values.length !== LENGTH || values.includes(-1) || number(bit, 8 * BYTES, 5 * LENGTH - 8 * BYTES) !== 0) {
-    return null;
+  const bytes = bytesOf(lettersIn(text));
+  return bytes?.length === BYTES ? { cluster: bytes.slice(0, 32), seed: bytes.slice(32, 64) } : null;
+}
+
+/** What a link says beside its secret. Nothing signs that; `''` stands for what it does not say. */
+export function claimsOf(text: string): { inviter: string; title: string } {
+  const own = lettersIn(text);
+  const [, behind = ''] = new RegExp(`${own.slice(-TELLING)}-([0-9a-z]+)`).exec(plain(plain(text)).toLowerCase()) ?? [];
+  let title = '';
+  try {
+    title = new TextDecoder('utf-8', { fatal: true }).decode(bytesOf(behind) ?? new Uint8Array());
+  } catch {
+    // The link works without one.
   }
-  const bytes = Uint8Array.from({ length: BYTES }, (_, at) => number(bit, 8 * at, 8));
-  return { cluster: bytes.slice(0, 32), seed: bytes.slice(32, 64) };
+  return { inviter: toHex(bytesOf(own)?.slice(64) ?? new Uint8Array()), title };
 }
 
 /**

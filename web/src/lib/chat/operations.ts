@@ -2,6 +2,7 @@
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { fromHex, toHex } from '../bytes.ts';
+import { type DeviceList, writeList } from '../devices/list.ts';
 import { contentOfText } from './content.ts';
 
 export type Access = 'public' | 'invite-only';
@@ -18,6 +19,12 @@ export type Operation =
   /** Written by the ticket; who has a name needs no other one. */
   | { kind: 'redeem-ticket'; name: string }
   | { kind: 'revoke'; key: Uint8Array }
+  | { kind: 'set-encryption-key'; key: Uint8Array; version: number }
+  | ({ kind: 'set-devices' } & DeviceList)
+  /** Lets one new device answer for ten minutes, or takes that back. */
+  | { kind: 'offer-device'; key: Uint8Array; isOpen: boolean }
+  /** Written by the offer's key, in the session of the new device. */
+  | { kind: 'propose-device'; encryptionKey: Uint8Array; label: string }
   | { kind: 'open-direct'; person: Uint8Array }
   | { kind: 'hide-message'; room: string; index: number }
   | { kind: 'post-content'; room: string; notify: readonly string[]; content: Uint8Array }
@@ -38,6 +45,10 @@ const NUMBERS: Record<Operation['kind'], number> = {
   'create-ticket': 9,
   'redeem-ticket': 10,
   revoke: 12,
+  'set-encryption-key': 8,
+  'set-devices': 11,
+  'offer-device': 17,
+  'propose-device': 18,
   'open-direct': 19,
   'hide-message': 20,
   'post-content': 21,
@@ -63,6 +74,17 @@ export function encodeOperation(operation: Operation): Uint8Array {
       return writer.string(operation.name).fixed(NONE, 32).fixed(NONE, 32).bytes();
     case 'revoke':
       return writer.fixed(operation.key, 32).bytes();
+    case 'set-encryption-key':
+      return writer.fixed(operation.key, 32).u32(operation.version).bytes();
+    case 'set-devices':
+      return writeList(writer, operation).bytes();
+    case 'offer-device':
+      return writer
+        .fixed(operation.key, 32)
+        .u64(operation.isOpen ? 2n ** 64n - 1n : 0n)
+        .bytes();
+    case 'propose-device':
+      return writer.fixed(operation.encryptionKey, 32).string(operation.label).bytes();
     case 'open-direct':
       return writer.fixed(operation.person, 32).bytes();
     case 'create-ticket': {

@@ -1,7 +1,7 @@
 /** What the chat is asked, by number; the mirror of `ChatQuestion`. */
 
 import { Writer } from '../borsh.ts';
-import { fromHex } from '../bytes.ts';
+import { areEqual, fromHex } from '../bytes.ts';
 
 export type Range = { before?: number; after?: number; limit: number };
 export type Question =
@@ -20,6 +20,9 @@ export type Question =
   | { kind: 'summary'; room: string; next: number }
   | { kind: 'tickets'; room: string }
   | { kind: 'ticket'; key: Uint8Array }
+  | { kind: 'devices'; people: readonly { person: string; after: number }[] }
+  | { kind: 'my-devices' }
+  | { kind: 'offer'; key: Uint8Array }
   | { kind: 'titles'; rooms: readonly string[] };
 
 /** Stands for the place before the first entry. */
@@ -88,12 +91,29 @@ export function encodeQuestion(question: Question): Uint8Array {
       return new Writer().u8(16).string(question.room).bytes();
     case 'ticket':
       return new Writer().u8(17).fixed(question.key, 32).bytes();
+    case 'devices':
+      return new Writer()
+        .u8(20)
+        .list(question.people, (list, one) => person(list, key(one.person)).u32(one.after))
+        .bytes();
+    case 'my-devices':
+      return Uint8Array.of(21);
+    case 'offer':
+      return new Writer().u8(22).fixed(question.key, 32).bytes();
     case 'titles':
       return new Writer()
         .u8(18)
         .list(question.rooms, (list, room) => list.string(room))
         .bytes();
   }
+}
+
+/** The number of `Vouched`, and its bytes before the question: a member, a time and a signature. */
+const [VOUCHED, VOUCHING_BYTES] = [30, 2 + 8 + 64];
+
+/** Whether a machine asked this very question in its own name. */
+export function isVouched(asked: Uint8Array, question: Uint8Array): boolean {
+  return asked[0] === VOUCHED && areEqual(asked.subarray(1 + VOUCHING_BYTES), new Writer().blob(question).bytes());
 }
 
 /** The body under a reader's signature. */

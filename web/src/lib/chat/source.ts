@@ -1,11 +1,12 @@
 /**
  * What the page asks the chat. The first rules believe who the reader is; from the second on the
- * reader signs what is for members. A cluster that is upgraded changes while pages are open.
+ * reader signs what is for members, and behind the door everything. A cluster that is upgraded
+ * changes while pages are open.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { type Asker, Refused } from '../asker.ts';
-import { concat, toHex } from '../bytes.ts';
+import { concat, fromHex, toHex } from '../bytes.ts';
 import { count, field, type Json } from '../json.ts';
 import type { Origin } from '../replicas.ts';
 import type { Signer } from '../request.ts';
@@ -13,12 +14,14 @@ import { digest } from '../verify/digest.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
 import * as answers from './answers.ts';
 import { isPart } from './invitation.ts';
-import { encodeQuestion, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
+import { encodeQuestion, isVouched, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
 import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The newest rules that this page knows. */
 export const NEWEST_RULES = 5;
+/** The rules that brought the door, and devices. */
+const DOOR_RULES = 5;
 /** A signature serves for so long: a room that is read often is not signed for each time. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /** Rooms whose read place is told: the question stands in an address, which has an end. */
@@ -37,17 +40,21 @@ const MOST_NAME_CHARACTERS = 1_024;
 export class Source {
   /** Which rules hold: with 1 there are plain texts alone. */
   version = 1;
+  /** The key of the link by which somebody without a name came: behind the door it alone may ask. */
+  guest: Signer | null = null;
+  readonly #isDemo: boolean;
   readonly #asker: Asker;
   readonly #signer: Signer;
   readonly #domain: Uint8Array;
   readonly #signed = new Map<string, { askedUs: number; bytes: Uint8Array }>();
   #isVersionKnown = false;
-  /** Public rooms that the reader is in. Nobody signs for them, so one answer serves all pages. */
+  /** Public rooms that the reader is in. */
   #shared: ReadonlySet<string> = new Set();
   /** The chat's own time, where it is ahead of this machine's clock. */
   #newestUs = 0;
 
-  constructor(asker: Asker, signer: Signer, clientDomain: Uint8Array) {
+  constructor(asker: Asker, signer: Signer, clientDomain: Uint8Array, isDemo = false) {
+    this.#isDemo = isDemo;
     this.#asker = asker;
     this.#signer = signer;
     this.#domain = clientDomain;
@@ -56,6 +63,20 @@ export class Source {
   /** Every answer that is asked for from now on is of this block or a later one. */
   get mark(): number {
     return this.#asker.mark;
+  }
+
+  /** Whether people come by invitation alone, and strangers are told nothing. */
+  get isShut(): boolean {
+    return this.hasDevices && !this.#isDemo;
+  }
+
+  get hasDevices(): boolean {
+    return this.version >= DOOR_RULES;
+  }
+
+  /** What time it is, by a clock that is not behind the chat's. */
+  get nowUs(): number {
+    return Math.max(Date.now() * 1_000, this.#newestUs);
   }
 
   /** Asks which rules hold, and how late it is there. The first rules do not know the question. */
@@ -83,7 +104,7 @@ export class Source {
   async #sign(question: Question, signer = this.#signer): Promise<Uint8Array> {
     const asked = encodeQuestion(question);
     const name = toHex(concat(signer.publicKey, asked));
-    const nowUs = Math.max(Date.now() * 1_000, this.#newestUs);
+    const { nowUs } = this;
     const known = this.#signed.get(name);
     if (known !== undefined && nowUs - known.askedUs < FRESH_US) {
       return known.bytes;
@@ -101,6 +122,11 @@ export class Source {
     return this.#asker.ask(encodeQuestion(question));
   }
 
+  /** What is no secret in the chat. Unsigned, one answer serves all pages. */
+  async #askOpenly(question: Question, signer?: Signer): Promise<Uint8Array> {
+    return this.#isDemo || (await this.#hasFirstRules()) || !this.isShut ? this.#askBare(question) : this.ask(question, signer);
+  }
+
   /** The proven answer to a question in the reader's name. */
   async ask(question: Question, signer?: Signer): Promise<Uint8Array> {
     return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#asker.ask(await this.#sign(question, signer));
@@ -110,7 +136,7 @@ export class Source {
     const question: Question = (await this.#hasFirstRules())
       ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
       : { kind: 'entries', room, ...range };
-    return this.#page(await (this.#shared.has(room) ? this.#askBare(question) : this.ask(question)), room);
+    return this.#page(await (this.#shared.has(room) ? this.#askOpenly(question) : this.ask(question)), room);
   }
 
   /** New entries that a stream told of, with their block; `null` unless they are proven. */
@@ -119,8 +145,13 @@ export class Source {
     if (typeof room !== 'string' || room.length > MOST_NAME_CHARACTERS || limit === null || limit > MOST_ROOMS) {
       return null;
     }
-    const question = encodeQuestion({ kind: 'entries', room, limit, ...(after === null ? {} : { after }) });
-    const proven = await this.#asker.take(json, question, from).catch(() => null);
+    const [before, asked] = [count(field(json, 'before')), field(json, 'asked')];
+    const range = { limit, ...(after === null ? {} : { after }), ...(before === null ? {} : { before }) };
+    const question = encodeQuestion({ kind: 'entries', room, ...range });
+    // Behind the door the replica asks in its own name.
+    const vouched = typeof asked === 'string' ? fromHex(asked) : null;
+    const whole = vouched !== null && isVouched(vouched, question) ? vouched : question;
+    const proven = await this.#asker.take(json, whole, from).catch(() => null);
     return proven && { ...this.#page(proven.answer, room), room, block: proven.block };
   }
 
@@ -165,7 +196,7 @@ export class Source {
     const found: RoomInfo[] = [];
     let after: string | null = null;
     for (let page = 0; page < MOST_PAGES && found.length < MOST_ROOMS && (page === 0 || after !== null); page += 1) {
-      const { rooms, next } = answers.readRooms(await this.#askBare({ kind: 'rooms', reader, after, limit: MOST_ROOMS }));
+      const { rooms, next } = answers.readRooms(await this.#askOpenly({ kind: 'rooms', reader, after, limit: MOST_ROOMS }));
       found.push(...rooms);
       after = next;
     }
@@ -192,12 +223,14 @@ export class Source {
 
   /** A pasted invitation link is a secret, and is told to no replica. */
   async keyOf(name: string): Promise<string | null> {
-    return isPart(name) ? null : ((await this.#identity({ kind: 'identity-by-name', name }))?.key ?? null);
+    return isPart(name)
+      ? null
+      : ((await this.#identity({ kind: 'identity-by-name', name }, this.guest ?? undefined))?.key ?? null);
   }
 
-  async #identity(question: Question): Promise<Named | null> {
+  async #identity(question: Question, signer?: Signer): Promise<Named | null> {
     try {
-      return answers.readIdentity(await this.#askBare(question));
+      return answers.readIdentity(await this.#askOpenly(question, signer));
     } catch {
       return null;
     }

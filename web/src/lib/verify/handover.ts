@@ -61,17 +61,16 @@ function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bi
   return signingBytes(replicaDomain, Kind.Approval, digest(body));
 }
 
+function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
+  return areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
+}
+
 /** Whether a quorum of the committee that ended had the next one named. */
 async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean> {
-  const { approvals, signature, successorKey, record, statement, timeUs } = handover;
+  const { approvals, signature, successorKey, statement, timeUs } = handover;
   const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
   const isAscending = approvals.every(({ replica }, at) => replica > (approvals[at - 1]?.replica ?? -1) && replica < ended.n);
-  if (
-    signature === null ||
-    !isAscending ||
-    approvals.length < ended.quorum ||
-    !areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES))
-  ) {
+  if (signature === null || !isAscending || approvals.length < ended.quorum || !isSuccessor(handover, next)) {
     return false;
   }
   const naming = digest(utf8('outvote/named'), successor.cluster);
@@ -86,6 +85,29 @@ async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean>
     ),
   ];
   return (await Promise.all(checks)).every((holds) => holds);
+}
+
+/**
+ * The names of the clusters from whose state this committee went on, the latest first. Each salt is
+ * the digest of the handover before it, so nobody can add one.
+ */
+export function clustersBefore(handovers: readonly Uint8Array[], committee: Uint8Array): Uint8Array[] {
+  const clusters: Uint8Array[] = [];
+  let next = committee;
+  try {
+    for (const handover of handovers.map(readHandover)) {
+      if (!isSuccessor(handover, next)) {
+        break;
+      }
+      next = handover.committee;
+      clusters.push(decodeCommittee(next).cluster);
+    }
+  } catch (error) {
+    if (!(error instanceof BorshError || error instanceof CommitteeError)) {
+      throw error;
+    }
+  }
+  return clusters;
 }
 
 /** Whether these handovers, the latest first, lead from the one committee to the other. */

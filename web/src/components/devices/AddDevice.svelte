@@ -1,0 +1,66 @@
+<script lang="ts">
+  import { onMount } from 'svelte';
+  import { called, nounOf } from '../../lib/devices/labels.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { home, isLocal } from '../../lib/home.ts';
+  import { getChat } from '../../state/context.ts';
+  import { Offering } from '../../state/devices/offering.svelte.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Dialog from '../Dialog.svelte';
+  import Qr from '../Qr.svelte';
+  import Signs from './Signs.svelte';
+
+  const chat = getChat();
+  const offering = new Offering(chat);
+  let { asking, code, trouble } = $derived(offering);
+  const address = home().replace(/^https:\/\//, '');
+
+  onMount(() => {
+    void offering.begin();
+    return () => offering.end();
+  });
+
+  const back = () => (view.dialog = { kind: 'profile' });
+
+  async function confirm() {
+    if ((await offering.confirm()) && view.dialog?.kind === 'add-device') {
+      back();
+    }
+  }
+</script>
+
+<Dialog title={asking === null ? 'Add a device' : `Is this your new ${nounOf(asking.label)}?`} step={asking?.device ?? ''}>
+  {#if asking !== null}
+    <p><bdi>{called(asking)}</bdi> wants to be <bdi>{escapeName(chat.name ?? '')}</bdi>, too. It must show this number:</p>
+    <Signs signs={asking.digits} kind="digits" />
+    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <div class="ends">
+      <button class="btn" disabled={offering.isBusy} onclick={back}>No</button>
+      <button class="btn main" disabled={offering.isBusy} onclick={confirm}>Yes, the same number</button>
+    </div>
+  {:else if trouble !== ''}
+    <p role="alert">{escapeName(trouble)}</p>
+    <div class="ends">
+      {#if code === ''}<button class="btn" onclick={back}>Back</button>{:else}
+        <button class="btn main" onclick={() => offering.begin()}>Show a new code</button>
+      {/if}
+    </div>
+  {:else}
+    <div class="invite">
+      {#if isLocal()}
+        <p class="grow">
+          Open this chat on the other device, at an address that it can reach. Press “I have another device” there, and type this
+          code.
+        </p>
+      {:else}
+        <div class="grow">
+          <p><b>A phone:</b> point its camera here.</p>
+          <p class="terms"><b>A laptop:</b> open {address} there, press “I have another device”, and type this code.</p>
+        </div>
+        <Qr url={code === '' ? '' : `${home()}/#device=${code}`} label="QR code for the new phone" />
+      {/if}
+    </div>
+    <Signs signs={code} />
+    <p class="t13 dim">Good for ten minutes, and for one device.</p>
+  {/if}
+</Dialog>

@@ -1,0 +1,81 @@
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { called } from '../../lib/devices/labels.ts';
+  import { VOTE_KEPT_US } from '../../lib/devices/votes.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { fullDate, fullTime } from '../../lib/times.ts';
+  import { list } from '../../lib/words.ts';
+  import { getChat } from '../../state/context.ts';
+  import { secondAgainst, stopCode } from '../../state/devices/changes.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Dialog from '../Dialog.svelte';
+
+  const chat = getChat();
+  const { devices } = chat;
+
+  /** Of the list that the code signed. */
+  let props: { number: number } = $props();
+  const number = untrack(() => props.number);
+  const use = devices.codeUses.find((one) => one.list === number);
+  let { lists } = $derived(devices);
+  const who = list((use?.brought ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(called));
+  let isStopped = $state(false);
+  let isBusy = $state(false);
+  let trouble = $state('');
+  let code = $derived(lists?.ever.get(use?.code ?? ''));
+  let works = $derived(lists?.hasVote(code?.key ?? '', chat.source.nowUs) === true);
+  let second = $derived(lists === null ? undefined : secondAgainst(chat, lists, code?.key ?? ''));
+
+  function own() {
+    devices.answer(number);
+    view.dismiss();
+  }
+
+  async function stop() {
+    isBusy = true;
+    trouble = use === undefined ? '' : await stopCode(chat, use);
+    [isBusy, isStopped] = [false, trouble === ''];
+    if (isStopped) {
+      devices.answer(number);
+    }
+  }
+</script>
+
+<Dialog
+  title={isStopped ? `${who || 'The code'} is removed` : 'Your recovery code was used'}
+  step={String(isStopped)}
+  onclose={() => devices.putOff(number)}
+>
+  {#if !isStopped}
+    <p>
+      With it, {#if who === ''}your devices were changed{:else}<bdi>{who}</bdi> became
+        <bdi>{escapeName(chat.name ?? '')}</bdi>{/if},
+      {fullTime(use?.timeUs ?? 0)}. Not you?
+    </p>
+    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <div class="ends">
+      <button class="btn" disabled={isBusy} onclick={own}>It was me</button>
+      <button class="btn main" disabled={isBusy} onclick={stop}>Not me, remove it</button>
+    </div>
+  {:else if !works}
+    <p>The code works no more. What was read with it cannot be taken back.</p>
+    <div class="ends">
+      <button class="btn main" onclick={() => (devices.putOff(number), (view.dialog = { kind: 'recovery' }))}>
+        Make a new code
+      </button>
+    </div>
+  {:else if second !== undefined}
+    <p>
+      But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), and it is dead at once.
+      Otherwise that takes 90 days.
+    </p>
+  {:else}
+    <p>
+      But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}: only two devices that are older than it can
+      end it sooner. If it is used again, you are told.
+    </p>
+    <p>
+      Whoever has it could take your name. Then ask those who look after your rooms to put the name out, and to invite you anew.
+    </p>
+  {/if}
+</Dialog>

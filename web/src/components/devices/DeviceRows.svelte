@@ -1,0 +1,48 @@
+<script lang="ts">
+  import { called, labelOf, nounOf } from '../../lib/devices/labels.ts';
+  import type { Known } from '../../lib/devices/lists.ts';
+  import { fullDate, fullTime } from '../../lib/times.ts';
+  import { getChat } from '../../state/context.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Choice from '../Choice.svelte';
+  import Icon from '../Icon.svelte';
+
+  const { devices } = getChat();
+  let own = $derived(devices.own?.label || labelOf(navigator));
+
+  void devices.look();
+
+  const iconOf = (label: string) => (nounOf(label) === 'device' ? 'laptop' : 'mobile');
+  const lastUse = (one: Known) =>
+    devices.isAsleep(one) ? `Not used since ${fullDate(devices.usedUs(one))}` : `Last used ${fullTime(devices.usedUs(one))}`;
+</script>
+
+<div>
+  <h3 class="sub">Devices</h3>
+  <ul class="rows" aria-label="Devices">
+    <li>
+      <Icon name={iconOf(own)} />
+      <div class="grow">
+        <bdi>{called({ label: own })}</bdi>
+        <div class="dim">This device</div>
+      </div>
+    </li>
+    {#each devices.others as one (one.key)}
+      <li>
+        <Icon name={iconOf(one.label)} />
+        <div class="grow">
+          <bdi>{called(one)}</bdi>
+          <div class="dim">{lastUse(one)}</div>
+        </div>
+        <button
+          class="btn small"
+          aria-label="Remove {called(one)}"
+          onclick={() => (view.dialog = { kind: 'remove-device', key: one.key })}
+        >
+          Remove
+        </button>
+      </li>
+    {/each}
+    <Choice icon="plus" words="Add a device" onclick={() => (view.dialog = { kind: 'add-device' })} />
+  </ul>
+</div>

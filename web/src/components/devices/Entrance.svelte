@@ -1,0 +1,107 @@
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { escapeName } from '../../lib/escape.ts';
+  import { getChat } from '../../state/context.ts';
+  import { Joining } from '../../state/devices/joining.svelte.ts';
+  import Hello from '../Hello.svelte';
+  import Signs from './Signs.svelte';
+  import StruckOff from './StruckOff.svelte';
+
+  /** The ways to a name that exists: another device, or the recovery code. */
+  const chat = getChat();
+  const { devices } = chat;
+  const joining = new Joining(chat);
+  let { way, offered } = $derived(devices);
+  let typed = $state('');
+
+  const go = (isSure = false) => (way === 'code' ? joining.byCode(typed, isSure) : joining.byDevice(typed, isSure));
+
+  // A code that was scanned needs no press.
+  $effect(() => {
+    void way;
+    typed = offered;
+    if (offered !== '') {
+      void untrack(go);
+    }
+    return () => joining.stop();
+  });
+
+  function submit(event: Event) {
+    event.preventDefault();
+    if (!joining.isBusy) {
+      void go();
+    }
+  }
+
+  const focus = (field: HTMLElement) => field.focus();
+</script>
+
+{#snippet answer()}
+  <p class="answer" id="about-code" role="status">{escapeName(joining.trouble)}</p>
+{/snippet}
+
+<Hello>
+  {#if way === null}
+    <StruckOff />
+  {:else if joining.shown !== null}
+    <h1 tabindex="-1" {@attach focus}>Does your other device show the same number?</h1>
+    <Signs signs={joining.shown.digits} kind="digits" />
+    <p class="lead">Press “Yes” there, and you are <bdi>{escapeName(joining.shown.name)}</bdi> here, too.</p>
+    <small>Another number? Press “No” there, and nobody gets in.</small>
+  {:else if joining.asking !== ''}
+    {@const [now, then] = [escapeName(chat.name ?? ''), escapeName(joining.asking)]}
+    <h1 tabindex="-1" {@attach focus}>Be <bdi>{then}</bdi> here, instead of <bdi>{now}</bdi>?</h1>
+    <p class="lead">
+      This browser then no longer reads or writes as <bdi>{now}</bdi>, and that name stays taken. Go on only if the code is your
+      own.
+    </p>
+    <div class="ways">
+      <button class="btn main" onclick={() => devices.turn(null)}><span class="cut">Stay <bdi>{now}</bdi></span></button>
+      <button class="btn" onclick={() => go(true)}><span class="cut">I am <bdi>{then}</bdi></span></button>
+    </div>
+  {:else if way === 'device'}
+    <h1>Bring your name to this device</h1>
+    <p class="lead">On your other device, press your picture, then “Add a device”. Type the code that it shows.</p>
+    <form onsubmit={submit}>
+      <input
+        class="field spell"
+        bind:value={typed}
+        aria-label="Code from your other device"
+        aria-describedby="about-code"
+        placeholder="Code"
+        autocomplete="off"
+        autocapitalize="none"
+        spellcheck="false"
+        required
+        {@attach focus}
+      />
+      <button class="btn main" disabled={joining.isBusy}>Go on</button>
+    </form>
+    {@render answer()}
+    <small>
+      <button class="link" onclick={() => devices.turn('code')}>I lost everything</button>
+      <button class="link" onclick={() => devices.turn(null)}>Back</button>
+    </small>
+  {:else}
+    <h1>Type your recovery code</h1>
+    <form class="tall" onsubmit={submit}>
+      <textarea
+        class="field spell"
+        bind:value={typed}
+        aria-label="Recovery code"
+        aria-describedby="about-code"
+        autocomplete="off"
+        autocapitalize="none"
+        spellcheck="false"
+        required
+        onkeydown={(event) => event.key === 'Enter' && submit(event)}
+        {@attach focus}></textarea>
+      <button class="btn main" disabled={joining.isBusy}>Get my name back</button>
+    </form>
+    {@render answer()}
+    <small>
+      No code? Ask a friend to invite you again, and take a new name.<br />
+      <button class="link" onclick={() => devices.turn(null)}>Back</button>
+    </small>
+  {/if}
+</Hello>

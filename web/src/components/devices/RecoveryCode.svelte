@@ -1,0 +1,54 @@
+<script lang="ts">
+  import { newRecoveryCode } from '../../lib/devices/codes.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { home } from '../../lib/home.ts';
+  import { getChat } from '../../state/context.ts';
+  import { listCode } from '../../state/devices/changes.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Dialog from '../Dialog.svelte';
+  import Signs from './Signs.svelte';
+
+  const chat = getChat();
+  const { devices } = chat;
+
+  /** It is made here, and never stored. It counts once the visitor has it on paper. */
+  const code = newRecoveryCode();
+  const old = devices.listed.find(({ isCode }) => isCode);
+  let isAsking = $state(old !== undefined);
+  let isBusy = $state(false);
+  let trouble = $state('');
+
+  async function keep(then: () => void) {
+    isBusy = true;
+    trouble = await listCode(chat, code);
+    isBusy = false;
+    if (trouble === '' && view.dialog?.kind === 'recovery') {
+      then();
+    }
+  }
+</script>
+
+<Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="paper" step={String(isAsking)}>
+  {#if isAsking}
+    <p>Your code was shown once, and is stored nowhere. A new one takes its place.</p>
+    {#if devices.lists?.hasVote(old?.key ?? '', chat.source.nowUs) === true}
+      <p>The old one still works for 90 days, or a thief could simply replace it. If somebody uses it, you are told.</p>
+    {/if}
+    <div class="ends">
+      <button class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <button class="btn main" onclick={() => (isAsking = false)}>Make a new code</button>
+    </div>
+  {:else}
+    <Signs signs={code} kind="paper" />
+    <p>Lost everything? This brings back your name, your rooms and your messages.</p>
+    <p class="print">Open {home()}, and press “I lost everything”.</p>
+    <p class="screen">Keep it on paper. Whoever finds it could become you, so it is shown only now.</p>
+    <p class="screen t13 dim" role="status">
+      {escapeName(trouble) || (isBusy ? 'One moment: it gets your rooms.' : 'It works once you press one of these.')}
+    </p>
+    <div class="ends">
+      <button class="btn" disabled={isBusy} onclick={() => keep(() => print())}>Print</button>
+      <button class="btn main" disabled={isBusy} onclick={() => keep(() => view.dismiss())}>I have written it down</button>
+    </div>
+  {/if}
+</Dialog>

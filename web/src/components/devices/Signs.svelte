@@ -1,0 +1,9 @@
+<script lang="ts">
+  /** A code or a number, in groups for the eye, and sign by sign for the ear. */
+  let { signs, kind = '' }: { signs: string; kind?: '' | 'digits' | 'paper' } = $props();
+  let groups = $derived(signs.match(kind === 'digits' ? /.{1,3}/g : /.{1,4}/g) ?? ['\u00a0']);
+</script>
+
+<p class={['signs', kind]} role="img" aria-label={[...signs].join(' ') || 'The code is on its way'}>
+  {#each groups as group, at (at)}<span>{group}</span>{/each}
+</p>

@@ -1,0 +1,60 @@
+<script lang="ts">
+  import { called } from '../../lib/devices/labels.ts';
+  import { readList } from '../../lib/devices/list.ts';
+  import { asBefore, nextList } from '../../lib/devices/plans.ts';
+  import { keysOf } from '../../lib/devices/votes.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { fullTime } from '../../lib/times.ts';
+  import { list } from '../../lib/words.ts';
+  import { getChat } from '../../state/context.ts';
+  import { changeList } from '../../state/devices/changes.ts';
+
+  /** It deletes nothing: a thief with one phone could else empty all others. */
+  const chat = getChat();
+  const { devices } = chat;
+  let { own, lists, mine } = $derived(devices);
+  let by = $derived(lists?.ever.get(own?.struck?.by ?? ''));
+  let use = $derived(devices.codeUses.at(-1));
+  let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(called)) || 'somebody');
+  let name = $derived(escapeName(mine?.name ?? ''));
+
+  /** The list that undoes it: as another device has asked for it, or as things were before. */
+  let wish = $derived.by(() => {
+    if (lists === null || own === undefined) {
+      return null;
+    }
+    const asked = (mine?.ballots ?? []).flatMap(({ author, payload }) =>
+      author === by?.key || author === chat.device ? [] : (readList(payload) ?? []),
+    );
+    const fitting = asked.find((one) => keysOf(one).includes(chat.device) && !keysOf(one).includes(by?.key ?? ''));
+    return fitting ?? nextList(lists, asBefore(lists, own));
+  });
+  let staying = $derived(wish === null ? [] : keysOf(wish).flatMap((key) => lists?.ever.get(key) ?? []));
+  /** Devices that can vote with this one. Against a code, both must be older than it. */
+  let voters = $derived(staying.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
+  let canUndo = $derived(voters.length > 1 && voters.some(({ key }) => key === chat.device));
+  let said = $state('');
+
+  async function undo() {
+    const wanted = wish;
+    said = (await changeList(chat, () => wanted)) || 'Press the same on one of your other devices.';
+  }
+</script>
+
+<h1>This device was removed</h1>
+<p class="lead">
+  {#if by?.isCode === true}Your recovery code{:else}<bdi>{called(by ?? { label: '' })}</bdi>{/if} removed it
+  {fullTime(own?.struck?.timeUs ?? 0)}. It no longer reads or writes as <bdi>{name}</bdi>. Nothing was deleted here.
+  {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
+</p>
+<div class="ways">
+  <button class="btn" onclick={() => devices.turn('device')}>I have another device</button>
+  <button class="btn" onclick={() => devices.turn('code')}>I have my recovery code</button>
+  {#if canUndo}<button class="btn" aria-describedby="about-undo" onclick={undo}>That was not me</button>{/if}
+</div>
+<p class="answer" role="status">{escapeName(said)}</p>
+{#if canUndo}
+  <small id="about-undo">
+    If two of your devices say “That was not me”, these alone stay: <bdi>{list(staying.map(called))}</bdi>.
+  </small>
+{/if}

@@ -1,0 +1,39 @@
+/** What devices are called. A label is the device's own word, and proves nothing. */
+
+import { escapeName } from '../escape.ts';
+
+const BROWSERS = [
+  [/Firefox|FxiOS/, 'Firefox'],
+  [/Edg(e|A|iOS)?\//, 'Edge'],
+  [/OPR\//, 'Opera'],
+  [/SamsungBrowser/, 'Samsung Internet'],
+  [/Chrome|CriOS/, 'Chrome'],
+  [/Safari|AppleWebKit/, 'Safari'],
+] as const;
+const SYSTEMS = [
+  [/iPhone/, 'an iPhone'],
+  [/iPad/, 'an iPad'],
+  [/Android.*Mobile/, 'an Android phone'],
+  [/Android/, 'an Android tablet'],
+  [/Windows/, 'Windows'],
+  [/Macintosh/, 'a Mac'],
+  [/CrOS/, 'a Chromebook'],
+  [/Linux/, 'Linux'],
+] as const;
+
+/** "Safari on an iPhone". */
+export function labelOf({ userAgent, maxTouchPoints }: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>): string {
+  // An iPad calls itself a Mac.
+  const agent = maxTouchPoints > 0 ? userAgent.replace('Macintosh', 'iPad') : userAgent;
+  const [browser, system] = [BROWSERS, SYSTEMS].map((all) => all.find(([sign]) => sign.test(agent))?.[1]);
+  return `${browser ?? 'A browser'}${system === undefined ? '' : ` on ${system}`}`;
+}
+
+export function nounOf(label: string): 'phone' | 'tablet' | 'device' {
+  return /phone/i.test(label) ? 'phone' : /iPad|tablet/.test(label) ? 'tablet' : 'device';
+}
+
+/** As a sentence begins. */
+export function called({ isCode, label }: { isCode?: boolean; label: string }): string {
+  return isCode === true ? 'A recovery code' : escapeName(label) || 'A device without a name';
+}

@@ -1,0 +1,53 @@
+/** A person's devices and recovery codes, as `SetDevices` has them. */
+
+import { BorshError, Reader, type Writer } from '../borsh.ts';
+import { fromHex, toHex } from '../bytes.ts';
+
+/** The encryption key and the label are those of a key's first list; later ones have none. */
+export type Listed = { key: string; encryptionKey: Uint8Array; label: string };
+/** `previous` is the id of the list before. Each part is in the order of its keys. */
+export type DeviceList = { number: number; previous: string; devices: readonly Listed[]; codes: readonly Listed[] };
+
+export const [MOST_DEVICES, MOST_CODES, MOST_LABEL_BYTES] = [8, 2, 64];
+export const NO_KEY = new Uint8Array(32);
+const [SET_ENCRYPTION_KEY, SET_DEVICES] = [8, 11];
+
+export const bytesOf = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array();
+
+export function writeList(writer: Writer, { number, previous, devices, codes }: DeviceList): Writer {
+  const one = (to: Writer, { key, encryptionKey, label }: Listed) =>
+    to.fixed(bytesOf(key), 32).fixed(encryptionKey, 32).string(label);
+  return writer.u32(number).fixed(bytesOf(previous), 32).list(devices, one).list(codes, one);
+}
+
+/** `null` if the payload is not exactly an operation of this number. */
+function whole<T>(payload: Uint8Array, number: number, read: (reader: Reader) => T): T | null {
+  try {
+    const reader = new Reader(payload);
+    const value = reader.u8() === number ? read(reader) : null;
+    return reader.isAtEnd ? value : null;
+  } catch (error) {
+    if (error instanceof BorshError) {
+      return null;
+    }
+    throw error;
+  }
+}
+
+export function readList(payload: Uint8Array): DeviceList | null {
+  const one = (reader: Reader): Listed => ({
+    key: toHex(reader.fixed(32)),
+    encryptionKey: reader.fixed(32),
+    label: reader.string(MOST_LABEL_BYTES),
+  });
+  return whole(payload, SET_DEVICES, (reader) => ({
+    number: reader.u32(),
+    previous: toHex(reader.fixed(32)),
+    devices: reader.list(MOST_DEVICES, one),
+    codes: reader.list(MOST_CODES, one),
+  }));
+}
+
+export function readEncryptionKey(payload: Uint8Array): { key: Uint8Array; version: number } | null {
+  return whole(payload, SET_ENCRYPTION_KEY, (reader) => ({ key: reader.fixed(32), version: reader.u32() }));
+}

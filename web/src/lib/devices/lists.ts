@@ -1,0 +1,154 @@
+/** What is known of a person's keys by signatures alone; the mirror of `devices/chain.rs`. */
+
+import { areEqual, toHex, utf8 } from '../bytes.ts';
+import { digest } from '../verify/digest.ts';
+import type { PersonDevices, SignedList } from './answers.ts';
+import { bytesOf, NO_KEY, readEncryptionKey, readList } from './list.ts';
+import { holds, type SignedOperation } from './signed.ts';
+import { after, awake, firstStanding, hasVote, keysOf, type Known, listedIn, type Standing } from './votes.ts';
+
+export type { Known };
+
+const WHY = {
+  'other-person': 'the machines show the devices of somebody else',
+  older: 'the machines show older devices than they did before',
+  unsigned: 'the machines show a list of devices that nobody signed',
+  refused: 'the machines show a list of devices that they had to refuse',
+  'false-key': 'the machines show an encryption key that its device did not set',
+};
+
+/** All but `older` take more replicas that lie than the chat can bear. */
+export class ListsBroken extends Error {
+  readonly code: keyof typeof WHY;
+  constructor(code: keyof typeof WHY) {
+    super(WHY[code]);
+    this.code = code;
+  }
+}
+
+/** A list that a recovery code signed, and the keys that the list before it did not have. */
+export type CodeUse = { list: number; timeUs: number; code: string; brought: string[] };
+type Past = { id: string; keys: ReadonlySet<string> };
+
+const isSaid = async (signed: SignedOperation, clusters: readonly string[]) =>
+  clusters.includes(toHex(signed.cluster)) && holds(signed);
+
+/** All lists of one person, checked in their order. It never changes: `extend` makes another. */
+export class Lists {
+  readonly person: string;
+  #standing: Standing;
+  #history: readonly Past[];
+  #codeUses: readonly CodeUse[] = [];
+
+  /** What is known of anybody: their first key is their one device. */
+  constructor(person: string) {
+    this.person = person;
+    this.#standing = firstStanding(person);
+    this.#history = [{ id: person, keys: new Set([person]) }];
+  }
+
+  /** Of the newest list. List 0 is not signed. */
+  get number(): number {
+    return this.#history.length - 1;
+  }
+
+  /** What the next list names the newest by. */
+  get id(): string {
+    return this.#history.at(-1)?.id ?? this.person;
+  }
+
+  /** The devices and codes of the newest list, the oldest first. */
+  get keys(): Known[] {
+    return listedIn(this.#standing);
+  }
+
+  /** All keys that any list had: what they signed is this person's. */
+  get ever(): ReadonlyMap<string, Known> {
+    return this.#standing.keys;
+  }
+
+  /** Each use of a recovery code, also where a later list hides it. */
+  get codeUses(): readonly CodeUse[] {
+    return this.#codeUses;
+  }
+
+  /** The keys of the list with this number. */
+  at(number: number): ReadonlySet<string> | undefined {
+    return this.#history[number]?.keys;
+  }
+
+  /** Whether a key can still take part in a vote that wins. */
+  hasVote(key: string, nowUs: number): boolean {
+    const known = this.ever.get(key);
+    return known !== undefined && hasVote(this.#standing, known, nowUs);
+  }
+
+  /**
+   * Goes on with an answer, or throws `ListsBroken`. `clusters` are this one and those from which
+   * it went on: a key may have signed lists in another chat.
+   */
+  async extend(told: PersonDevices, clusters: readonly string[]): Promise<Lists> {
+    if (told.person !== this.person) {
+      throw new ListsBroken('other-person');
+    }
+    const next = new Lists(this.person);
+    [next.#standing, next.#history, next.#codeUses] = [this.#standing, this.#history, this.#codeUses];
+    for (const list of told.lists) {
+      await next.#takeList(list, clusters);
+    }
+    if (told.number < next.number) {
+      throw new ListsBroken('older');
+    }
+    for (const signed of told.encryptionKeys) {
+      await next.#takeEncryptionKey(signed, clusters);
+    }
+    return next;
+  }
+
+  async #takeList({ signed, second, timeUs }: SignedList, clusters: readonly string[]): Promise<void> {
+    const list = readList(signed.payload);
+    const isSeconded = second === null || (areEqual(second.payload, signed.payload) && (await isSaid(second, clusters)));
+    if (list === null || !isSeconded || !(await isSaid(signed, clusters))) {
+      throw new ListsBroken('unsigned');
+    }
+    const id = toHex(digest(utf8('outvote list'), signed.payload, bytesOf(signed.author + (second?.author ?? ''))));
+    if (this.#history[list.number]?.id === id) {
+      return;
+    }
+    const isNext = list.number === this.number + 1 && list.previous === this.id;
+    const standing = isNext
+      ? after(this.#standing, { list, signer: signed.author, second: second?.author ?? null, timeUs })
+      : null;
+    if (standing === null) {
+      throw new ListsBroken('refused');
+    }
+    if (this.ever.get(signed.author)?.isCode === true) {
+      const brought = keysOf(list).filter((key) => this.at(this.number)?.has(key) !== true);
+      this.#codeUses = [
+        ...this.#codeUses,
+        { list: list.number, timeUs: standing.timeUs, code: signed.author, brought: brought.sort() },
+      ];
+    }
+    [this.#standing, this.#history] = [standing, [...this.#history, { id, keys: new Set(keysOf(list)) }]];
+  }
+
+  /** K6: only a device itself replaces its encryption key, and never by an older one. */
+  async #takeEncryptionKey(signed: SignedOperation, clusters: readonly string[]): Promise<void> {
+    const [said, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
+    if (said === null || device === undefined || device.isCode) {
+      throw new ListsBroken('false-key');
+    }
+    // What was checked before needs no second look: a large room asks for hundreds at a time.
+    if (said.version === device.version && areEqual(said.key, device.encryptionKey ?? NO_KEY)) {
+      return;
+    }
+    if (said.version === device.version || !(await isSaid(signed, clusters))) {
+      throw new ListsBroken('false-key');
+    }
+    if (said.version < device.version) {
+      throw new ListsBroken('older');
+    }
+    const keys = new Map(this.ever).set(device.key, { ...device, encryptionKey: awake(said.key), version: said.version });
+    this.#standing = { ...this.#standing, keys };
+  }
+}

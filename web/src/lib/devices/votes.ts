@@ -1,0 +1,131 @@
+/**
+ * Which list may follow which; the mirror of `devices/lists.rs`. Any listed key signs the next one,
+ * and votes undo that: a recovery code, or two devices. Of two votes the older wins.
+ */
+
+import { areEqual } from '../bytes.ts';
+import { type DeviceList, type Listed, NO_KEY } from './list.ts';
+
+export const DAY_US = 24 * 3_600 * 1_000_000;
+/** A key has a vote once it was listed for so long, and keeps it so long after it was struck off. */
+export const [VOTE_AFTER_US, VOTE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
+
+/** A key that is or was on a person's list. */
+export type Known = {
+  key: string;
+  isCode: boolean;
+  label: string;
+  /** `null` while it is asleep. */
+  encryptionKey: Uint8Array | null;
+  version: number;
+  /** The number of the first list that had it, when that took effect, and who signed it. */
+  age: number;
+  sinceUs: number;
+  broughtBy: string;
+  /** A code that was made by somebody's only device. */
+  votesAtOnce: boolean;
+  /** The first list without it, unless it is listed. */
+  struck: { list: number; timeUs: number; by: string } | null;
+};
+
+type Vote = { list: number; timeUs: number; age: number };
+/** What a person's lists come to. */
+export type Standing = { keys: ReadonlyMap<string, Known>; votes: readonly Vote[]; timeUs: number };
+/** A list whose signatures hold, and which names the present one. */
+export type Step = { list: DeviceList; signer: string; second: string | null; timeUs: number };
+
+export const awake = (key: Uint8Array): Uint8Array | null => (areEqual(key, NO_KEY) ? null : key);
+export const keysOf = ({ devices, codes }: DeviceList): string[] => [...devices, ...codes].map(({ key }) => key);
+export const listedIn = ({ keys }: Standing): Known[] => [...keys.values()].filter(({ struck }) => struck === null);
+
+export function firstStanding(key: string): Standing {
+  const known = { key, isCode: false, label: '', encryptionKey: null, version: 0 };
+  const history = { age: 0, sinceUs: 0, broughtBy: key, votesAtOnce: false, struck: null };
+  return { keys: new Map([[key, { ...known, ...history }]]), votes: [], timeUs: 0 };
+}
+
+export function wasListedLongEnough({ votesAtOnce, struck, sinceUs }: Known, nowUs: number): boolean {
+  return votesAtOnce || (struck?.timeUs ?? nowUs) - sinceUs >= VOTE_AFTER_US;
+}
+
+/** Whether a vote of this age undoes that the key was struck off. */
+function isUndone({ votes }: Standing, { struck }: Known, age: number, nowUs: number): boolean {
+  return (
+    struck === null || (nowUs - struck.timeUs < VOTE_KEPT_US && votes.every((vote) => vote.list < struck.list || age < vote.age))
+  );
+}
+
+/** Whether the key can sign a vote that wins: alone if it is a code, or with an older device. */
+export function hasVote(standing: Standing, known: Known, nowUs: number): boolean {
+  return wasListedLongEnough(known, nowUs) && isUndone(standing, known, known.age, nowUs);
+}
+
+function isSound({ keys }: Standing, list: DeviceList): boolean {
+  const rises = (part: readonly Listed[]) => part.every(({ key }, at) => key > (part[at - 1]?.key ?? ''));
+  const isAsKnown = (isCode: boolean) => (one: Listed) =>
+    !keys.has(one.key) || (keys.get(one.key)?.isCode === isCode && awake(one.encryptionKey) === null);
+  const { devices, codes } = list;
+  const isEachOnce = new Set(keysOf(list)).size === devices.length + codes.length;
+  return (
+    devices.length > 0 &&
+    isEachOnce &&
+    [devices, codes].every(rises) &&
+    devices.every(isAsKnown(false)) &&
+    codes.every(isAsKnown(true))
+  );
+}
+
+/** A listed key needs nobody else, unless it brings a key back or changes none. */
+function isEnough(standing: Standing, signer: Known, list: DeviceList): boolean {
+  const [named, listed] = [keysOf(list), listedIn(standing)];
+  const bringsBack = named.some((key) => (standing.keys.get(key)?.struck ?? null) !== null);
+  const isSame = named.length === listed.length && listed.every(({ key }) => named.includes(key));
+  return signer.struck === null && !bringsBack && !isSame;
+}
+
+/** The age of the vote that signed it; `null` if it needs none and is none. */
+function judge(standing: Standing, { list, signer, second, timeUs }: Step): number | null | 'refused' {
+  const { keys } = standing;
+  const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
+  if (one === undefined || other === undefined || !isSound(standing, list)) {
+    return 'refused';
+  }
+  const isBallotOf = (device: Known) =>
+    !device.isCode &&
+    wasListedLongEnough(device, timeUs) &&
+    keysOf(list).every((key) => keys.has(key)) &&
+    !isEnough(standing, device, list);
+  if (other !== null && (other === one || !isBallotOf(one) || !isBallotOf(other))) {
+    return 'refused';
+  }
+  if (other === null && !(one.isCode && wasListedLongEnough(one, timeUs))) {
+    return isEnough(standing, one, list) ? null : 'refused';
+  }
+  const age = Math.max(one.age, other?.age ?? 0);
+  const concerned = [...keysOf(list).flatMap((key) => keys.get(key) ?? []), one, other ?? one];
+  return concerned.every((known) => isUndone(standing, known, age, timeUs)) ? age : 'refused';
+}
+
+/** K2: what holds once this is the present list; `null` if replicas had to refuse it. */
+export function after(standing: Standing, step: Step): Standing | null {
+  const { list, signer } = step;
+  const timeUs = Math.max(step.timeUs, standing.timeUs);
+  const age = judge(standing, { ...step, timeUs });
+  if (age === 'refused') {
+    return null;
+  }
+  const [keys, listed] = [new Map(standing.keys), listedIn(standing)];
+  const isOnlyDevice =
+    listed.every(({ key, isCode }) => isCode || key === signer) && listed.some(({ key, isCode }) => !isCode && key === signer);
+  for (const known of listed) {
+    keys.set(known.key, { ...known, struck: { list: list.number, timeUs, by: signer } });
+  }
+  for (const one of [...list.devices, ...list.codes]) {
+    const isCode = list.codes.includes(one);
+    const history = { age: list.number, sinceUs: timeUs, broughtBy: signer, votesAtOnce: isCode && isOnlyDevice };
+    const known = keys.get(one.key) ?? { ...one, ...history, isCode, encryptionKey: awake(one.encryptionKey), version: 0 };
+    keys.set(one.key, { ...known, label: known.label || one.label, struck: null });
+  }
+  const votes = standing.votes.filter((vote) => timeUs - vote.timeUs < VOTE_KEPT_US);
+  return { keys, votes: age === null ? votes : [...votes, { list: list.number, timeUs, age }], timeUs };
+}

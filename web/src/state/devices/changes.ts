@@ -1,0 +1,108 @@
+/** What a listed device does to its person's list. Each says why it was not done; else `''`. */
+
+import { toHex } from '../../lib/bytes.ts';
+import { recoveryKeys } from '../../lib/devices/codes.ts';
+import { labelOf } from '../../lib/devices/labels.ts';
+import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
+import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
+import { letInBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
+import { pairOf } from '../../lib/sealed/hpke.ts';
+import { sentence } from '../../lib/words.ts';
+import { whyNot } from '../actions.ts';
+import type { Chat } from '../chat.svelte.ts';
+import type { SendingState } from '../sending.svelte.ts';
+
+/** How often a list is made anew because another one came first. */
+const MOST_TRIES = 4;
+
+export const TOO_MANY = `You have ${MOST_DEVICES} devices, and more cannot be. Remove one first.`;
+
+export const troubleOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
+
+/** Hands in what `plan` makes of the present lists; `null` if nothing is left to do. */
+export async function setDevices(
+  fetch: () => Promise<Lists>,
+  plan: (lists: Lists) => DeviceList | null,
+  order: (list: DeviceList) => Promise<SendingState>,
+): Promise<string> {
+  try {
+    for (let tried = 1; ; tried += 1) {
+      const list = plan(await fetch());
+      if (list === null || list.devices.length > MOST_DEVICES) {
+        return list === null ? '' : TOO_MANY;
+      }
+      const end = await order(list);
+      if (end.kind !== 'rejected' || end.code !== 'list-changed' || tried === MOST_TRIES) {
+        return whyNot(end);
+      }
+    }
+  } catch (error) {
+    return troubleOf(error);
+  }
+}
+
+export async function changeList(chat: Chat, plan: (lists: Lists) => DeviceList | null): Promise<string> {
+  const trouble = await setDevices(
+    () => chat.lists.fresh(chat.me),
+    plan,
+    (list) => chat.order({ kind: 'set-devices', ...list }),
+  );
+  await chat.devices.look();
+  return trouble;
+}
+
+/** The first device has no label until it signs a list. */
+const name = (chat: Chat) => ({ key: chat.device, label: labelOf(navigator) });
+
+export function addDevice(chat: Chat, device: Listed): Promise<string> {
+  return changeList(chat, (lists) =>
+    lists.ever.has(device.key) ? null : nextList(lists, lists.keys, { devices: [device], name: name(chat) }),
+  );
+}
+
+function keepOnly(chat: Chat, staying: (lists: Lists) => Known[]): Promise<string> {
+  return changeList(chat, (lists) =>
+    staying(lists).length === lists.keys.length ? null : nextList(lists, staying(lists), { name: name(chat) }),
+  );
+}
+
+/** Strikes off a lost device and these keys, and whatever it has let in that is not `shown`. */
+export function strikeOff(chat: Chat, lost: string, keys: readonly string[], shown: readonly string[]): Promise<string> {
+  return keepOnly(chat, (lists) => {
+    const unseen = letInBy(lists, lost)
+      .map(({ key }) => key)
+      .filter((key) => !shown.includes(key));
+    return lists.keys.filter(({ key }) => ![lost, ...keys, ...unseen].includes(key));
+  });
+}
+
+/** Lists a recovery code in place of earlier ones, and gives it the keys of all rooms. */
+export async function listCode(chat: Chat, code: string): Promise<string> {
+  const { signer, secret } = recoveryKeys(code);
+  const listed = { key: toHex(signer.publicKey), encryptionKey: (await pairOf(secret)).publicKey, label: '' };
+  const devices = (lists: Lists) => lists.keys.filter(({ isCode }) => !isCode);
+  const trouble = await changeList(chat, (lists) =>
+    lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),
+  );
+  return trouble; // SHARE
+}
+
+/** The other device that, with this one, outvotes a code: both have votes, and are not younger. */
+export function secondAgainst(chat: Chat, lists: Lists, code: string): Known | undefined {
+  const age = lists.ever.get(code)?.age ?? 0;
+  const able = lists.keys.filter((one) => !one.isCode && one.age <= age && lists.hasVote(one.key, chat.source.nowUs));
+  return able.some(({ key }) => key === chat.device) ? able.find(({ key }) => key !== chat.device) : undefined;
+}
+
+/**
+ * Strikes off a code and all that came by it. That leaves it its vote, so the same list follows as
+ * a ballot, which a second device makes a vote by doing the same.
+ */
+export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
+  const isOpen = (lists: Lists) =>
+    lists.hasVote(use.code, chat.source.nowUs) && secondAgainst(chat, lists, use.code) !== undefined;
+  return (
+    (await keepOnly(chat, (lists) => withoutUse(lists, use))) ||
+    changeList(chat, (lists) => (isOpen(lists) ? nextList(lists, lists.keys) : null))
+  );
+}

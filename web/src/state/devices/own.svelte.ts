@@ -1,0 +1,208 @@
+/** The visitor's own devices: how they stand, and what there is to tell of them. */
+
+import { toHex } from '../../lib/bytes.ts';
+import { type MyDevices, readMyDevices } from '../../lib/devices/answers.ts';
+import { type CodeUse, type Known, Lists } from '../../lib/devices/lists.ts';
+import { DAY_US } from '../../lib/devices/votes.ts';
+import { forgetful } from '../../lib/home-screen.ts';
+import { keep, readKept } from '../../lib/kept.ts';
+import { nextKey } from '../../lib/keys.ts';
+import { coalesced } from '../../lib/tasks.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+/** The others ask about a device that did nothing for so long, and ask again as much later. */
+const SLEEP_US = 90 * DAY_US;
+/** Who has no recovery code is offered one so often. */
+const OFFER_US = 30 * DAY_US;
+const OFFER_ADDRESS = /^#device=([0-9a-z]{0,12})$/i;
+
+/** How this browser has just become somebody's device. The page is loaded anew in between. */
+export type Came = { by: 'device' } | { by: 'code'; code: string; secret: string; outvoted: boolean };
+
+export class OwnDevices {
+  /** How this browser asks for a name that exists, while it does. */
+  way = $state<'device' | 'code' | null>(null);
+  /** Another device's code that the address names. */
+  offered = $state('');
+  mine = $state.raw<MyDevices | null>(null);
+  lists = $state.raw<Lists | null>(null);
+  /** How this browser came, while that is told. */
+  came = $state.raw<Came | null>(null);
+  /** What is known holds for this block or a later one. */
+  block = -1;
+  readonly #chat: Chat;
+  /** Lists by a code of which the visitor said who it was, and those put off for this visit. */
+  #answered = $state.raw<readonly number[]>([]);
+  #putOff = $state.raw<readonly number[]>([]);
+  /** When the visitor last wished to keep each device that sleeps. */
+  #keptUs = $state.raw<Record<string, number>>({});
+  #isCodeDue = false;
+  #notified = 0;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  /** Where the browser keeps something about this device. */
+  place(what: string, device = this.#chat.device): string {
+    return `outvote.${what}.${toHex(this.#chat.committee.cluster)}.${device}`;
+  }
+
+  /** Takes up what the last visit left. */
+  begin(): void {
+    this.read();
+    this.readAddress();
+    this.came = readKept(this.place('came')) as Came | null;
+    this.#isCodeDue = this.#countVisit();
+    void this.look();
+    void nextKey(toHex(this.#chat.committee.cluster))
+      .then(async (next) => {
+        if (next !== null || this.came !== null) {
+          await (await import('./joining.svelte.ts')).finishJoining(this.#chat, next);
+        }
+      })
+      .catch(() => undefined); // The next visit tries again.
+  }
+
+  /** Takes what another tab may have changed. */
+  read(): void {
+    this.#answered = this.#readAnswered();
+    this.#keptUs = (readKept(this.place('sleepers')) as Record<string, number> | null) ?? {};
+  }
+
+  /** Says whether the address is another device's code. */
+  readAddress(): boolean {
+    const code = OFFER_ADDRESS.exec(location.hash)?.[1];
+    if (code !== undefined) {
+      [this.way, this.offered] = ['device', code];
+    }
+    return code !== undefined;
+  }
+
+  /** The visitor turns back, or to the other way. */
+  turn(way: 'device' | 'code' | null): void {
+    if (OFFER_ADDRESS.test(location.hash)) {
+      history.replaceState(null, '', location.pathname + location.search);
+    }
+    [this.way, this.offered] = [way, ''];
+    if (way === null) {
+      this.#chat.follow();
+    }
+  }
+
+  /** Says whether a code is to be offered at this visit: from the second on, once a month. */
+  #countVisit(): boolean {
+    const [place, { nowUs }] = [this.place('code-offered'), this.#chat.source];
+    if (sessionStorage.getItem(place) === null) {
+      const lastUs = readKept(place) as number | null;
+      const isDue = lastUs === null ? forgetful(navigator) !== null : nowUs - lastUs >= OFFER_US;
+      // A visit without a name is none.
+      keep(place, isDue && this.#chat.name !== null ? nowUs : (lastUs ?? 0));
+      sessionStorage.setItem(place, String(isDue && (this.#chat.name !== null || forgetful(navigator) !== null)));
+    }
+    return sessionStorage.getItem(place) === 'true';
+  }
+
+  readonly look = coalesced(async () => {
+    const { source, lists, me, name, key } = this.#chat;
+    const { mark } = source;
+    if (!source.hasDevices || (name === null && (key.isNew || this.block >= 0))) {
+      return;
+    }
+    try {
+      const mine = readMyDevices(await source.ask({ kind: 'my-devices' }));
+      [this.lists, this.mine] = [mine.number === 0 ? new Lists(me) : await lists.of(me, mine.number), mine];
+      this.block = mark;
+      this.#notify();
+    } catch {
+      // It is asked again, unless this key has no name.
+      this.block = name === null ? mark : -1;
+    }
+  });
+
+  #notify(): void {
+    const list = this.warning ?? 0;
+    if (list > this.#notified && 'Notification' in globalThis && Notification.permission === 'granted') {
+      this.#notified = list;
+      this.#chat.notifications.show({
+        room: '',
+        index: list,
+        title: 'Your recovery code was used',
+        body: 'Not you?',
+        isLoud: true,
+      });
+    }
+  }
+
+  /** This device. */
+  get own(): Known | undefined {
+    return this.lists?.ever.get(this.#chat.device);
+  }
+
+  /** By a list that was signed: no replica's word removes a device. */
+  get isStruckOff(): boolean {
+    return (this.own?.struck ?? null) !== null;
+  }
+
+  /** Whether another tab has made this browser another device. */
+  get isReplaced(): boolean {
+    return localStorage.getItem(this.place('replaced')) !== null;
+  }
+
+  get listed(): Known[] {
+    return this.lists?.keys ?? [];
+  }
+
+  /** The visitor's other devices. */
+  get others(): Known[] {
+    return this.listed.filter(({ key, isCode }) => !isCode && key !== this.#chat.device);
+  }
+
+  /** Uses of a code since this device came. */
+  get codeUses(): CodeUse[] {
+    return this.lists?.codeUses.filter(({ list }) => list > (this.own?.age ?? Infinity)) ?? [];
+  }
+
+  /** The first list by a code that the visitor has to be asked about. */
+  get warning(): number | null {
+    return this.codeUses.find(({ list }) => !this.#answered.includes(list) && !this.#putOff.includes(list))?.list ?? null;
+  }
+
+  #readAnswered(): number[] {
+    return (readKept(this.place('code-uses')) as number[] | null) ?? [];
+  }
+
+  /** The visitor said who used the code. The dialog stays until it is put off. */
+  answer(list: number): void {
+    keep(this.place('code-uses'), [...new Set([...this.#readAnswered(), list])]);
+  }
+
+  putOff(list: number): void {
+    this.#putOff = [...this.#putOff, list];
+    this.read();
+  }
+
+  usedUs({ key, sinceUs }: Known): number {
+    return Math.max(this.mine?.usedUs.get(key) ?? 0, sinceUs);
+  }
+
+  isAsleep(device: Known): boolean {
+    return this.#chat.source.nowUs - this.usedUs(device) >= SLEEP_US;
+  }
+
+  /** A device that the visitor is to be asked about: in a drawer it would stay a way in. */
+  get sleeper(): Known | undefined {
+    const { nowUs } = this.#chat.source;
+    return this.others.find((one) => this.isAsleep(one) && nowUs - (this.#keptUs[one.key] ?? 0) >= SLEEP_US);
+  }
+
+  keepSleeper(key: string): void {
+    this.#keptUs = { ...this.#keptUs, [key]: this.#chat.source.nowUs };
+    keep(this.place('sleepers'), this.#keptUs);
+  }
+
+  /** Whether a lost device would cost the name, and it is time to say so. */
+  get wantsCode(): boolean {
+    return this.#isCodeDue && !this.#chat.committee.demo && this.listed.length === 1;
+  }
+}
