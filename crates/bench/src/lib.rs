@@ -41,4 +41,4 @@ pub use measurements::{
 };
 pub use options::{Options, Signatures};
 pub use pages::{LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};
-pub use signing::{Cost, SigningReport, SigningRun, signing};
+pub use signing::{CostOf, SigningReport, SigningRun, signing};

@@ -26,7 +26,7 @@ const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
 /// What is signed in one run of a pair, and not in the other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Cost {
+pub enum CostOf {
     /// The answers.
     #[default]
     Answers,
@@ -52,7 +52,7 @@ pub struct SigningRun {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SigningReport {
     /// What the runs differ in.
-    pub cost_of: Cost,
+    pub cost_of: CostOf,
     /// Pages that take one replica's word, or share a question.
     pub unsigned: Vec<SigningRun>,
     /// Pages that get everything signed, in the same order.
@@ -78,7 +78,7 @@ impl SigningReport {
             self.signed.len(),
             first.seconds,
             first.load_average.1,
-            if self.cost_of == Cost::Answers { "answers" } else { "questions" }
+            if self.cost_of == CostOf::Answers { "answers" } else { "questions" }
         );
         let rows = [
             row("replica that they look at, % of a core", |run| run.looked_at_percent),
@@ -98,7 +98,7 @@ impl SigningReport {
 /// When the cluster does not serve, or a page is turned away.
 pub fn signing<'a>(
     cluster: &'a mut Cluster,
-    (phrases, cost_of): (Phrases, Cost),
+    (phrases, cost_of): (Phrases, CostOf),
     plan: Plan,
     pairs: usize,
     progress: Progress<'a>,
@@ -111,7 +111,7 @@ pub fn signing<'a>(
             (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
         // Each kind comes first in every other pair: the state grows from run to run.
         for is_signed in [false, true, true, false].into_iter().cycle().take(2 * pairs) {
-            let is_shared = !is_signed && cost_of == Cost::Questions;
+            let is_shared = !is_signed && cost_of == CostOf::Questions;
             let reading = if is_signed || is_shared { Reading::Signed } else { Reading::Unsigned };
             let paths_of = |((_, key), page): (&(_, Arc<KeyPair>), u32)| {
                 let (asker, number) = if is_shared { (&people[0].1, 0) } else { (key, page) };

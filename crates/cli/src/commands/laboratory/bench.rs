@@ -10,7 +10,7 @@ use crate::trust::Trust;
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
-use outvote_bench::{BenchError, Cost, Fall, Options, PagesPlan, Phrases, Signatures};
+use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, Signatures};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
 use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
@@ -223,7 +223,7 @@ impl Bench {
             let rate = self.rate.unwrap_or(MESSAGES_PER_SECOND);
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
             if let Some(pairs) = self.pairs.map(usize::from) {
-                let cost_of = if self.questions { Cost::Questions } else { Cost::Answers };
+                let cost_of = if self.questions { CostOf::Questions } else { CostOf::Answers };
                 let pairs = outvote_bench::signing(&mut cluster, (PHRASES, cost_of), plan, pairs, progress);
                 output.print(&pairs.await.map_err(failure_of)?, |report| report.in_words())?;
             } else {
