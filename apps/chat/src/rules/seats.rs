@@ -13,9 +13,9 @@ use crate::operation::ChatOperation;
 use crate::records::Seat;
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
-use outvote_crypto::{KeyPair, sign_body};
+use outvote_crypto::KeyPair;
 use outvote_ledger::Context;
-use outvote_types::{Approval, Committee, Digest, PublicKey, ReplicaId, WallTime};
+use outvote_types::{Committee, Digest, PublicKey, WallTime};
 
 /// What a member signs: that the holder of this key owns its machine.
 #[must_use]
@@ -27,11 +27,9 @@ pub fn seat_statement(key: &PublicKey) -> Digest {
 /// `None` if it is no member.
 #[must_use]
 pub fn seat_opening(committee: &Committee, member: &KeyPair, time: WallTime) -> Option<ChatOperation> {
-    let mut members = committee.members.iter().zip(0..);
-    let (_, id) = members.find(|(one, _)| one.consensus_key == member.public_key())?;
     let key = Invitation::of_machine(committee.cluster_id(), member).ticket.public_key();
-    let approval = Approval { replica: ReplicaId(id), time, statement: seat_statement(&key) };
-    Some(ChatOperation::OpenSeat { key, approval: sign_body(member, &committee.domain(), approval).into() })
+    let approval = GivenApproval::by(committee, member, time, seat_statement(&key))?;
+    Some(ChatOperation::OpenSeat { key, approval })
 }
 
 /// G32: once for each member key. The link's key is the author, so no member takes another's.

@@ -9,7 +9,7 @@ use crate::keys;
 use crate::refusal::Refusal;
 use crate::store::Writer;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, Verifier};
+use outvote_crypto::{Check, KeyPair, Verifier, sign_body};
 use outvote_ledger::{Context, Members};
 use outvote_types::{Approval, Committee, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
 use std::sync::LazyLock;
@@ -65,6 +65,15 @@ pub fn rules_statement(version: u16, registration: Registration) -> Digest {
 }
 
 impl GivenApproval {
+    /// That of the member with this consensus key. `None` if it is no member.
+    #[must_use]
+    pub fn by(committee: &Committee, member: &KeyPair, time: WallTime, statement: Digest) -> Option<Self> {
+        let mut members = committee.members.iter().zip(0..);
+        let (_, id) = members.find(|(one, _)| one.consensus_key == member.public_key())?;
+        let approval = Approval { replica: ReplicaId(id), time, statement };
+        Some(sign_body(member, &committee.domain(), approval).into())
+    }
+
     /// Whether a member signed it for this statement.
     pub(crate) fn is_good(&self, members: &Members, statement: Digest) -> bool {
         let Some(member) = members.committee.member(self.replica) else { return false };

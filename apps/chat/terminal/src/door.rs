@@ -12,6 +12,7 @@ use outvote_command::failure::Failure;
 use outvote_command::identities::Identities;
 use outvote_command::time_words::now_us;
 use outvote_types::WallTime;
+use std::path::Path;
 
 /// How long a link works that is used at once.
 const BRIEFLY_US: u64 = 3600 * 1_000_000;
@@ -25,14 +26,19 @@ pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
     }
 }
 
+/// The consensus keys of the replicas whose home is this folder, or lies in it.
+pub(super) fn machines(folder: &Path, members: usize) -> impl Iterator<Item = KeyPair> {
+    let within = (0..members).map(|id| folder.join(format!("replica-{id}")));
+    // Mostly it is no replica's home, or somebody else's.
+    let homes = [folder.to_path_buf()].into_iter().chain(within);
+    homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus))
+}
+
 async fn link_of_machine(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> {
-    let (folder, committee) = (speaker.folder.path(), speaker.folder.committee()?.committee);
-    let within = (0..committee.members.len()).map(|id| folder.join(format!("replica-{id}")));
-    for home in [folder.to_path_buf()].into_iter().chain(within) {
-        // Mostly it is no replica's home, or somebody else's.
-        let Ok(keys) = Home::new(home).keys() else { continue };
-        let Some(opening) = seat_opening(&committee, &keys.consensus, WallTime(now_us())) else { continue };
-        let link = Invitation::of_machine(committee.cluster_id(), &keys.consensus).ticket;
+    let committee = speaker.folder.committee()?.committee;
+    for member in machines(speaker.folder.path(), committee.members.len()).collect::<Vec<_>>() {
+        let Some(opening) = seat_opening(&committee, &member, WallTime(now_us())) else { continue };
+        let link = Invitation::of_machine(committee.cluster_id(), &member).ticket;
         match status(speaker, &link).await?.state {
             InvitationState::Open => {}
             // Its replica has only just started, or does not run.

@@ -1,10 +1,14 @@
 //! Reads the chat under somebody's name: what is for members takes a member's signature.
 
 use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
+use crate::door::machines;
 use outvote::{Answered, Client, KeyPair};
-use outvote_chat::{ChatAnswer, ChatError, ChatQuestion, Content, EntryView, MessageView, Registration};
+use outvote_chat::{
+    ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
+};
 use outvote_command::failure::Failure;
 use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -18,6 +22,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Reader {
     pub(super) client: Client,
     keys: Option<Arc<KeyPair>>,
+    /// Without those, the consensus key of this machine: it reads what is open to all in the chat.
+    machine: Option<Arc<KeyPair>>,
     clients: Domain,
     origin: Origin,
 }
@@ -25,7 +31,25 @@ pub(super) struct Reader {
 impl Reader {
     pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
         let clients = Domain::clients(&client.committee().committee.cluster_id());
-        Self { client, keys, clients, origin }
+        Self { client, keys, machine: None, clients, origin }
+    }
+
+    /// Where the reader has no name and the chat takes one, a machine in this folder asks.
+    pub(super) async fn or_machine(self, folder: &Path) -> Result<Self, Failure> {
+        if self.keys.is_some() || !self.is_by_invitation().await? {
+            return Ok(self);
+        }
+        let machine = machines(folder, self.client.committee().committee.members.len()).next();
+        Ok(Self { machine: machine.map(Arc::new), ..self })
+    }
+
+    /// The question with a signature of this time, if there is anybody to sign it.
+    fn signed(&self, question: &ChatQuestion, asked: WallTime) -> Option<ChatQuestion> {
+        if let Some(keys) = &self.keys {
+            return Some(question.signed(&**keys, &self.clients, asked));
+        }
+        let (committee, machine) = (&self.client.committee().committee, self.machine.as_ref()?);
+        question.vouched(|statement| GivenApproval::by(committee, machine, asked, statement))
     }
 
     /// The block of this committee to which an entry's number belongs; none if an earlier committee
@@ -40,10 +64,9 @@ impl Reader {
 
     /// Asks a question; `f + 1` replicas gave the answer alike.
     pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Failure> {
-        let Some(keys) = &self.keys else { return ask(&self.client, question).await };
         let mut asked = wall();
         for _ in 0..TRIES {
-            let signed = question.signed(&**keys, &self.clients, asked);
+            let Some(signed) = self.signed(question, asked) else { return ask(&self.client, question).await };
             let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,

@@ -86,11 +86,12 @@ impl Speaker {
         }
     }
 
-    /// Reads under the speaker's name. In a demonstration, public rooms take none.
+    /// Reads under the speaker's name. Public rooms take none in a demonstration, and in a
+    /// machine's home.
     pub(super) async fn reader(&self) -> Result<Reader, Failure> {
         let me = Identities::of(&self.folder).key_if_any(self.name.as_deref())?;
         let (client, keys) = (self.client().await?.clone(), me.map(|(_, keys)| keys));
-        Ok(Reader::new(client, keys, self.folder.origin()))
+        Reader::new(client, keys, self.folder.origin()).or_machine(self.folder.path()).await
     }
 
     /// How far the speaker has read each room at this terminal.

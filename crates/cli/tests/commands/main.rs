@@ -16,6 +16,8 @@ mod clocks;
 mod colours;
 mod demo;
 mod disk_faults;
+mod door;
+mod door_ports;
 mod federated;
 mod first_process;
 mod folders;

@@ -44,8 +44,19 @@ pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
     stage
 }
 
+/// A stage with the snapshot of the second release.
+pub(crate) fn with_snapshot() -> Stage {
+    let (release, stage) = (second_release(), Stage::new());
+    // A checkout keeps no permissions, and a key that all can read is refused.
+    for name in ["chat.snapshot", "chat.snapshot.key"] {
+        fs::copy(release.join(name), stage.path(name)).unwrap();
+        fs::set_permissions(stage.path(name), fs::Permissions::from_mode(0o600)).unwrap();
+    }
+    stage
+}
+
 /// Whether all that was there is there, and the same. Fields may have been added.
-fn holds(now: &Value, before: &Value) -> bool {
+pub(crate) fn holds(now: &Value, before: &Value) -> bool {
     match (now, before) {
         (Value::Object(now), Value::Object(before)) => {
             before.iter().all(|(name, before)| now.get(name).is_some_and(|now| holds(now, before)))
@@ -110,13 +121,8 @@ fn a_released_federated_cluster_opens_whole_and_takes_the_newest_rules() {
 
 #[test]
 fn a_new_cluster_goes_on_from_a_released_snapshot() {
-    let (release, stage) = (second_release(), Stage::new());
-    // A checkout keeps no permissions, and a key that all can read is refused.
-    for name in ["chat.snapshot", "chat.snapshot.key"] {
-        fs::copy(release.join(name), stage.path(name)).unwrap();
-        fs::set_permissions(stage.path(name), fs::Permissions::from_mode(0o600)).unwrap();
-    }
-    let demo = Demo::start_in(stage, &["--from", "chat.snapshot"]);
+    let release = second_release();
+    let demo = Demo::start_in(with_snapshot(), &["--from", "chat.snapshot"]);
     let old = unpacked(&release, "demo");
     for key in ["ada.key", "ben.key"].map(|name| format!("demo/client/identities/{name}")) {
         fs::copy(old.path(&key), demo.stage.path(&key)).unwrap();

@@ -81,7 +81,7 @@ fn a_released_link_lets_people_in_before_and_after_an_upgrade() {
     }
     let link = Invitation::parse(read(second_release().join("link.json"))["link"].as_str().unwrap()).unwrap();
     assert_eq!(link.cluster, members.committee.cluster_id());
-    let comes_in = |chat: &mut Sandbox<Chat>, number: u8| {
+    let comes_in = |chat: &mut Sandbox<Chat>, number: u8, room: &str| {
         let (person, name) = (PublicKey([number; 32]), format!("guest {number}"));
         let redeem = ChatOperation::RedeemTicket {
             name: name.clone(),
@@ -90,11 +90,11 @@ fn a_released_link_lets_people_in_before_and_after_an_upgrade() {
         };
         let answer = chat.apply_in(person, link.ticket.public_key(), &redeem.encode());
         assert_eq!(
-            ChatAnswer::parse(&answer),
-            Ok(ChatAnswer::TicketRedeemed { room: "circle".into(), person, name })
+            ChatAnswer::parse(&redeem.completed(&person, &answer)),
+            Ok(ChatAnswer::TicketRedeemed { room: room.into(), person, name })
         );
     };
-    comes_in(&mut chat, 1);
+    comes_in(&mut chat, 1, "circle");
     for version in 4..=NEWEST_RULES {
         let (registration, time) = (Registration::Open, WallTime(0));
         let approvals = (0..4).map(|id| {
@@ -110,5 +110,6 @@ fn a_released_link_lets_people_in_before_and_after_an_upgrade() {
         let answer = chat.apply(PublicKey::default(), &upgrade.encode());
         assert_eq!(ChatAnswer::parse(&answer), Ok(ChatAnswer::RulesUsed { version }));
     }
-    comes_in(&mut chat, 2);
+    // G35: the newest rules do not say where.
+    comes_in(&mut chat, 2, "");
 }

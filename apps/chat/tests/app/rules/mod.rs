@@ -7,6 +7,7 @@ mod blocks;
 mod claims;
 mod content;
 mod directs;
+mod door;
 mod edits;
 mod files;
 mod first;

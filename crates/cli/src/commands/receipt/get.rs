@@ -152,8 +152,8 @@ async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: O
                 // Of an operation that says nothing at all the receipt comes meanwhile.
                 tokio::time::sleep(OUTCOME_PATIENCE).await;
                 Failure::failed(
-                    "the replicas keep what this says from strangers, as in closed rooms. The sender of a message gets its receipt with \
-                     `outvote chat send --receipt FILE`, and the page of a replica gives it to members",
+                    "the replicas keep what this says from strangers, as in closed rooms and outside demonstrations. Who may read a \
+                     message gets its receipt with `outvote chat show ROOM NUMBER --receipt FILE`",
                 )
             }
             _ => std::future::pending().await,

@@ -1,0 +1,242 @@
+//! What the ports of a chat that is no demonstration give to somebody who was not invited.
+
+use crate::common::running::{PATIENCE, all_reach_each_other};
+use crate::common::{Stage, until};
+use crate::door::{answer, chat, get, request, start};
+use outvote::{Client, CommitteeFile, KeyPair, Operation, Sequence};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, RoomName};
+use outvote_crypto::{KeyFile, KeyRole};
+use outvote_session::SignedAnswer;
+use outvote_types::{Blob, BoundedVec, Domain, PublicKey, WallTime, encode};
+use serde_json::{Value, json};
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::net::TcpStream;
+use std::sync::Arc;
+use std::time::Duration;
+
+const OWNER: &str = "aardvark";
+const GUEST: &str = "bandicoot";
+const OPEN: &str = "capybara";
+const CLOSED: &str = "dormouse";
+const LAST: &str = "echidna";
+/// Those, and a line, a title, a label, a reaction, a file with its name, and a mistyped room.
+const WORDS: [&str; 12] = [
+    OWNER, GUEST, OPEN, CLOSED, LAST, "fennec", "gazelle", "hedgehog", "ibexes", "jerboa", "kinkajou",
+    "lemming",
+];
+
+/// The words that stand in these bytes, as they are or in hexadecimal.
+fn found_in(bytes: &[u8]) -> Vec<&'static str> {
+    let text = String::from_utf8_lossy(bytes);
+    WORDS.into_iter().filter(|word| text.contains(word) || text.contains(&hex::encode(word))).collect()
+}
+
+fn talk(stage: &Stage) {
+    fs::write(stage.path("jerboa.txt"), "kinkajou").unwrap();
+    let says = |words: &[&str]| chat(stage, "net", &[words, &["--as", OWNER]].concat());
+    says(&["create", OPEN]);
+    says(&["create", CLOSED, "--invite-only"]);
+    let link = says(&["invite", OPEN, "--label", "hedgehog"]);
+    chat(stage, "net", &["join", link.lines().next().unwrap(), "--as", GUEST]);
+    says(&["invite", CLOSED, GUEST]);
+    for room in [OPEN, CLOSED, &format!("@{GUEST}")] {
+        says(&["send", room, "fennec"]);
+    }
+    says(&["rename", OPEN, "gazelle"]);
+    says(&["react", OPEN, "0", "ibexes"]);
+    says(&["send", OPEN, "--file", "jerboa.txt"]);
+    says(&["remove", CLOSED, GUEST]);
+    for words in [["create", OPEN], ["join", "lemming"], ["join", CLOSED]] {
+        let refused = stage.run(&[&["chat"], &words[..], &["--as", GUEST, "--home", "net"]].concat());
+        assert!(refused.code == 3 && refused.err.contains(words[1]), "its author is told: {refused:?}");
+    }
+    says(&["send", OPEN, LAST]);
+}
+
+/// What somebody would ask who has guessed all names.
+fn questions(key: PublicKey) -> Vec<ChatQuestion> {
+    let mut all = vec![
+        ChatQuestion::Rules {},
+        ChatQuestion::Seats {},
+        ChatQuestion::Rooms { as_key: Some(key), after: None, limit: 0 },
+        ChatQuestion::Identity { key },
+        ChatQuestion::IdentityByName { name: GUEST.into() },
+        ChatQuestion::Directory { starts_with: String::new(), after: None, limit: 0 },
+        ChatQuestion::Ticket { key },
+        own_rooms(),
+    ];
+    for room in [OPEN, CLOSED] {
+        let (room, reader) = (|| room.to_string(), Some(key));
+        all.extend([
+            ChatQuestion::Room { room: room() },
+            ChatQuestion::Head { room: room() },
+            ChatQuestion::Members { room: room(), reader, after: None, limit: 0 },
+            ChatQuestion::History { room: room(), before: None, after: None, limit: 0, reader },
+            ChatQuestion::Entries { room: room(), before: None, after: None, limit: 0 },
+            ChatQuestion::People { room: room(), after: None, limit: 0 },
+            ChatQuestion::Summary { mark: ReadMark { room: room(), next: 0 } },
+            ChatQuestion::Tickets { room: room() },
+            ChatQuestion::Titles { rooms: BoundedVec::truncated(vec![RoomName(room())]) },
+            ChatQuestion::File { room: room(), author: key, file: outvote::Digest::of(b"kinkajou"), from: 0 },
+        ]);
+    }
+    all
+}
+
+fn own_rooms() -> ChatQuestion {
+    ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 0 }
+}
+
+/// The lines of a stream up to the first that has this in it.
+fn hear(stream: &mut BufReader<TcpStream>, words: &str) -> String {
+    let (mut heard, end) = (String::new(), std::time::Instant::now() + PATIENCE);
+    loop {
+        let from = heard.len();
+        assert!(stream.read_line(&mut heard).unwrap() > 0 && std::time::Instant::now() < end, "{heard}");
+        if heard[from..].contains(words) {
+            return heard;
+        }
+    }
+}
+
+/// What each route that `/openapi.json` lists answers, to each of these questions where it takes one.
+fn of_all_routes(port: u16, key: PublicKey, asked: &[ChatQuestion], blocks: u64) -> String {
+    let document: Value = serde_json::from_str(&get(port, "/openapi.json").1).unwrap();
+    let mut told = String::new();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        let is_stream = ["events", "live"].iter().any(|name| path.ends_with(name));
+        let path = path.replace("{key}", &key.to_hex()).replace("{name}", GUEST);
+        let questions = || asked.iter().map(|question| hex::encode(question.encode()));
+        let queries: Vec<String> = match path.rsplit('/').next().unwrap() {
+            "ask" | "answers" => questions().map(|question| format!("?question={question}")).collect(),
+            "receipts" => (1..=blocks).map(|block| format!("?sequence={block}&position=0")).collect(),
+            _ => vec![String::new()],
+        };
+        for query in queries.iter().filter(|_| !is_stream && methods["get"].is_object()) {
+            told.extend([OPEN, CLOSED].map(|room| get(port, &(path.replace("{room}", room) + query)).1));
+        }
+        for question in questions().filter(|_| methods["post"].is_object()) {
+            let (kind, body) = ("Content-Type: application/json\r\n", json!({"question": question}));
+            told += &answer(request(port, &format!("POST {path}"), kind, &body.to_string())).1;
+        }
+    }
+    told
+}
+
+/// What the client ports answer, also in the order, and then all blocks and their receipts.
+async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Vec<u8> {
+    let identity = Arc::new(KeyPair::generate().unwrap());
+    let client = Client::builder(committee).identity(identity).connect().await.unwrap();
+    let (mut told, mut ordered) = (Vec::new(), Vec::new());
+    for question in asked {
+        told.extend(encode(&client.query(question.encode()).await.unwrap().answer));
+        ordered.push(Operation { author: None, query: true, payload: Blob::new(question.encode()).unwrap() });
+    }
+    let name = Blob::new(ChatOperation::Register { name: GUEST.into() }.encode()).unwrap();
+    ordered.push(Operation { author: None, query: false, payload: name });
+    let (count, _submission) = (ordered.len(), client.start(ordered));
+    let (mut blocks, mut receipts) = (client.follow(Sequence(1)).await.unwrap(), tokio::task::JoinSet::new());
+    for sequence in (1..).map(Sequence) {
+        let block = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap();
+        // No other block is as long.
+        let is_own = block.operations.len() >= count;
+        for operation in block.operations {
+            told.extend([operation.payload.to_vec(), encode(&operation.answer)].concat());
+            let client = client.clone();
+            if !is_own {
+                // None comes of what is concealed.
+                let receipt = async move { client.receipt_at(sequence, operation.position).await };
+                receipts.spawn(tokio::time::timeout(Duration::from_secs(1), receipt));
+            }
+        }
+        if is_own {
+            break;
+        }
+    }
+    for receipt in receipts.join_all().await.into_iter().flatten().flatten() {
+        told.extend(receipt.to_json().bytes());
+    }
+    told
+}
+
+// G33, G34, G35
+#[test]
+fn a_stranger_learns_no_name_room_or_line_at_any_port() {
+    let stage = Stage::new();
+    let (_running, port) = start(&stage, &[]);
+    let file = CommitteeFile::parse(&fs::read_to_string(stage.path("net/committee.toml")).unwrap()).unwrap();
+    let clients = Domain::clients(&file.committee.cluster_id());
+    chat(&stage, "net", &["register", OWNER]);
+    let owner = stage.path(&format!("net/client/identities/{OWNER}.key"));
+    let (owner, eve) = (KeyFile::load(&owner, KeyRole::Client).unwrap(), KeyPair::from_seed([3; 32]));
+    let signed = |by: &KeyPair, question: &ChatQuestion| question.signed(by, &clients, WallTime(u64::MAX));
+    let [hers, eves] = [&owner, &eve].map(|by| hex::encode(signed(by, &own_rooms()).encode()));
+    until("this replica knows her", PATIENCE, || {
+        (get(port, &format!("/api/v1/ask?question={hers}")).0 == 200).then_some(())
+    });
+    let listen = |path: &str| {
+        let mut stream = BufReader::new(request(port, &format!("GET /api/v1/{path}"), "", ""));
+        assert!(hear(&mut stream, "HTTP/").contains(" 200 "), "{path}");
+        stream
+    };
+    let mut strangers = ["events", "live"].map(listen);
+    let [mut events, mut live] = ["events", "live"].map(|path| listen(&format!("{path}?question={hers}")));
+    assert_eq!(get(port, &format!("/api/v1/live?question={eves}")).0, 403);
+
+    talk(&stage);
+    assert!(hear(&mut events, LAST).contains(CLOSED), "she gets lines, and hints of closed rooms");
+    comes_signed(hear(&mut live, &hex::encode(LAST)).lines().last().unwrap(), &file);
+    let blocks = all_reach_each_other(&stage, "net")[0]["executed"].as_u64().unwrap();
+    let key = owner.public_key();
+    let by =
+        |asker: &KeyPair| questions(key).iter().map(|question| signed(asker, question)).collect::<Vec<_>>();
+    let asked = [questions(key), by(&eve)].concat();
+    let mut told = of_all_routes(port, key, &asked, blocks).into_bytes();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    told.extend(runtime.block_on(of_client_ports(file.clone(), &asked)));
+    for stream in &mut strangers {
+        // What was sent before hers has come by now; a stream that never ends is cut here.
+        stream.get_ref().set_nonblocking(true).unwrap();
+        let before = told.len();
+        let _ = std::io::Read::read_to_end(stream, &mut told);
+        assert!(told.len() > before);
+    }
+    assert_eq!(found_in(&told), [""; 0]);
+    // The same search finds all that is kept, for who belongs.
+    assert_eq!(found_in(of_all_routes(port, key, &by(&owner), 0).as_bytes()), WORDS[..11]);
+
+    let token = fs::read_to_string(stage.path("net/replica-0/keys/http.token")).unwrap();
+    let reads = |room: &str, shown: &str| {
+        let header = format!("Authorization: Bearer {}\r\n", shown.trim());
+        answer(request(port, &format!("GET /api/v1/rooms/{room}/messages"), &header, ""))
+    };
+    for shown in [&token, &hers] {
+        assert!(reads(OPEN, shown).1.contains(LAST));
+        assert_eq!(reads(CLOSED, shown).0, 404);
+    }
+    for shown in [&eves, &token[1..].to_string(), &hex::encode(ChatQuestion::Rules {}.encode())] {
+        assert!((400..=403).contains(&reads(OPEN, shown).0), "{shown}");
+    }
+    assert!(get(port, "/api/v1/rooms").1.contains("keys/http.token"), "a refusal says the way in");
+}
+
+/// An event with entries is the answer of `f + 1` replicas to a question that reads no further.
+fn comes_signed(line: &str, file: &CommitteeFile) {
+    let mut event: serde_json::Map<_, _> =
+        serde_json::from_str(line.strip_prefix("data: ").unwrap()).unwrap();
+    let [asked, before, ..] =
+        ["asked", "before", "after", "room", "limit"].map(|name| event.remove(name).unwrap());
+    let asked = hex::decode(asked.as_str().unwrap()).unwrap();
+    let answered =
+        SignedAnswer::from_json(&json!(event).to_string()).unwrap().verify(&file.committee, &asked);
+    let Ok(ChatAnswer::Entries { entries, .. }) = ChatAnswer::parse(&answered.unwrap().answer) else {
+        panic!("entries")
+    };
+    let last = entries.last().unwrap();
+    assert_eq!((Content::as_text(&last.content).as_str(), before.as_u64()), (LAST, Some(last.index + 1)));
+    let Ok(ChatQuestion::Entries { room, before: bound, .. }) = ChatQuestion::decode(&asked[79..]) else {
+        panic!("the question stands behind the approval and its length")
+    };
+    assert_eq!((room.as_str(), bound), (OPEN, before.as_u64()));
+}
