@@ -84,6 +84,7 @@ impl ChatOperation {
         match self {
             Self::Invite { member: person, .. }
             | Self::Remove { member: person, .. }
+            | Self::Admit { person, .. }
             | Self::OpenDirect { person }
             | Self::SetRole { person, .. }
             | Self::Restrict { person, .. } => Some(*person),

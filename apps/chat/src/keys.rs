@@ -54,7 +54,11 @@
 //! | `o` 0 key(32) | the key of the link that this member signed |
 //! | `o` 1 key(32) | [`crate::records::Seat`] |
 //!
+//! Sealed rooms have `j`, `w` and `z`: see [`sealing`].
+//!
 //! What comes later takes tags of its own: nothing here has to move.
+
+pub(crate) mod sealing;
 
 use outvote_types::{Digest, PublicKey};
 
@@ -264,6 +268,9 @@ pub(crate) enum Counted {
     Lists = 8,
     LastList = 9,
     EncryptionKeys = 10,
+    Rotations = 16,
+    KeyRequests = 17,
+    SharedBytes = 18,
 }
 
 pub(crate) fn quota(what: Counted, whose: &[u8]) -> Vec<u8> {

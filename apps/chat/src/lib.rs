@@ -41,6 +41,10 @@ pub mod devices;
 pub mod import;
 mod invitation;
 mod joiners;
+#[cfg(not(feature = "planted-bugs"))]
+mod planted;
+#[cfg(feature = "planted-bugs")]
+pub mod planted;
 pub mod sealed;
 pub mod terminal;
 pub mod view;

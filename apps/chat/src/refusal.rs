@@ -4,6 +4,7 @@ use crate::devices::DeviceRefusal;
 use crate::invitation_state::InvitationState;
 use crate::names::{MAX_NAME_BYTES, quoted};
 use crate::operation::{MAX_FILE_BYTES, MAX_TEXT_BYTES, Role};
+use crate::sealed::SealRefusal;
 use outvote_types::{Answer, PublicKey, WallTime};
 use std::fmt;
 
@@ -76,6 +77,8 @@ pub enum Refusal {
     AskAgain,
     /// Something about devices.
     Device(DeviceRefusal),
+    /// Something about a sealed room.
+    Seal(SealRefusal),
     /// The bytes are no operation, or no question.
     BadOperation(&'static str),
     /// A record that this replica wrote cannot be read: its state is damaged. Others outvote it,
@@ -108,6 +111,7 @@ impl Refusal {
             Self::InvitationNeeded => "invitation-needed",
             Self::SignatureMissing => "signature-missing",
             Self::Device(refusal) => refusal.code(),
+            Self::Seal(refusal) => refusal.code(),
             Self::AskAgain => "ask-again",
             Self::QuestionOutdated(_) => "question-outdated",
             Self::TextTooLong(_) => "text-too-long",
@@ -176,6 +180,7 @@ impl Refusal {
             ),
             Self::SignatureMissing => f.write_str("your rooms are shown to you alone: sign the question"),
             Self::Device(refusal) => write!(f, "{refusal}"),
+            Self::Seal(refusal) => write!(f, "{refusal}"),
             Self::AskAgain => f.write_str("the replicas were not equally far when they answered: ask again"),
             Self::QuestionOutdated(time) => {
                 write!(f, "the question was signed too long ago: sign it again for the time {}", time.0)

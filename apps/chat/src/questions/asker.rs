@@ -1,6 +1,8 @@
 //! Who asks, and what is shown to them: what is for members takes a member's signature.
 
-use super::{Result, devices, door, entries, files, first, invitations, page, people, summary, titles};
+use super::{
+    Result, devices, door, entries, files, first, invitations, page, people, sealing, summary, titles,
+};
 use crate::answer::ChatAnswer;
 use crate::keys::Named;
 use crate::question::ChatQuestion;
@@ -121,6 +123,11 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::Whose { keys } => devices::whose(asker, &keys, state),
         ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
         ChatQuestion::Ticket { key } => invitations::one(asker, &key, state),
+        ChatQuestion::Seals { .. }
+        | ChatQuestion::Roster { .. }
+        | ChatQuestion::Rotations { .. }
+        | ChatQuestion::SharedKeys { .. }
+        | ChatQuestion::KeyRequests { .. } => sealing::answer(asker, question, state),
         ChatQuestion::Rules {} => {
             Ok(ChatAnswer::Rules { version: state.rules()?.version, time_us: state.time()?.0 })
         }

@@ -12,6 +12,7 @@ mod invitations;
 mod members;
 mod people;
 mod rooms;
+mod sealing;
 mod summary;
 mod titles;
 

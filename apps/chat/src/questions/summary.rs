@@ -11,6 +11,7 @@ use crate::question::ReadMark;
 use crate::records::Limits;
 use crate::refusal::Refusal;
 use crate::rules::LoadedRoom;
+use crate::sealed::Sealed;
 use crate::store::Records;
 use crate::views::{EntryView, PersonName, RoomSummary};
 use outvote_types::{PublicKey, WallTime, encode};
@@ -30,6 +31,8 @@ const LOOKED_AT_MAX: u32 = 5000;
 const UNREAD_MAX: u32 = 100;
 /// Entries that are read for one answer to count what is unread.
 const COUNTED_MAX: u32 = 5000;
+/// A sealed line cannot be shortened: up to so many bytes it stays whole in a list.
+const SEALED_PREVIEW_BYTES: usize = 1024;
 
 pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
     let Some(reader) = asker.0 else { return Err(Refusal::SignatureMissing) };
@@ -119,13 +122,23 @@ impl<'a> Summaries<'a> {
         keys.iter().map(|key| self.person(key)).collect()
     }
 
+    /// G50: whether it is a sealed edit, reaction or title. Earlier rules count it as a message.
+    fn is_sealed_about(&self, content: &[u8]) -> Outcome<bool> {
+        Ok(Sealed::is_about(content) && self.state.rules()?.seals_rooms())
+    }
+
     fn latest(&mut self, room: &str, next_index: u64) -> Outcome<Option<EntryView>> {
         for index in (next_index.saturating_sub(LATEST_AMONG)..next_index).rev() {
             let Some(looks) = self.looks.checked_sub(1) else { break };
             self.looks = looks;
             let entry = self.state.entry(room, index)?;
-            if Content::is_said(&entry.said.content) && !entry.message.deleted {
+            let content = &entry.said.content;
+            if Content::is_said(content) && !self.is_sealed_about(content)? && !entry.message.deleted {
+                let is_short = Sealed::is_kind_of(content) && content.len() <= SEALED_PREVIEW_BYTES;
                 let entry = self.entries.read(room, index)?;
+                if is_short && self.state.rules()?.seals_rooms() {
+                    return Ok(Some(entry));
+                }
                 return Ok(Some(EntryView { content: Content::preview(&entry.content), ..entry }));
             }
         }
@@ -145,7 +158,8 @@ impl<'a> Summaries<'a> {
             let entry = self.state.entry(room, index)?;
             let is_own = self.reader == Some(entry.message.author);
             let is_named = self.reader.is_some_and(|reader| entry.said.notify.contains(&reader));
-            let is_news = Content::is_said(&entry.said.content)
+            let is_about = self.is_sealed_about(&entry.said.content)?;
+            let is_news = (Content::is_said(&entry.said.content) && (is_named || !is_about))
                 || (is_named
                     && Content::edited_index(&entry.said.content).is_some()
                     && self.state.rules()?.counts_mentions_in_edits());

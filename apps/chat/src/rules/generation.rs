@@ -50,6 +50,11 @@ impl Rules {
         self.version >= 5
     }
 
+    /// Rooms can be sealed, and replicas tell the two kinds of sealed lines apart.
+    pub(crate) const fn seals_rooms(self) -> bool {
+        self.version >= 5
+    }
+
     /// Rooms can be renamed.
     pub(crate) const fn has_titles(self) -> bool {
         self.version >= 4

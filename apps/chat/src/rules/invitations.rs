@@ -3,7 +3,7 @@
 //! An invitation lets so many people into a room until a time. The log knows the public half
 //! of its key, which the wire format calls a ticket. The secret half stands in the link.
 
-use super::{Outcome, Result, presence, register, seats};
+use super::{Acting, Outcome, Result, admit, presence, register, seats};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::invitation_state::{InvitationState, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens};
@@ -18,6 +18,7 @@ use outvote_types::{Digest, PublicKey, WallTime};
 /// G21: a person who may invite makes a link.
 pub(super) fn create(
     context: &Context,
+    acting: &Acting,
     key: PublicKey,
     opens: Opens,
     (until, label): (WallTime, String),
@@ -25,8 +26,7 @@ pub(super) fn create(
 ) -> Result {
     let Opens::Room { room: typed, previous, first_key, uses } = opens;
     let is_sound = (1..=MAX_GUESTS).contains(&uses) && label.len() <= MAX_LABEL_BYTES;
-    // No room has keys of its own yet.
-    let is_known = previous == Digest::ZERO && first_key == 0;
+    let is_known = (previous == Digest::ZERO && first_key == 0) || state.read().rules()?.seals_rooms();
     if !is_sound || !is_known || state.read().invitation(&key)?.is_some() {
         return Err(Refusal::BadOperation("invitation"));
     }
@@ -39,6 +39,8 @@ pub(super) fn create(
     if until <= context.time {
         return Err(Refusal::TicketOver(InvitationState::Expired));
     }
+    let offer = admit::Offer { room: &typed, previous, first_key };
+    admit::link(context, acting, &room, (&key, offer, &label), state)?;
     make_room(&room.name, context.time, state)?;
     let invitation = StoredInvitation {
         by: context.author,
@@ -75,11 +77,12 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
 /// G22: the link's key is the author. Its signature is bound to the session of the guest.
 pub(super) fn redeem(
     context: &Context,
+    acting: &Acting,
     name: &str,
-    for_encryption: ([u8; 32], Digest),
+    (encryption_key, previous): ([u8; 32], Digest),
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    if for_encryption != ([0; 32], Digest::ZERO) {
+    if encryption_key != [0; 32] || (previous != Digest::ZERO && !state.read().rules()?.seals_rooms()) {
         return Err(Refusal::BadOperation("operation"));
     }
     let (key, person) = (context.author, context.session);
@@ -102,6 +105,7 @@ pub(super) fn redeem(
             register::take_name(context, name, state)?;
         }
         presence::check_in(context, state)?;
+        admit::guest(context, acting, &invitation.opens, (name, previous), state)?;
         room.let_in(context, &person, state);
         // Who comes and goes in a public room is no news.
         if room.record.access == Access::InviteOnly {

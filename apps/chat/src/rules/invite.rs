@@ -1,6 +1,6 @@
 //! Inviting a person by name. Links are in `invitations`.
 
-use super::Result;
+use super::{Result, sealing};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::refusal::Refusal;
@@ -12,6 +12,7 @@ use outvote_types::{PublicKey, WallTime};
 pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
     room.check_inviter(context)?;
+    sealing::check_not_sealed(&room, state.read())?;
     state.read().identity(&member)?.ok_or(Refusal::NoSuchKey(member))?;
     room.check_not_banned(context, &member, state.read())?;
     // Inviting twice is no error: the second time there is nothing to do.

@@ -18,7 +18,8 @@ pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) 
         return Ok(ChatAnswer::Joined { room: room.name });
     }
     room.check_not_banned(context, &who, state.read())?;
-    let is_owner = room.staff.role(&who) == Role::Owner;
+    // G50: into a sealed room even its owner comes by a member's signature alone.
+    let is_owner = room.staff.role(&who) == Role::Owner && state.read().head(&room.name)?.is_none();
     if room.record.access == Access::InviteOnly && !is_owner {
         return Err(Refusal::NotAMember(room.name));
     }

@@ -10,8 +10,10 @@ mod presence;
 mod quota;
 mod rights;
 mod room;
+mod sealing;
 
 // What people do.
+mod admit;
 mod claim;
 mod create_room;
 mod delete;
@@ -30,8 +32,10 @@ mod register;
 mod remove;
 mod rename;
 mod roles;
+mod rotate;
 mod seats;
 mod set_devices;
+mod share;
 
 // Which rules hold.
 mod beginning;
@@ -49,6 +53,7 @@ pub use upgrade::{GivenApproval, Registration, rules_statement};
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::refusal::Refusal;
+use crate::sealed::RotationHeader;
 use crate::store::Writer;
 use acting::Acting;
 use outvote_ledger::Context;
@@ -117,10 +122,10 @@ fn dispatch(
         ChatOperation::Invite { room, member } => invite::apply(context, &room, member, state),
         ChatOperation::CreateTicket { key, opens, until, label } => {
             acting.makes_link(&key, state)?;
-            invitations::create(context, key, opens, (until, label), state)
+            invitations::create(context, acting, key, opens, (until, label), state)
         }
         ChatOperation::RedeemTicket { name, encryption_key, previous } => {
-            invitations::redeem(context, &name, (encryption_key, previous), state)
+            invitations::redeem(context, acting, &name, (encryption_key, previous), state)
         }
         ChatOperation::Revoke { key } => invitations::revoke(context, key, state),
         ChatOperation::SetRole { room, person, role } => {
@@ -131,10 +136,23 @@ fn dispatch(
             mute_and_ban::apply(context, rules, &room, person, (what, until), state)
         }
         ChatOperation::ClaimRoom { room } => claim::apply(context, rules, &room, state),
-        ChatOperation::Admit { .. }
-        | ChatOperation::RotateKey { .. }
-        | ChatOperation::RequestKeys { .. }
-        | ChatOperation::ShareKeys { .. } => Err(Refusal::BadOperation("operation")),
+        ChatOperation::Admit { room, previous, person, list, first_key } => admit::apply(
+            context,
+            acting,
+            admit::Offer { room: &room, previous, first_key },
+            (person, list),
+            state,
+        ),
+        ChatOperation::RotateKey { room, previous, readers, roster, commitment, signature, wrapped } => {
+            let header = RotationHeader { device: acting.device, room: &room, previous, roster, commitment };
+            rotate::apply(context, &rotate::Offered { header, readers, signature, wrapped: &wrapped }, state)
+        }
+        ChatOperation::RequestKeys { room, first, last } => {
+            share::request(context, acting.device, &room, (first, last), state)
+        }
+        ChatOperation::ShareKeys { room, device, first, last, sealed } => {
+            share::share(context, &room, (device, first, last), &sealed, state)
+        }
         ChatOperation::SetEncryptionKey { key, version } => {
             encryption_key::apply(context, acting, (key, version), state)
         }

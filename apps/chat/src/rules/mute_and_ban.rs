@@ -38,7 +38,7 @@ pub(super) fn apply(
     state.save(&keys::limits(&room.name, &person), &limits);
     let is_banned = what == Restriction::Ban && until.0 > 0;
     if is_banned && state.read().member(&room.name, &person)?.is_some() {
-        room.put_out(&person, state);
+        room.put_out(&person, state)?;
     }
     if is_banned && rules.has_links() {
         // G23: as after a removal. Under a new name the person would come back by a link.

@@ -3,7 +3,7 @@
 //! Replicas give each content its index. What a reaction or an edit does to a message is decided by
 //! readers, in [`crate::view::Timeline`].
 
-use super::{Result, Rules, edit};
+use super::{Result, Rules, edit, sealing};
 use crate::answer::ChatAnswer;
 use crate::content::{Content, FIRST_NOTE};
 use crate::operation::MAX_TEXT_BYTES;
@@ -48,6 +48,7 @@ pub(super) fn content(
     }
     let mut room = state.read().load_room(typed)?;
     room.admit_writer(context, state)?;
+    sealing::check_content(context, &room, &content, state.read())?;
     if rules.deletes_edits()
         && let Some(message) = Content::edited_index(&content)
     {

@@ -1,6 +1,6 @@
 //! Renaming a room: its title, sign and colour.
 
-use super::Result;
+use super::{Result, sealing};
 use crate::answer::ChatAnswer;
 use crate::content::Content;
 use crate::keys;
@@ -26,6 +26,7 @@ pub(super) fn apply(context: &Context, typed: &str, new: Title, state: &mut Writ
     }
     room.check_role(context, Role::Moderator)?;
     room.admit_writer(context, state)?;
+    sealing::check_not_sealed(&room, state.read())?;
     let key = keys::title(&room.name);
     if state.read().load::<Title>(&key)?.unwrap_or_default() != new {
         if new == Title::default() {

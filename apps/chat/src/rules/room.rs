@@ -1,6 +1,6 @@
 //! A room that an operation or a question works on, with its owners and moderators.
 
-use super::Outcome;
+use super::{Outcome, sealing};
 use crate::content::{Change, Content};
 use crate::keys::{self, Named};
 use crate::names::composed;
@@ -71,13 +71,14 @@ impl LoadedRoom {
     }
 
     /// Puts somebody out who is in. A role ends with it, but for the last owner's.
-    pub(super) fn put_out(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) {
+    pub(super) fn put_out(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         state.drop_member(&self.name, &mut self.record, person);
         state.0.delete(&keys::room_of(person, &self.name));
         if self.staff.role(person) != Role::Member && self.staff.owners != [*person] {
             self.staff.set(person, Role::Member);
             self.save_staff(state);
         }
+        sealing::went(&self.name, person, state)
     }
 
     /// Adds an entry by the author and gives its index.

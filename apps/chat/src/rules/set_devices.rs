@@ -1,7 +1,7 @@
 //! Replacing a person's list of devices. Who may is judged in `devices/lists.rs`, as clients do it,
 //! too; here is what only replicas can know.
 
-use super::{Acting, DAY_US, Outcome, Result, offers, quota};
+use super::{Acting, DAY_US, Outcome, Result, offers, quota, sealing};
 use crate::answer::ChatAnswer;
 use crate::device_store::{Device, Offer};
 use crate::devices::{DeviceList, DeviceRefusal, Lists, SignedList, Step, Verdict};
@@ -56,7 +56,7 @@ pub(super) fn apply(
         |offer: &Offer| !list.has(&offer.by) || offer.answer.iter().any(|answer| list.has(&answer.device));
     offers::end(&person, is_over, state)?;
     if before.iter().any(|(key, device)| device.known.struck.is_none() && !list.has(key)) {
-        struck_off(context, &person, state)?;
+        sealing::struck_off(&person, state)?;
     }
     Ok(ChatAnswer::DevicesSet { number: list.number, waits: false })
 }
@@ -124,9 +124,4 @@ fn save(context: &Context, lists: Lists, before: &BTreeMap<PublicKey, Device>, s
     }
     state.save(&keys::of_devices(OfDevices::Head, &person), &lists.head);
     state.0.delete(&keys::of_devices(OfDevices::Ballots, &person));
-}
-
-/// G41: what else follows when a key of this person has left the list.
-fn struck_off(_context: &Context, _person: &PublicKey, _state: &mut Writer<'_, '_>) -> Outcome<()> {
-    Ok(())
 }

@@ -118,6 +118,11 @@ impl<'a> Sealed<'a> {
         matches!(content, [SAID | ABOUT, ..])
     }
 
+    /// Whether a content is of the sealed kind that is about another line, or about the room.
+    pub(crate) const fn is_about(content: &[u8]) -> bool {
+        matches!(content, [ABOUT, ..])
+    }
+
     /// The sealed line that a content is, if it is one.
     #[must_use]
     pub fn read(content: &'a [u8]) -> Option<Self> {

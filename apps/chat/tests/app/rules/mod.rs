@@ -20,5 +20,6 @@ mod names;
 mod reading;
 mod released;
 mod roles;
+mod sealed;
 mod titles;
 mod upgrade;

@@ -1,0 +1,72 @@
+//! Where the records of sealed rooms stand. `room` carries its length where more follows.
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `j` `h` room | how the room stands: its head |
+//! | `j` `r` room | the newest [`crate::sealed::Roster`] |
+//! | `j` `p` person(32) room | this member's `first_key` |
+//! | `j` `a` room number(4) | a [`crate::sealed::Admission`] since the newest rotation |
+//! | `j` `l` room key(32) | the newest rotation's number when this link was made |
+//! | `j` `q` room person(32) device(32) | [`crate::sealed::KeyRequest`] |
+//! | `w` room number(8) | [`crate::sealed::Rotation`] |
+//! | `z` `w` room key(32) number(8) | that rotation's key, wrapped for this one |
+//! | `z` `s` room key(32) number(8) | room keys that were shared with this one |
+
+use super::{in_room, key};
+use outvote_types::PublicKey;
+
+const STANDING: u8 = b'j';
+const ROTATION: u8 = b'w';
+const FOR_READER: u8 = b'z';
+
+fn below(tag: u8, second: u8, room: &str, rest: &[&[u8]]) -> Vec<u8> {
+    key(tag, &[&in_room(second, room, &rest.concat())])
+}
+
+pub(crate) fn head(room: &str) -> Vec<u8> {
+    key(STANDING, &[b"h", room.as_bytes()])
+}
+
+pub(crate) fn roster(room: &str) -> Vec<u8> {
+    key(STANDING, &[b"r", room.as_bytes()])
+}
+
+pub(crate) fn seat(person: &PublicKey, room: &str) -> Vec<u8> {
+    key(STANDING, &[b"p", &person.0, room.as_bytes()])
+}
+
+pub(crate) fn admission(room: &str, number: u32) -> Vec<u8> {
+    below(STANDING, b'a', room, &[&number.to_be_bytes()])
+}
+
+pub(crate) fn all_admissions(room: &str) -> Vec<u8> {
+    below(STANDING, b'a', room, &[])
+}
+
+pub(crate) fn link(room: &str, link: &PublicKey) -> Vec<u8> {
+    below(STANDING, b'l', room, &[&link.0])
+}
+
+pub(crate) fn request(room: &str, person: &PublicKey, device: &PublicKey) -> Vec<u8> {
+    below(STANDING, b'q', room, &[&person.0, &device.0])
+}
+
+pub(crate) fn requests_of(room: &str, person: &PublicKey) -> Vec<u8> {
+    below(STANDING, b'q', room, &[&person.0])
+}
+
+pub(crate) fn all_requests(room: &str) -> Vec<u8> {
+    below(STANDING, b'q', room, &[])
+}
+
+pub(crate) fn rotation(room: &str, number: u64) -> Vec<u8> {
+    in_room(ROTATION, room, &number.to_be_bytes())
+}
+
+pub(crate) fn wrapped(room: &str, reader: &PublicKey, number: u64) -> Vec<u8> {
+    below(FOR_READER, b'w', room, &[&reader.0, &number.to_be_bytes()])
+}
+
+pub(crate) fn share(room: &str, reader: &PublicKey, number: u64) -> Vec<u8> {
+    below(FOR_READER, b's', room, &[&reader.0, &number.to_be_bytes()])
+}

@@ -1,0 +1,119 @@
+//! Giving a room a new key. The first one seals it.
+
+use super::sealing::{self, Head, Next, TOO_MANY_KEYS};
+use super::{LoadedRoom, Outcome, Result, invitations, quota};
+use crate::answer::ChatAnswer;
+use crate::keys::{Counted, sealing as rows};
+use crate::operation::{Access, Role};
+use crate::planted;
+use crate::refusal::Refusal;
+use crate::sealed::{
+    MAX_READERS, Rotation, RotationHeader, SEALED_NOTE, SealRefusal, WRAPPED_KEY_BYTES, is_drawn_name,
+    readers_digest,
+};
+use crate::store::Writer;
+use outvote_ledger::Context;
+use outvote_types::{Digest, Signature};
+
+/// Keys that are not outdated which one person replaces in one room in a day. Counted for the
+/// room, one member could use them up, and leave a key that opens for nobody.
+const NEEDLESS_A_DAY: u64 = 60;
+
+/// A rotation as it comes.
+pub(super) struct Offered<'a> {
+    pub(super) header: RotationHeader<'a>,
+    pub(super) readers: Digest,
+    pub(super) signature: Signature,
+    pub(super) wrapped: &'a [u8],
+}
+
+/// G47: a member who may write names the newest rotation and today's roster. Of two at once the
+/// second is refused.
+pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer<'_, '_>) -> Result {
+    let Offered { header, signature, .. } = *offered;
+    let mut room = state.read().load_room(header.room)?;
+    if room.record.access == Access::Public {
+        return Err(Refusal::RoomIsPublic(room.name));
+    }
+    room.admit_writer(context, state)?;
+    if header.room != room.name || !header.is_signed(signature) {
+        return Err(Refusal::BadOperation("signed rotation"));
+    }
+    let last = state.read().head(&room.name)?;
+    let next = state.read().next_roster(&room.name, last.as_ref())?;
+    let is_current = header.previous == last.as_ref().map_or(Digest::ZERO, |head| head.id)
+        && (header.roster == next.roster.digest() || planted::is_on("same-roster"))
+        && (offered.readers == readers_digest(&next.readers) || planted::is_on("same-readers"));
+    if !is_current {
+        return Err(Refusal::Seal(SealRefusal::RosterChanged));
+    }
+    let last = match last {
+        Some(last) if last.is_outdated(context.time) => last,
+        Some(last) => {
+            let whose = [&context.author.0, room.name.as_bytes()].concat();
+            quota::count(context, (Counted::Rotations, &whose), (1, NEEDLESS_A_DAY), state)?;
+            last
+        }
+        None => seal(context, &mut room, &next, state)?,
+    };
+    let (number, id, keys) = (last.number + 1, header.id(), next.readers.len() as u64);
+    keep_wrapped(&room.name, number, &next, offered.wrapped, state)?;
+    // G48: clients check the roster by the admissions, also by those of people who left again.
+    let admissions = state.read().admissions(&room.name)?;
+    (0..last.admissions).for_each(|at| state.0.delete(&rows::admission(&room.name, at)));
+    let rotation = Rotation {
+        step: state.read().roster(&room.name)?.step_to(&next.roster, admissions),
+        person: context.author,
+        device: header.device,
+        commitment: header.commitment,
+        signature,
+        index: room.record.next_index,
+        time_us: context.time.0,
+        wrapped: None,
+    };
+    state.save(&rows::rotation(&room.name, number), &rotation);
+    state.save(&rows::roster(&room.name), &next.roster);
+    let head = Head { number, id, time: context.time, has_changed: false, admissions: 0, keys, ..last };
+    state.save(&rows::head(&room.name), &head);
+    Ok(ChatAnswer::KeyRotated { number })
+}
+
+/// G46: an owner seals a closed room, and either of its people a direct one.
+fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Writer<'_, '_>) -> Outcome<Head> {
+    if !room.is_direct() {
+        room.check_role(context, Role::Owner)?;
+    }
+    if next.readers.len() > MAX_READERS {
+        return Err(TOO_MANY_KEYS);
+    }
+    // Clients take a second founder of such a room for a lie.
+    if is_drawn_name(&room.name) && next.roster.seats.len() > 1 {
+        return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
+    }
+    for seat in &next.roster.seats {
+        sealing::seat(&room.name, &seat.person, seat.first_key, state)?;
+    }
+    // Nobody signed these for a roster.
+    invitations::end(&room.name, |_| true, state)?;
+    let since = room.append(context, Vec::new(), vec![SEALED_NOTE], state)?;
+    Ok(Head { since, ..Head::default() })
+}
+
+/// One wrapped key for each reader who is awake, in the roster's order.
+fn keep_wrapped(
+    room: &str,
+    number: u64,
+    next: &Next,
+    wrapped: &[u8],
+    state: &mut Writer<'_, '_>,
+) -> Outcome<()> {
+    let keys = next.roster.seats.iter().flat_map(|seat| &seat.keys);
+    let awake = keys.zip(&next.readers).filter(|(_, reader)| **reader != [0; 32]);
+    if wrapped.len() != awake.clone().count() * WRAPPED_KEY_BYTES {
+        return Err(Refusal::BadOperation("wrapped keys"));
+    }
+    for ((key, _), wrapped) in awake.zip(wrapped.chunks(WRAPPED_KEY_BYTES)) {
+        state.0.put(&rows::wrapped(room, key, number), wrapped);
+    }
+    Ok(())
+}

@@ -1,0 +1,83 @@
+//! Asking for older room keys, and leaving them for a device. Replicas see which numbers, and for
+//! whom.
+
+use super::sealing::Head;
+use super::{Outcome, Result, quota};
+use crate::answer::ChatAnswer;
+use crate::keys::{Counted, sealing as rows};
+use crate::refusal::Refusal;
+use crate::sealed::{KeyRequest, SealRefusal};
+use crate::store::{Records, Writer};
+use outvote_ledger::Context;
+use outvote_types::PublicKey;
+
+/// Requests of one device in one room in a day: each costs the members who answer.
+const REQUESTS_A_DAY: u64 = 100;
+/// Bytes that a person shares in a day. A share counts as a KiB at least.
+const SHARED_BYTES_A_DAY: u64 = 16 << 20;
+
+/// The room's name and head, if the author is in it and may have the keys of these numbers.
+fn check(context: &Context, typed: &str, keys: (u64, u64), state: Records<'_>) -> Outcome<(String, Head)> {
+    let room = state.load_room(typed)?;
+    state.check_access(&room.name, &room.record, Some(&context.author))?;
+    let head = state.sealed_head(&room.name)?;
+    if keys.0 > keys.1 || keys.1 > head.number {
+        return Err(Refusal::BadOperation("numbers of room keys"));
+    }
+    if keys.0 < state.first_key(&room.name, &context.author)? {
+        return Err(Refusal::Seal(SealRefusal::NotTheirHistory));
+    }
+    Ok((room.name, head))
+}
+
+/// G53: a device has one request in a room.
+pub(super) fn request(
+    context: &Context,
+    device: PublicKey,
+    typed: &str,
+    (first, last): (u64, u64),
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let (room, head) = check(context, typed, (first, last), state.read())?;
+    let whose = [&device.0, room.as_bytes()].concat();
+    quota::count(context, (Counted::KeyRequests, &whose), (1, REQUESTS_A_DAY), state)?;
+    let request = KeyRequest { person: context.author, device, first, last, time_us: context.time.0 };
+    state.save(&rows::request(&room, &context.author, &device), &request);
+    state.save(&rows::head(&room), &Head { requests: head.requests + 1, ..head });
+    Ok(ChatAnswer::KeysRequested {})
+}
+
+/// G53: no share replaces another, or a thief could spoil what waits for the recovery code.
+pub(super) fn share(
+    context: &Context,
+    typed: &str,
+    (reader, first, last): (PublicKey, u64, u64),
+    sealed: &[u8],
+    state: &mut Writer<'_, '_>,
+) -> Result {
+    let (room, head) = check(context, typed, (first, last), state.read())?;
+    let stranger = || Refusal::NoSuchMember(room.clone(), reader);
+    let person = state.read().person_of(&reader)?.ok_or_else(stranger)?;
+    let is_listed = state.read().devices_of(&person)?.keys.iter().any(|listed| listed.key == reader);
+    state.read().member(&room, &person)?.filter(|_| is_listed).ok_or_else(stranger)?;
+    if first < state.read().first_key(&room, &person)? {
+        return Err(Refusal::Seal(SealRefusal::NotTheirHistory));
+    }
+    let bytes = sealed.len().max(1024) as u64;
+    quota::count(context, (Counted::SharedBytes, &context.author.0), (bytes, SHARED_BYTES_A_DAY), state)?;
+    state.0.put(&rows::share(&room, &reader, head.shares + 1), sealed);
+    state.save(&rows::head(&room), &Head { shares: head.shares + 1, ..head });
+    let row = rows::request(&room, &person, &reader);
+    // What is left of a request is for members who have other keys.
+    match state.read().load::<KeyRequest>(&row)? {
+        Some(asked) if first <= asked.first && asked.last <= last => state.0.delete(&row),
+        Some(asked) if (first..=last).contains(&asked.first) => {
+            state.save(&row, &KeyRequest { first: last + 1, ..asked });
+        }
+        Some(asked) if (first..=last).contains(&asked.last) => {
+            state.save(&row, &KeyRequest { last: first - 1, ..asked });
+        }
+        _ => {}
+    }
+    Ok(ChatAnswer::KeysShared {})
+}

@@ -1,0 +1,255 @@
+//! K1: a roster grows only by signatures of keys that are on it.
+
+use super::roster::{Admission, FROM_NOW_ON, Roster, Seat, Step, guest_mark, is_drawn_name};
+use crate::devices::Chain;
+use crate::invitation_state::Opens;
+use crate::names::{direct_name, is_direct};
+use crate::operation::ChatOperation;
+use crate::planted;
+use borsh::{BorshDeserialize, BorshSerialize};
+use outvote_types::{Digest, PublicKey};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The checked lists of devices (K2), by person.
+pub type Chains = BTreeMap<PublicKey, Chain>;
+
+/// Why a check does not go on.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Stop {
+    /// The answer and what this device knows are of different moments. Fetch the lists of these
+    /// people, and ask again. It happens on ordinary days, and is no reason to warn.
+    #[error("the machines were not equally far when they answered: try again")]
+    Behind(Vec<PublicKey>),
+    /// No honest replica says this. Stop writing, and warn.
+    #[error("{}", .0.in_words())]
+    Lie(Lie),
+}
+
+/// What is wrong with a roster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lie {
+    /// A signature does not hold.
+    Signature,
+    /// An admission is of another room or rotation, or for another guest.
+    Replayed,
+    /// The signer of an admission is not in the room.
+    Stranger,
+    /// The signer of an admission is no device of its person.
+    Device,
+    /// A list is older than one that the room had.
+    OldList,
+    /// Somebody would get more history than their inviter has, or than they were given.
+    History,
+    /// A link is not open, or was made twice.
+    Link,
+    /// More people came by a link than it was for.
+    UsedUp,
+    /// Somebody has a seat whom nobody let in.
+    Uninvited,
+    /// A name changed, or is there twice.
+    Name,
+    /// A seat has other keys than its list.
+    Keys,
+    /// The author of a rotation is no device on its roster.
+    Author,
+    /// A direct room has other people than its two, or a new room more than its founder.
+    Founders,
+    /// The replicas name another rotation than the one that this device took.
+    Fork,
+    /// The room is not the one that the inviter, or this person, signed for.
+    Inviter,
+}
+
+impl Lie {
+    /// A stable word for programs.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::Signature => "signature",
+            Self::Replayed => "replayed",
+            Self::Stranger => "stranger",
+            Self::Device => "device",
+            Self::OldList => "old-list",
+            Self::History => "history",
+            Self::Link => "link",
+            Self::UsedUp => "used-up",
+            Self::Uninvited => "uninvited",
+            Self::Name => "name",
+            Self::Keys => "keys",
+            Self::Author => "author",
+            Self::Founders => "founders",
+            Self::Fork => "fork",
+            Self::Inviter => "inviter",
+        }
+    }
+
+    /// The warning.
+    #[must_use]
+    pub const fn in_words(self) -> &'static str {
+        match self {
+            Self::Fork => "The machines tell another past of this room than they did before.",
+            Self::Inviter => "The machines show another room than the one you were let into.",
+            _ => "The machines want to add a reader whom no member invited.",
+        }
+    }
+}
+
+pub(super) fn require(holds: bool, lie: Lie) -> Result<(), Stop> {
+    if holds || planted::is_on(lie.code()) { Ok(()) } else { Err(Stop::Lie(lie)) }
+}
+
+/// The devices and codes of a list. List 0 needs no proof: it is the person's own key.
+fn listed<'a>(chains: &'a Chains, person: &'a PublicKey, list: u32) -> Option<&'a [PublicKey]> {
+    if list == 0 { Some(std::slice::from_ref(person)) } else { chains.get(person)?.keys_at(list) }
+}
+
+/// Recovery codes read, and sign nothing for a room.
+pub(super) fn is_device(chains: &Chains, person: &PublicKey, list: u32, key: &PublicKey) -> bool {
+    let is_code = chains.get(person).and_then(|chain| chain.key(key)).is_some_and(|known| known.is_code);
+    listed(chains, person, list).is_some_and(|keys| keys.contains(key)) && !is_code
+}
+
+impl Step {
+    /// The people whose lists have to be fetched before this step can be checked.
+    #[must_use]
+    pub fn lacking(&self, chains: &Chains) -> Vec<PublicKey> {
+        let signers = self.admissions.iter().map(|admission| (admission.person, admission.list));
+        let named = signers.chain(self.seats.iter().map(|seat| (seat.person, seat.list)));
+        let lacking = named.filter(|(person, list)| listed(chains, person, *list).is_none());
+        lacking.map(|(person, _)| person).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+}
+
+/// An invitation link that a member signed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+struct Link {
+    maker: PublicKey,
+    first_key: u64,
+    uses: u16,
+    guests: BTreeSet<PublicKey>,
+}
+
+/// A roster, and all links that ever led to it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Members {
+    pub(super) roster: Roster,
+    made: BTreeMap<PublicKey, Link>,
+}
+
+/// Who may have a seat, as admissions are taken one after the other.
+struct Coming<'a> {
+    room: &'a str,
+    /// The number and the id of the newest rotation.
+    newest: (u64, Digest),
+    chains: &'a Chains,
+    /// Each person's `first_key`, and the oldest of their lists that counts.
+    may: BTreeMap<PublicKey, (u64, u32)>,
+    open: BTreeSet<PublicKey>,
+    made: BTreeMap<PublicKey, Link>,
+}
+
+impl Members {
+    pub(super) fn maker_of(&self, link: &PublicKey) -> Option<PublicKey> {
+        self.made.get(link).map(|link| link.maker)
+    }
+
+    /// The members after this step from the newest rotation of a room.
+    pub(super) fn after(
+        &self,
+        step: &Step,
+        (room, number, id): (&str, u64, Digest),
+        chains: &Chains,
+    ) -> Result<Self, Stop> {
+        let lacking = step.lacking(chains);
+        if !lacking.is_empty() {
+            return Err(Stop::Behind(lacking));
+        }
+        let before = &self.roster;
+        let may = before.seats.iter().map(|seat| (seat.person, (seat.first_key, seat.list))).collect();
+        let (open, made) = (before.links.iter().copied().collect(), self.made.clone());
+        let mut coming = Coming { room, newest: (number, id), chains, may, open, made };
+        step.admissions.iter().try_for_each(|admission| coming.take(admission))?;
+        let mut seats: BTreeMap<_, _> = before.seats.iter().map(|seat| (seat.person, seat)).collect();
+        for person in &step.gone {
+            seats.remove(person);
+        }
+        for seat in &step.seats {
+            coming.check(seat)?;
+            require(before.seat(&seat.person).is_none_or(|last| last.name == seat.name), Lie::Name)?;
+            seats.insert(seat.person, seat);
+        }
+        require(step.links.iter().all(|link| coming.open.contains(link)), Lie::Link)?;
+        let names: BTreeSet<_> = seats.values().map(|seat| &seat.name).collect();
+        require(names.len() == seats.len(), Lie::Name)?;
+        let roster = Roster { seats: seats.into_values().cloned().collect(), links: step.links.clone() };
+        require(fits_name(room, number, &roster.seats), Lie::Founders)?;
+        Ok(Self { roster, made: coming.made })
+    }
+}
+
+/// K3: the name of a direct room proves its people, and a new room begins with its founder alone.
+fn fits_name(room: &str, number: u64, seats: &[Seat]) -> bool {
+    match seats {
+        [one] if is_direct(room) => direct_name(&one.person, &one.person) == room,
+        [one, other] if is_direct(room) => direct_name(&one.person, &other.person) == room,
+        [_] => true,
+        _ => !is_direct(room) && (number > 0 || !is_drawn_name(room)),
+    }
+}
+
+impl Coming<'_> {
+    fn take(&mut self, admission: &Admission) -> Result<(), Stop> {
+        let Admission { signed, person, list } = admission;
+        require(signed.verify().is_some(), Lie::Signature)?;
+        match ChatOperation::decode(&signed.payload) {
+            Ok(ChatOperation::Admit { room, previous, person, list, first_key }) => {
+                self.check_inviter(admission, (&room, previous), first_key)?;
+                self.come(person, first_key, list);
+            }
+            Ok(ChatOperation::CreateTicket { key, opens, .. }) => {
+                let Opens::Room { room, previous, first_key, uses } = opens;
+                self.check_inviter(admission, (&room, previous), first_key)?;
+                let link = Link { maker: *person, first_key, uses, guests: BTreeSet::new() };
+                require(self.made.insert(key, link).is_none(), Lie::Link)?;
+                self.open.insert(key);
+            }
+            Ok(ChatOperation::RedeemTicket { previous, .. }) => {
+                require(self.open.contains(&signed.author), Lie::Link)?;
+                require(previous == guest_mark(&self.newest.1, person, *list), Lie::Replayed)?;
+                let link = self.made.entry(signed.author).or_default();
+                link.guests.insert(*person);
+                require(link.guests.len() <= usize::from(link.uses), Lie::UsedUp)?;
+                let first_key = link.first_key;
+                self.come(*person, first_key, *list);
+            }
+            _ => return Err(Stop::Lie(Lie::Signature)),
+        }
+        Ok(())
+    }
+
+    /// Roles are left to the replicas: any member could pass the key on anyway.
+    fn check_inviter(&self, by: &Admission, named: (&str, Digest), first_key: u64) -> Result<(), Stop> {
+        require(named == (self.room, self.newest.1), Lie::Replayed)?;
+        let may = self.may.get(&by.person).copied();
+        require(may.is_some(), Lie::Stranger)?;
+        let (own_first_key, oldest_list) = may.unwrap_or_default();
+        require(by.list >= oldest_list, Lie::OldList)?;
+        require(is_device(self.chains, &by.person, by.list, &by.signed.author), Lie::Device)?;
+        require(first_key == FROM_NOW_ON || first_key >= own_first_key, Lie::History)
+    }
+
+    fn come(&mut self, person: PublicKey, first_key: u64, list: u32) {
+        let first_key = if first_key == FROM_NOW_ON { self.newest.0 + 1 } else { first_key };
+        let oldest_list = self.may.get(&person).map_or(list, |(_, oldest)| list.max(*oldest));
+        self.may.insert(person, (first_key, oldest_list));
+    }
+
+    /// Nobody signed for the first roster but its author, whom the members can see.
+    fn check(&self, seat: &Seat) -> Result<(), Stop> {
+        let may = if self.newest.0 == 0 { Some((1, 0)) } else { self.may.get(&seat.person).copied() };
+        require(may.is_some(), Lie::Uninvited)?;
+        require(may.is_none_or(|(first_key, _)| seat.first_key == first_key), Lie::History)?;
+        require(may.is_none_or(|(_, oldest_list)| seat.list >= oldest_list), Lie::OldList)?;
+        require(listed(self.chains, &seat.person, seat.list) == Some(&seat.keys), Lie::Keys)
+    }
+}

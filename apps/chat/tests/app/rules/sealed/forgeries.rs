@@ -1,0 +1,82 @@
+//! What all replicas together can tell a member, with the keys of people who are not in the room.
+
+use super::client::{Device, drawn};
+use outvote_chat::sealed::{Admission, NextRoster, Roster, Rotation, RotationHeader, Seat, Step};
+use outvote_chat::{ChatOperation, SignedOperation};
+use outvote_types::PublicKey;
+
+/// The roster that a step leads to, unchecked.
+pub(super) fn after(before: &Roster, step: &Step) -> Roster {
+    let is_kept = |seat: &&Seat| !step.gone.contains(&seat.person);
+    let all = before.seats.iter().filter(is_kept).chain(&step.seats);
+    let seats: std::collections::BTreeMap<_, _> = all.map(|seat| (seat.person, seat.clone())).collect();
+    Roster { seats: seats.into_values().collect(), links: step.links.clone() }
+}
+
+/// A true answer about the next roster, which is being changed.
+#[derive(Clone)]
+pub(super) struct Forgery {
+    /// Who is told it. It has taken all rotations.
+    pub(super) victim: Device,
+    pub(super) admissions: Vec<Admission>,
+    pub(super) roster: Roster,
+}
+
+impl Forgery {
+    pub(super) fn of(victim: &Device, truth: &NextRoster) -> Self {
+        let roster = after(victim.checked.roster(), &truth.step);
+        Self { victim: victim.clone(), admissions: truth.step.admissions.clone(), roster }
+    }
+
+    /// Gives somebody a seat, with a list that is really theirs, in place of the one they have.
+    pub(super) fn seat(&mut self, person: PublicKey, list: u32, first_key: u64) -> &mut Seat {
+        let keys = self.victim.chains[&person].keys_at(list).unwrap().to_vec();
+        let name = self.roster.seat(&person).map_or(person.to_hex(), |seat| seat.name.clone());
+        self.roster.seats.retain(|seat| seat.person != person);
+        let at = self.roster.seats.partition_point(|seat| seat.person < person);
+        self.roster.seats.insert(at, Seat { person, name, first_key, list, keys });
+        &mut self.roster.seats[at]
+    }
+
+    /// An `Admit` for the newest rotation.
+    pub(super) fn admit(&self, person: PublicKey, first_key: u64) -> ChatOperation {
+        let (room, previous) = (self.victim.room.clone(), self.victim.checked.id());
+        ChatOperation::Admit { room, previous, person, list: 0, first_key }
+    }
+
+    pub(super) fn add(&mut self, signed: SignedOperation, person: PublicKey, list: u32) {
+        self.admissions.push(Admission { signed, person, list });
+    }
+
+    fn step(&self) -> Step {
+        self.victim.checked.roster().step_to(&self.roster, self.admissions.clone())
+    }
+
+    /// As the answer to a member who is about to rotate.
+    pub(super) fn as_next(&self) -> NextRoster {
+        let of_seat = |seat: &Seat| {
+            let known = |key| Some(self.victim.chains.get(&seat.person)?.key(key)?.encryption_key);
+            seat.keys.iter().map(|key| known(key).unwrap_or_default()).collect::<Vec<_>>()
+        };
+        let readers = self.roster.seats.iter().flat_map(of_seat).collect();
+        NextRoster { number: self.victim.checked.number(), step: self.step(), readers }
+    }
+
+    /// As a rotation that `signer` made, and that names this person and device as its author.
+    pub(super) fn as_rotation(&self, signer: &Device, (person, device): (PublicKey, PublicKey)) -> Rotation {
+        let (room, previous) = (self.victim.room.as_str(), self.victim.checked.id());
+        let (roster, commitment) = (self.roster.digest(), drawn("forged", 0));
+        let header = RotationHeader { device, room, previous, roster, commitment };
+        let signature = signer.keys().sign_bytes(&header.signing_bytes());
+        Rotation {
+            step: self.step(),
+            person,
+            device,
+            commitment,
+            signature,
+            index: 0,
+            time_us: 0,
+            wrapped: None,
+        }
+    }
+}

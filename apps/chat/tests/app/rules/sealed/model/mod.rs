@@ -1,0 +1,84 @@
+//! A seeded search over the real rules and the real checks of clients.
+//!
+//! `world` has honest replicas, and members who are slow, greedy or put out. `liars` lets all
+//! replicas lie to one member in between. `OUTVOTE_ROOM_SEEDS` sets the size of the search.
+
+mod liars;
+mod world;
+
+use world::World;
+
+const STEPS: usize = 160;
+
+/// SplitMix64.
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        usize::try_from((mixed ^ mixed >> 31) % bound as u64).unwrap()
+    }
+
+    fn one_in(&mut self, so_many: usize) -> bool {
+        self.below(so_many) == 0
+    }
+
+    fn pick<T>(&mut self, among: impl IntoIterator<Item = T>) -> Option<T> {
+        let mut all: Vec<T> = among.into_iter().collect();
+        (!all.is_empty()).then(|| all.swap_remove(self.below(all.len())))
+    }
+}
+
+/// What went wrong.
+type Finding = String;
+
+fn ensure(holds: bool, finding: &str) -> Result<(), Finding> {
+    if holds { Ok(()) } else { Err(finding.into()) }
+}
+
+fn run(seed: u64) -> Result<World, Finding> {
+    let mut world = World::new(seed);
+    for step in 0..STEPS {
+        let outcome = if world.dice.one_in(5) { liars::lie(&mut world) } else { world.step() };
+        outcome.map_err(|finding| format!("seed {seed}, step {step}: {finding}"))?;
+    }
+    Ok(world)
+}
+
+/// G47 to G53, K1, K6, K10: only people whom members let in can open a line, a removed one opens
+/// nothing later, and where replicas are honest nobody is warned.
+#[test]
+fn only_those_whom_members_let_in_can_open_a_line() {
+    let seeds = std::env::var("OUTVOTE_ROOM_SEEDS").map_or(12, |seeds| seeds.parse().unwrap());
+    let mut counts = std::collections::BTreeMap::<&str, u64>::new();
+    for seed in 0..seeds {
+        for (what, count) in run(seed).unwrap().counts {
+            *counts.entry(what).or_default() += count;
+        }
+    }
+    println!("{counts:?}");
+    // A search in which nothing happens finds nothing.
+    for what in ["line", "rotation", "admitted", "by link", "went", "struck off", "shared", "late", "lie"] {
+        assert!(counts.get(what) >= Some(&seeds), "too few of {what}: {counts:?}");
+    }
+}
+
+#[cfg(feature = "planted-bugs")]
+#[test]
+fn the_search_notices_each_rule_that_is_left_out() {
+    let of_replicas = "went came struck-off seven-days newest-key nothing-plain same-roster same-readers \
+                       newest-rotation guest-mark own-history kept-admissions";
+    let of_clients = "signature replayed stranger device old-list history link used-up uninvited name keys \
+                      author founders fork inviter known-struck newest-list encryption-key";
+    let mut missed = Vec::new();
+    for rule in of_replicas.split(' ').chain(of_clients.split(' ')) {
+        outvote_chat::planted::plant(Some(rule));
+        match (0..200).find_map(|seed| run(seed).err()) {
+            Some(finding) => println!("without {rule}: {finding}"),
+            None => missed.push(rule),
+        }
+    }
+    assert!(missed.is_empty(), "nothing went wrong without {missed:?}");
+}
