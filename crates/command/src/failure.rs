@@ -64,6 +64,11 @@ impl Failure {
         self.code == REJECTED
     }
 
+    /// Whether it said no with this code: see [`crate::connection::refused`].
+    pub fn is_refusal(&self, code: &str) -> bool {
+        self.is_rejection() && self.message.starts_with(&format!("rejected ({code})"))
+    }
+
     /// Whether it may come to be yet.
     pub fn is_pending(&self) -> bool {
         self.code == PENDING

@@ -20,6 +20,8 @@ pub const OUTBOX: &str = "outbox";
 pub const READ: &str = "read";
 /// The ending of its file that says which messages it wants to be told of.
 pub const WISHES: &str = "wishes";
+/// The ending of its file with its person's lists of devices, as far as they were checked.
+pub const DEVICES: &str = "devices";
 /// Names the identity that is used when `--as` is left out.
 const DEFAULT_FILE: &str = "default";
 
@@ -56,7 +58,7 @@ impl Identity {
     /// Where a cluster went on from others, what this identity noted of those counts in it: what
     /// waits for an outcome, and what was read.
     pub fn take_along(&self, cluster: &Digest, handovers: &[Handover]) {
-        for what in [OUTBOX, READ, WISHES] {
+        for what in [OUTBOX, READ, WISHES, DEVICES] {
             let own = self.file_about(cluster, what);
             for handover in handovers.iter().filter(|_| !own.exists()) {
                 // Mostly there is none.

@@ -31,7 +31,7 @@ const UNNOTICED: Duration = Duration::from_secs(2);
 /// more.
 pub type Hearer = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 
-/// Adds to the outcome of this key's operation what the replicas left out, since blocks are for
+/// Adds to the outcome of this person's operation what the replicas left out, since blocks are for
 /// everybody.
 pub type Completer = fn(&PublicKey, &[u8], &mut Outcome);
 
@@ -45,7 +45,7 @@ pub struct Sender {
     next_time: String,
     /// Links without a session of their own: their questions take no nonces.
     links: OnceCell<Client>,
-    complete: Completer,
+    complete: (PublicKey, Completer),
 }
 
 impl Sender {
@@ -73,14 +73,14 @@ impl Sender {
             outbox_file,
             next_time,
             links,
-            complete: |_, _, _| (),
+            complete: (PublicKey::default(), |_, _, _| ()),
         })
     }
 
-    /// The same, whose outcomes are completed so.
+    /// The same, whose outcomes are completed so, for the person with this key.
     #[must_use]
-    pub fn completing(self, complete: Completer) -> Self {
-        Self { complete, ..self }
+    pub fn completing(self, person: PublicKey, complete: Completer) -> Self {
+        Self { complete: (person, complete), ..self }
     }
 
     /// The key under which it sends.
@@ -194,7 +194,8 @@ impl Sender {
         let links = self.links().await?;
         match kept.deliver(links).await {
             Ok(mut finished) => {
-                (self.complete)(&self.key(), &operation, &mut finished.outcome);
+                let (person, complete) = &self.complete;
+                complete(person, &operation, &mut finished.outcome);
                 note_seen(&self.folder, links.committee(), Some(&finished.outcome));
                 Ok(finished)
             }

@@ -3,8 +3,8 @@
 use crate::speaker::{Speaker, Who};
 use crate::told::Told;
 use crate::{
-    export, fetch, history, import, invitations, members, notify, register, rename, report, roles, rooms,
-    say, send, show, tail, tui,
+    devices, export, fetch, history, import, invitations, members, notify, register, rename, report, roles,
+    rooms, say, send, show, tail, tui,
 };
 use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
@@ -26,6 +26,8 @@ pub struct Chat {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Register(register::Register),
+    Devices(devices::Devices),
+    Recover(devices::Recover),
     Rooms(rooms::Rooms),
     Create(rooms::Create),
     Rename(rename::Rename),
@@ -73,11 +75,19 @@ impl Chat {
         let speaker = Speaker::from(self.who);
         let runtime = runtime()?;
         match self.command {
-            Command::History(command) => runtime.block_on(command.run(&speaker, output)),
-            Command::Tail(command) => runtime.block_on(command.run(&speaker, output)),
+            Command::History(command) => {
+                let outcome = runtime.block_on(command.run(&speaker, output));
+                runtime.block_on(devices::tell_after(&speaker, outcome))
+            }
+            Command::Tail(command) => {
+                runtime.block_on(devices::tell_during(&speaker, command.run(&speaker, output)))
+            }
             Command::Import(command) => command.run(speaker, output),
             Command::Tui(command) => runtime.block_on(command.run(speaker)),
-            command => runtime.block_on(command.tell(&speaker))?.print(output),
+            command => {
+                let outcome = runtime.block_on(command.tell(&speaker)).and_then(|told| told.print(output));
+                runtime.block_on(devices::tell_after(&speaker, outcome))
+            }
         }
     }
 }
@@ -87,6 +97,8 @@ impl Command {
     pub(crate) fn tell(self, speaker: &Speaker) -> Telling<'_> {
         match self {
             Self::Register(command) => Box::pin(command.run(speaker)),
+            Self::Devices(command) => Box::pin(command.run(speaker)),
+            Self::Recover(command) => Box::pin(command.run(speaker)),
             Self::Rooms(command) => Box::pin(command.run(speaker)),
             Self::Create(command) => Box::pin(command.run(speaker)),
             Self::Rename(command) => Box::pin(command.run(speaker)),

@@ -83,8 +83,7 @@ impl Invite {
 
     async fn make_link(self, speaker: &Speaker) -> Result<Told, Failure> {
         let file = speaker.folder.committee()?;
-        let own = file.http.iter().find(|page| !page.is_empty()).map(|page| format!("http://{page}"));
-        let page = self.page.or(own).ok_or_else(|| {
+        let page = self.page.or(speaker.own_page()?).ok_or_else(|| {
             Failure::usage("no replica here has a page: say --page URL, where your friends reach one")
         })?;
         let keys =
@@ -93,7 +92,7 @@ impl Invite {
         let until = Duration::from_micros(now_us()) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
         let opens = Opens::room(room.clone(), self.people);
-        let inviter = speaker.sender()?.key();
+        let inviter = speaker.person().await?;
         let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
         let link = format!("{}/#{invitation}", page.trim_end_matches('/'));
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
@@ -175,9 +174,7 @@ pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
 /// Comes in by a link. A name that has no key here gets one.
 pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<Told, Failure> {
     let folder = &speaker.folder;
-    let mut known = vec![folder.committee()?.committee.cluster_id()];
-    known.extend(folder.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
-    if !known.contains(&invitation.cluster) {
+    if !speaker.clusters()?.contains(&invitation.cluster) {
         return Err(Failure::usage(format!(
             "this invitation is for another chat than the one of {}: name the right folder with --home",
             folder.path().display()

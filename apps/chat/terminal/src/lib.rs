@@ -6,6 +6,7 @@
 
 mod answers;
 mod commands;
+mod devices;
 mod door;
 mod export;
 mod fetch;

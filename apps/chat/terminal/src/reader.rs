@@ -3,13 +3,14 @@
 use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
 use crate::door::machines;
 use outvote::{Answered, Client, KeyPair};
+use outvote_chat::devices::OwnDevices;
 use outvote_chat::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
 };
 use outvote_command::failure::Failure;
 use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// How often a question is asked whose answer replicas could not agree on at once.
@@ -24,6 +25,8 @@ pub(super) struct Reader {
     keys: Option<Arc<KeyPair>>,
     /// Without those, the consensus key of this machine: it reads what is open to all in the chat.
     machine: Option<Arc<KeyPair>>,
+    /// Whose they are, once that was asked.
+    person: Arc<OnceLock<PublicKey>>,
     clients: Domain,
     origin: Origin,
 }
@@ -31,7 +34,7 @@ pub(super) struct Reader {
 impl Reader {
     pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
         let clients = Domain::clients(&client.committee().committee.cluster_id());
-        Self { client, keys, machine: None, clients, origin }
+        Self { client, keys, machine: None, person: Arc::default(), clients, origin }
     }
 
     /// Where the reader has no name and the chat takes one, a machine in this folder asks.
@@ -52,6 +55,11 @@ impl Reader {
         question.vouched(|statement| GivenApproval::by(committee, machine, asked, statement))
     }
 
+    /// The same links, for questions that another key signs.
+    pub(super) fn with(&self, keys: &KeyPair) -> Self {
+        Self::new(self.client.clone(), Some(Arc::new(KeyPair::from_seed(*keys.seed()))), self.origin)
+    }
+
     /// The block of this committee to which an entry's number belongs; none if an earlier committee
     /// ordered it.
     pub(super) const fn block(&self, number: u64) -> Option<Sequence> {
@@ -60,6 +68,28 @@ impl Reader {
 
     pub(super) fn key(&self) -> Option<PublicKey> {
         self.keys.as_ref().map(|keys| keys.public_key())
+    }
+
+    /// Whose the reader's key is; none for a key that is nobody's, and before the chat knows devices.
+    pub(super) async fn own_devices(&self) -> Result<Option<OwnDevices>, Failure> {
+        if self.keys.is_none() {
+            return Ok(None);
+        }
+        match self.ask(&ChatQuestion::MyDevices {}).await {
+            Ok((ChatAnswer::MyDevices { own }, _)) => Ok(Some(own)),
+            Ok(_) => Err(misfit()),
+            Err(failure) if failure.is_rejection() => Ok(None),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// Whose device reads: the key by which members and authors are known.
+    pub(super) async fn person(&self) -> Result<Option<PublicKey>, Failure> {
+        if let Some(person) = self.person.get() {
+            return Ok(Some(*person));
+        }
+        let own = self.own_devices().await?;
+        Ok(own.map(|own| *self.person.get_or_init(|| own.person)).or(self.key()))
     }
 
     /// Asks a question; `f + 1` replicas gave the answer alike.

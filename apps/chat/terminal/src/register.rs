@@ -110,7 +110,7 @@ async fn is_held(speaker: &Speaker, name: &str) -> bool {
 
 /// The name under which the speaker's key is registered, if it is.
 pub(super) async fn name_of(speaker: &Speaker) -> Result<Option<String>, Failure> {
-    let key = speaker.sender()?.key();
+    let key = speaker.person().await?;
     match speaker.reader().await?.ask(&ChatQuestion::Identity { key }).await {
         Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.name)),
         Ok(_) => Err(misfit()),

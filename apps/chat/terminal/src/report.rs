@@ -71,7 +71,7 @@ impl Report {
 
 /// The owners and moderators of a room, but for the speaker.
 async fn staff(speaker: &Speaker, room: &str) -> Result<Vec<PersonName>, Failure> {
-    let (reader, me) = (speaker.reader().await?, speaker.sender()?.key());
+    let (reader, me) = (speaker.reader().await?, speaker.person().await?);
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     let (ChatAnswer::Summary { summary }, _) = reader.ask(&ChatQuestion::Summary { mark }).await? else {
         return Err(misfit());

@@ -67,7 +67,7 @@ impl Rooms {
         let (listed, own) = (listed(&reader).await?, own(&reader, &marks).await?);
         let titles = rename::titles(&reader, listed.iter().map(|view| view.room.clone()).collect()).await?;
         let value = json!({"rooms": in_json(&listed, &own, &titles)?});
-        let mut rooms = RoomList::new(reader.key().unwrap_or_default(), marks);
+        let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(joined(listed, own));
         Ok(Told::new(value, in_words(&rooms.rooms(), &titles)))
     }
@@ -227,7 +227,7 @@ async fn is_done(speaker: &Speaker, room: &str, access: Access) -> Result<bool, 
     let (ChatAnswer::Room { room }, _) = reader.ask(&ChatQuestion::Room { room: room.into() }).await? else {
         return Err(misfit());
     };
-    Ok(room.access == access && reader.key() == Some(room.owner))
+    Ok(room.access == access && reader.person().await? == Some(room.owner))
 }
 
 impl Join {

@@ -183,7 +183,7 @@ impl Edit {
         // Clients pass over an edit of somebody else's message: it would stand for nothing.
         let old = subject(speaker, &room, index).await?;
         if let Some(entry) = &old
-            && entry.key != speaker.sender()?.key()
+            && entry.key != speaker.person().await?
         {
             let whose = escape_name(&entry.author).into_owned();
             return Err(Failure::usage(format!("message {index} is {whose}'s: only its author can edit it")));
@@ -215,7 +215,7 @@ pub(super) async fn open_direct(
     person: outvote_types::PublicKey,
 ) -> Result<String, Failure> {
     match speaker.act(&ChatOperation::OpenDirect { person }).await?.0 {
-        ChatAnswer::DirectOpened { room, .. } => Ok(room),
+        ChatAnswer::DirectOpened { .. } => Ok(outvote_chat::direct_name(&speaker.person().await?, &person)),
         _ => Err(misfit()),
     }
 }

@@ -1,6 +1,7 @@
 //! Who talks, where, and over which links.
 
 use crate::answers::{complete, misfit, not_yet, parse};
+use crate::devices::kept_person;
 use crate::notify::Levels;
 use crate::reader::Reader;
 use crate::say::open_direct;
@@ -18,7 +19,7 @@ use outvote_command::identities::{Identities, READ, WISHES};
 use outvote_command::output::note;
 use outvote_command::sending::{Hearer, Sender};
 use outvote_crypto::shell::shell_word;
-use outvote_types::{PublicKey, Sequence};
+use outvote_types::{Digest, PublicKey, Sequence};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::OnceCell;
@@ -94,6 +95,44 @@ impl Speaker {
         Reader::new(client, keys, self.folder.origin()).or_machine(self.folder.path()).await
     }
 
+    /// Asks with another key, such as that of a recovery code.
+    pub(super) async fn reader_with(&self, keys: &KeyPair) -> Result<Reader, Failure> {
+        Ok(Reader::new(self.client().await?.clone(), None, self.folder.origin()).with(keys))
+    }
+
+    /// Whether this command has had anything to do with the cluster.
+    pub(super) fn has_links(&self) -> bool {
+        self.links.initialized() || self.sender.get().is_some()
+    }
+
+    /// Whose device this is: the key by which members and authors are known.
+    pub(super) async fn person(&self) -> Result<PublicKey, Failure> {
+        let key = self.sender()?.key();
+        match kept_person(self) {
+            Some(person) => Ok(person),
+            None => Ok(self.reader().await?.person().await?.unwrap_or(key)),
+        }
+    }
+
+    /// This cluster, and those from which it went on.
+    pub(super) fn clusters(&self) -> Result<Vec<Digest>, Failure> {
+        let mut clusters = vec![self.folder.committee()?.committee.cluster_id()];
+        clusters
+            .extend(self.folder.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
+        Ok(clusters)
+    }
+
+    /// The address of a replica's page, if the committee's file names one.
+    pub(super) fn own_page(&self) -> Result<Option<String>, Failure> {
+        Ok(self
+            .folder
+            .committee()?
+            .http
+            .iter()
+            .find(|page| !page.is_empty())
+            .map(|page| format!("http://{page}")))
+    }
+
     /// How far the speaker has read each room at this terminal.
     pub(super) fn read_marks(&self) -> Result<Vec<ReadMark>, Failure> {
         let marks = self.notes(READ)?.map(|path| room_notes::load(&path)).unwrap_or_default();
@@ -115,7 +154,7 @@ impl Speaker {
     }
 
     /// The speaker's file about the rooms of this cluster, if there is a speaker.
-    fn notes(&self, what: &str) -> Result<Option<PathBuf>, Failure> {
+    pub(super) fn notes(&self, what: &str) -> Result<Option<PathBuf>, Failure> {
         let cluster = self.folder.committee()?.committee.cluster_id();
         let me = Identities::of(&self.folder).load(self.name.as_deref());
         Ok(me.ok().map(|me| {
@@ -147,20 +186,29 @@ impl Speaker {
         let name = escape_name(&identity.name);
         let next_time = format!("what you do next as {name}; `{again}` sends it at once");
         let links = self.links.get().cloned();
-        let key = identity.keys.public_key();
+        let key = kept_person(self).unwrap_or(identity.keys.public_key());
         let hearer: Hearer = Box::new(move |operation, outcome| {
             let mut outcome = outcome.cloned();
             outcome.iter_mut().for_each(|outcome| complete(&key, operation, outcome));
             hearer(operation, outcome.as_ref());
         });
         let sender = Sender::new(&self.folder, identity, links, next_time, hearer)?;
-        let sender = Arc::new(sender.completing(complete));
+        let sender = Arc::new(sender.completing(key, complete));
         Ok(Arc::clone(self.sender.get_or_init(|| sender)))
     }
 
     /// Does one operation, and gives the answer and its block.
     pub(super) async fn act(&self, operation: &ChatOperation) -> Result<(ChatAnswer, Sequence), Failure> {
         self.act_by(None, operation).await
+    }
+
+    /// The same with the device's own signature, which the chat keeps for others to check.
+    pub(super) async fn act_signed(
+        &self,
+        operation: &ChatOperation,
+    ) -> Result<(ChatAnswer, Sequence), Failure> {
+        let me = Identities::of(&self.folder).load(Some(self.sender()?.name()))?;
+        self.act_by(Some(&me.keys), operation).await
     }
 
     /// The same for one that somebody else signs, as an invitation does.
@@ -232,7 +280,7 @@ impl Speaker {
             return Ok(None);
         }
         let reader = self.reader().await?;
-        let Some(me) = reader.key() else { return Ok(None) };
+        let Some(me) = reader.person().await? else { return Ok(None) };
         match self.key_of(typed).await {
             Ok(person) => Ok(Some((person, direct_name(&me, &person)))),
             Err(nobody) if nobody.is_rejection() => {

@@ -12,7 +12,7 @@ const FILE_USAGE: &str = "/file PATH [TEXT]";
 /// Other words for some commands.
 const ALSO: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
 /// What has no place in a line, or is there on the screen already.
-const ELSEWHERE: [&str; 6] = ["register", "history", "tail", "import", "tui", "help"];
+const ELSEWHERE: [&str; 8] = ["register", "devices", "recover", "history", "tail", "import", "tui", "help"];
 /// What is about a room that is not shown yet.
 const ABOUT_OTHER_ROOMS: [&str; 2] = ["create", "join"];
 

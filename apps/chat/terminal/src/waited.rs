@@ -34,6 +34,7 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
         }
         Ok(ChatOperation::RedeemTicket { .. }) => "your coming in by an invitation".into(),
         Ok(ChatOperation::Revoke { .. }) => "the end of an invitation link".into(),
+        Ok(ChatOperation::SetDevices { .. }) => "the change of your devices".into(),
         _ => "something that you did".into(),
     };
     match outcome {

@@ -52,8 +52,12 @@ impl Names {
             answers.sort_by(|one, other| one.2.cmp(&other.2));
             for (holder, name, nick, attempt) in answers {
                 let holder = holder?;
-                let is_holder = |key: &PublicKey| holder.is_none_or(|holder| holder == *key);
-                let own = own_key(identities, &name)?.filter(|key| is_holder(&key.public_key()));
+                let mut own = own_key(identities, &name)?;
+                if let (Some(keys), Some(_)) = (&own, holder)
+                    && reader.with(keys).person().await? != holder
+                {
+                    own = None;
+                }
                 let is_free = holder.is_none() || own.is_some() || keys.public_key(&name) == holder;
                 if is_free && given.insert(name.clone()) {
                     names.own.extend(own.map(|key| (name.clone(), key)));

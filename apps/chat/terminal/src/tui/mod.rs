@@ -11,6 +11,7 @@ mod state;
 mod view;
 mod work;
 
+use crate::devices;
 use crate::speaker::Speaker;
 use clap::Args;
 use keyboard::Wish;
@@ -66,7 +67,9 @@ impl Tui {
             Some(room) => Some(speaker.room(room).await?),
             None => None,
         };
-        let mut state = State::new(sender.name().into(), sender.key(), speaker.read_marks()?, room.clone());
+        // Without a question: the screen is there also while no replica answers.
+        let person = devices::kept_person(&speaker).unwrap_or(sender.key());
+        let mut state = State::new(sender.name().into(), person, speaker.read_marks()?, room.clone());
         let worker =
             Worker::start(Arc::clone(&speaker), (Arc::clone(&sender), reader), room, updates.clone());
         // Before the terminal is taken: a command that is told to end gives it back.
@@ -78,7 +81,8 @@ impl Tui {
             // A screen that is so far behind has more to show than this.
             let _ = updates.try_send(Update::note(words));
         })));
-        let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop).await;
+        let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop);
+        let ended = devices::tell_during(&speaker, ended).await;
         take_notes(None);
         drop(marks);
         ratatui::restore();

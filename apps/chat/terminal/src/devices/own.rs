@@ -1,0 +1,203 @@
+//! One's own lists: reading them, checked, and signing the next one.
+
+use super::{LOOK_EVERY, LOOKS};
+use crate::answers::{misfit, not_yet};
+use crate::reader::Reader;
+use crate::speaker::Speaker;
+use outvote::KeyPair;
+use outvote_chat::devices::{
+    Broken, Chain, DeviceList, DeviceRefusal, Known, Listed, MAX_CODES, MAX_DEVICES, OwnDevices,
+};
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::identities::DEVICES;
+use outvote_types::{BoundedVec, PublicKey, decode, encode};
+use tokio::time::sleep;
+
+/// The first rules that know devices.
+pub(super) const DEVICE_RULES: u16 = 5;
+/// How often a list is made anew because another one came first.
+const TRIES: u32 = 5;
+/// Hexadecimal digits by which a key is shown.
+const SHORT: usize = 8;
+
+/// A person's devices, as one of their keys is told.
+pub(super) struct Own {
+    pub(super) told: OwnDevices,
+    pub(super) chain: Chain,
+    pub(super) seen: Seen,
+}
+
+/// Up to which list, and when, the person last looked at their devices here.
+pub(super) type Seen = (u32, u64);
+
+impl Own {
+    /// The speaker's.
+    pub(super) async fn of(speaker: &Speaker) -> Result<Self, Failure> {
+        speaker.sender()?;
+        let reader = speaker.reader().await?;
+        match reader.own_devices().await? {
+            Some(told) => Self::checked(speaker, &reader, told).await,
+            None if reader.rules().await? < DEVICE_RULES => Err(not_yet()),
+            None => Err(Failure::usage(
+                "the key here is nobody's device: `outvote chat devices join CODE` or `outvote chat recover` makes it one",
+            )),
+        }
+    }
+
+    /// K2: goes on from the lists that were checked here before, so that none is taken back.
+    pub(super) async fn checked(
+        speaker: &Speaker,
+        reader: &Reader,
+        told: OwnDevices,
+    ) -> Result<Self, Failure> {
+        let kept = kept(speaker).filter(|(chain, _)| chain.person() == told.person);
+        let (chain, seen) = kept.unwrap_or_else(|| (Chain::new(told.person), Seen::default()));
+        let mut own = Self { told, chain, seen };
+        if own.chain.number() != own.told.number {
+            catch_up(speaker, reader, &mut own.chain, own.told.number).await?;
+            own.keep(speaker);
+        }
+        Ok(own)
+    }
+
+    /// Where that fails, all lists are checked and told of again the next time.
+    pub(super) fn keep(&self, speaker: &Speaker) {
+        if let Ok(Some(path)) = speaker.notes(DEVICES) {
+            let _ = files::replace(&path, &encode(&(&self.chain, self.seen)));
+        }
+    }
+
+    /// Has `signer` sign the list that `next` makes of the present one, and sends it from the
+    /// speaker's device. Says whether it holds: otherwise it waits for a second device.
+    pub(super) async fn change(
+        &mut self,
+        speaker: &Speaker,
+        signer: Option<&KeyPair>,
+        next: impl Fn(&Chain) -> Result<DeviceList, Failure>,
+    ) -> Result<bool, Failure> {
+        let reader = match signer {
+            Some(signer) => speaker.reader_with(signer).await?,
+            None => speaker.reader().await?,
+        };
+        let mut tries = 0;
+        loop {
+            let operation = ChatOperation::SetDevices { list: next(&self.chain)? };
+            let done = match signer {
+                Some(signer) => speaker.act_by(Some(signer), &operation).await,
+                None => speaker.act_signed(&operation).await,
+            };
+            tries += 1;
+            let holds = match done {
+                Ok((ChatAnswer::DevicesSet { waits: true, .. }, _)) => return Ok(false),
+                Ok((ChatAnswer::DevicesSet { .. }, _)) => true,
+                Ok(_) => return Err(misfit()),
+                Err(failure) if failure.is_refusal(DeviceRefusal::ListChanged.code()) && tries < TRIES => {
+                    false
+                }
+                Err(failure) => return Err(failure),
+            };
+            let number = self.chain.number() + 1;
+            let caught_up = catch_up(speaker, &reader, &mut self.chain, number).await;
+            if holds {
+                // It holds, whether or not it can be read back now.
+                self.keep(speaker);
+                return Ok(true);
+            }
+            caught_up?;
+        }
+    }
+}
+
+/// What [`Own::keep`] left. What cannot be read is fetched and checked again.
+fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
+    decode(&std::fs::read(speaker.notes(DEVICES).ok()??).ok()?).ok()
+}
+
+/// Whose device the speaker's is, if it is known here that they have lists.
+pub(crate) fn kept_person(speaker: &Speaker) -> Option<PublicKey> {
+    kept(speaker).map(|(chain, _)| chain.person())
+}
+
+/// Asks for lists until the chain has all of them, and at least this one.
+pub(super) async fn catch_up(
+    speaker: &Speaker,
+    reader: &Reader,
+    chain: &mut Chain,
+    least: u32,
+) -> Result<(), Failure> {
+    let (clusters, mut looks) = (speaker.clusters()?, 0);
+    while looks < LOOKS {
+        let (before, people) = (chain.number(), BoundedVec::new(vec![chain.wanted()]).unwrap_or_default());
+        let (ChatAnswer::Devices { people }, _) = reader.ask(&ChatQuestion::Devices { people }).await? else {
+            return Err(misfit());
+        };
+        let told = people.first().ok_or_else(misfit)?;
+        match chain.extend(told, &clusters) {
+            Ok(()) if chain.number() >= least.max(told.number) => return Ok(()),
+            Ok(()) if chain.number() > before => continue,
+            Ok(()) | Err(Broken::Older) => sleep(LOOK_EVERY).await,
+            Err(broken) => {
+                return Err(Failure::failed(format!(
+                    "{broken}. Too many of them lie: trust nothing new here"
+                )));
+            }
+        }
+        looks += 1;
+    }
+    Err(Failure::failed(format!("{}: try again, and ask `outvote doctor` if it stays so", Broken::Older)))
+}
+
+/// The next list: those that stay, and these. This terminal names itself if it has no label yet.
+pub(super) fn next_list(
+    (chain, me): (&Chain, PublicKey),
+    stays: impl Fn(&PublicKey, &Known) -> bool,
+    mut devices: Vec<Listed>,
+    codes: Vec<Listed>,
+) -> Result<DeviceList, Failure> {
+    if chain.key(&me).is_some_and(|known| known.label.is_empty() && stays(&me, known)) {
+        devices.push(Listed { label: usual_label(), ..Listed::again(me) });
+    }
+    chain.next(stays, devices, codes).map_err(|_| no_list())
+}
+
+pub(super) fn no_list() -> Failure {
+    Failure::usage(format!(
+        "you can have 1 to {MAX_DEVICES} devices and up to {MAX_CODES} recovery codes: `outvote chat devices` lists them"
+    ))
+}
+
+pub(super) const fn is_listed(_: &PublicKey, known: &Known) -> bool {
+    known.struck.is_none()
+}
+
+/// What a terminal calls itself. Everybody in the chat can see it, so it names no machine.
+pub(super) fn usual_label() -> String {
+    let system = match std::env::consts::OS {
+        "linux" => "Linux",
+        "macos" => "a Mac",
+        other => other,
+    };
+    format!("Terminal on {system}")
+}
+
+pub(super) fn short(key: &PublicKey) -> String {
+    key.to_hex()[..SHORT].into()
+}
+
+pub(super) fn label(known: &Known) -> String {
+    match (known.is_code, &*known.label) {
+        (true, _) => "Recovery code".into(),
+        (false, "") if known.age == 0 => "First device".into(),
+        (false, "") => "Device".into(),
+        (false, label) => escape_name(label).into(),
+    }
+}
+
+/// Keys in a sentence. Anybody can choose any label, so each has its digits.
+pub(super) fn called(chain: &Chain, keys: &[PublicKey]) -> String {
+    let one = |key| format!("{} ({})", chain.key(key).map(label).unwrap_or_default(), short(key));
+    keys.iter().map(one).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,150 @@
+//! Striking devices and codes off, alone or by a vote of two devices.
+
+use super::own::{Own, called, is_listed, next_list, no_list, short};
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::Args;
+use outvote_chat::devices::{Chain, Known};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::now_us;
+use outvote_types::{PublicKey, WallTime};
+use serde_json::json;
+
+/// Hexadecimal digits that name a key at least.
+const DIGITS_MIN: usize = 4;
+
+/// Removes devices or recovery codes: from then on they neither write nor read.
+///
+/// What a device has already received may stay on it.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat devices remove 7f3a09c1")]
+pub(super) struct Remove {
+    /// Each by the digits that `outvote chat devices` shows, or by its label.
+    #[arg(value_name = "DEVICE", required = true)]
+    which: Vec<String>,
+}
+
+/// Votes for keeping just these devices and codes. It counts once a second device does the same.
+///
+/// Two devices outvote a thief who has removed them, and end a younger recovery code at once.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat devices vote 7f3a09c1 b20e44d8")]
+pub(super) struct Vote {
+    /// All that are to be listed, also removed ones, by their digits or labels.
+    #[arg(value_name = "DEVICE", required = true)]
+    which: Vec<String>,
+}
+
+/// The keys that were typed, out of those that are `meant`.
+fn find(
+    chain: &Chain,
+    typed: &[String],
+    meant: fn(&PublicKey, &Known) -> bool,
+) -> Result<Vec<PublicKey>, Failure> {
+    let one = |typed: &String| {
+        let digits = typed.to_ascii_lowercase();
+        let keys = || chain.keys().filter(|(key, known)| meant(key, known));
+        // Digits first: a thief may call his device as another one's key begins.
+        let mut found: Vec<_> = keys()
+            .filter(|(key, _)| digits.len() >= DIGITS_MIN && key.to_hex().starts_with(&digits))
+            .collect();
+        if found.is_empty() {
+            found.extend(keys().filter(|(_, known)| !typed.is_empty() && known.label == *typed));
+        }
+        match found[..] {
+            [(key, _)] => Ok(*key),
+            [] => Err(Failure::usage(format!(
+                "you have no device `{typed}`: `outvote chat devices` lists them"
+            ))),
+            _ => {
+                let keys: Vec<_> = found.iter().map(|(key, _)| key.to_hex()).collect();
+                Err(Failure::usage(format!(
+                    "`{typed}` fits several devices: name one of {}",
+                    keys.join(", ")
+                )))
+            }
+        }
+    };
+    typed.iter().map(one).collect()
+}
+
+/// The command with which a device votes for these keys.
+fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
+    format!("`outvote chat devices vote {}`", keys.map(short).collect::<Vec<_>>().join(" "))
+}
+
+/// What is to be said of codes that were struck off by one device.
+pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey]) -> Option<String> {
+    let votes = |key: &&PublicKey| {
+        chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, WallTime(now_us()))
+    };
+    let codes: Vec<_> = gone.iter().filter(votes).copied().collect();
+    let command = vote_command(chain.listed().map(|(key, _)| key));
+    (!codes.is_empty()).then(|| {
+        format!(
+            "{} still works for 90 days, in case a thief removed it. To end it now, say {command} on two devices that are older \
+             than it, or use it yourself: `outvote chat recover --new-code`",
+            called(chain, &codes)
+        )
+    })
+}
+
+impl Remove {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
+        let gone = find(&own.chain, &self.which, is_listed)?;
+        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !gone.contains(key);
+        let next = |chain: &Chain| {
+            if chain.key(&me).is_none_or(|known| known.struck.is_some()) {
+                return Err(Failure::rejected("a device that was removed removes no other"));
+            }
+            if chain.listed().all(|(key, known)| stays(key, known)) {
+                return Err(Failure::rejected("another device has removed that just now"));
+            }
+            next_list((chain, me), stays, Vec::new(), Vec::new())
+        };
+        own.change(speaker, None, next).await?;
+        let chain = &own.chain;
+        let mut lines =
+            vec![format!("removed {}: what it has already received may stay on it", called(chain, &gone))];
+        let mut guests: Vec<_> =
+            gone.iter().flat_map(|key| chain.let_in_by(key)).filter(|key| *key != me).collect();
+        guests.sort_unstable();
+        guests.dedup();
+        if !guests.is_empty() {
+            lines.push(format!("it let in {}: remove what is not yours", called(chain, &guests)));
+        }
+        lines.extend(still_voting(chain, &gone));
+        let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
+        Ok(Told::new(
+            json!({"removed": hex(&gone), "let_in": hex(&guests), "list": chain.number()}),
+            lines.join("\n"),
+        ))
+    }
+}
+
+impl Vote {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
+        let kept = find(&own.chain, &self.which, |_, _| true)?;
+        // No label of its own: both devices must sign the same bytes.
+        let next = |chain: &Chain| {
+            chain.next(|key, _| kept.contains(key), Vec::new(), Vec::new()).map_err(|_| no_list())
+        };
+        let is_listed = |key: &PublicKey| own.chain.key(key).is_some_and(|known| known.struck.is_none());
+        // What this device may sign alone is no vote, so it does that first.
+        if is_listed(&me)
+            && kept.iter().all(is_listed)
+            && own.chain.listed().any(|(key, _)| !kept.contains(key))
+        {
+            own.change(speaker, None, next).await?;
+        }
+        let holds = own.change(speaker, None, next).await?;
+        let words = if holds {
+            format!("two devices have voted: you have {}", called(&own.chain, &kept))
+        } else {
+            format!("this counts once a second device says {}", vote_command(kept.iter()))
+        };
+        Ok(Told::new(json!({"waits": !holds, "list": own.chain.number()}), words))
+    }
+}

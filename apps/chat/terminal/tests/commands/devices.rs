@@ -1,0 +1,169 @@
+//! One name on several terminals: each replica's home is another device.
+
+use crate::common::running::{PATIENCE, Running, all_reach_each_other};
+use crate::common::{Ended, Stage, ended, until};
+use serde_json::Value;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::{Child, Stdio};
+
+const LAPTOP: &str = "net/replica-0";
+const PHONE: &str = "net/replica-1";
+const FINDER: &str = "net/replica-2";
+const BEN: &str = "net/replica-3";
+
+/// A command that waits for somebody.
+struct Waiting {
+    child: Option<Child>,
+    said: PathBuf,
+}
+
+impl Waiting {
+    fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
+        let said = stage.path(home).join("said.txt");
+        let mut command = stage.command(&[&["chat"], arguments, &["--home", home]].concat());
+        let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(&said).unwrap());
+        Self { child: Some(child.spawn().unwrap()), said }
+    }
+
+    /// The rest of the line in which it says this.
+    fn says(&self, words: &str) -> String {
+        until(words, PATIENCE, || {
+            let said = fs::read_to_string(&self.said).unwrap();
+            Some(said.split_once(words)?.1.split_once('\n')?.0.into())
+        })
+    }
+
+    fn end(mut self, typed: &str) -> Ended {
+        let mut child = self.child.take().unwrap();
+        // It may have ended without a question.
+        let _ = writeln!(child.stdin.take().unwrap(), "{typed}");
+        let done = ended(child.wait_with_output().unwrap());
+        Ended { err: fs::read_to_string(&self.said).unwrap(), ..done }
+    }
+}
+
+impl Drop for Waiting {
+    fn drop(&mut self) {
+        if let Some(child) = &mut self.child {
+            let _ = child.kill();
+            let _ = child.wait();
+        }
+    }
+}
+
+struct Friends(Stage);
+
+impl Friends {
+    /// Any two replicas may answer a question, so each step waits for all of them.
+    fn run(&self, home: &str, arguments: &[&str]) -> Ended {
+        all_reach_each_other(&self.0, "net");
+        self.0.run(&[&["chat"], arguments, &["--home", home]].concat())
+    }
+
+    fn done(&self, home: &str, arguments: &[&str]) -> Ended {
+        let done = self.run(home, arguments);
+        assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
+        done
+    }
+
+    fn json(&self, home: &str, arguments: &[&str]) -> Value {
+        serde_json::from_str(&self.done(home, &[arguments, &["--output", "json"]].concat()).out).unwrap()
+    }
+
+    /// Both ends of adding the phone, with this answer to whether the digits are the same.
+    fn add_phone(&self, answer: &str) -> (Ended, Ended) {
+        let add = Waiting::start(&self.0, LAPTOP, &["devices", "add"]);
+        let code = add.says("outvote chat devices join ");
+        let join =
+            Waiting::start(&self.0, PHONE, &["devices", "join", &code.to_uppercase(), "--label", "Phone"]);
+        let digits = add.says("Phone wants to be ada, too. It must show this number: ");
+        join.says(&digits);
+        let photographed = self.run(FINDER, &["devices", "join", &code]);
+        assert!(photographed.code == 3 && photographed.err.contains("show a new one"), "{photographed:?}");
+        (add.end(answer), join.end(""))
+    }
+
+    fn recover(&self, home: &str, code: &str, more: &[&str]) -> Ended {
+        all_reach_each_other(&self.0, "net");
+        Waiting::start(&self.0, home, &[&["recover"], more].concat()).end(code)
+    }
+
+    /// Notices are not waited for where replicas are slow: a later command has them.
+    fn is_told(&self, home: &str, words: &str) {
+        until(words, PATIENCE, || self.run(home, &["rooms"]).err.contains(words).then_some(()));
+    }
+}
+
+// G36, G41, G42, K2
+#[test]
+fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
+    let friends = Friends(Stage::new());
+    friends.0.testnet("net");
+    let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.0, home));
+    for (home, name) in [(LAPTOP, "ada"), (BEN, "ben")] {
+        friends.0.done_at_last(&["chat", "register", name, "--home", home]);
+    }
+    friends.done(LAPTOP, &["create", "attic", "--invite-only"]);
+    friends.done(LAPTOP, &["send", "attic", "an old line"]);
+    let code = friends.json(LAPTOP, &["devices", "code"])["code"].as_str().unwrap().to_string();
+
+    let (add, join) = friends.add_phone("123 45");
+    assert!(
+        add.code == 3 && join.code == 3 && join.err.contains("did not let this one in"),
+        "{add:?} {join:?}"
+    );
+    assert!(!friends.0.path(PHONE).join("client/identities/ada.key").exists());
+    let (add, join) = friends.add_phone("y");
+    assert!(add.out == "Phone is ada, too\n" && join.code == 0, "{add:?} {join:?}");
+    the_phone_is_ada(&friends);
+
+    let first = friends.json(PHONE, &["devices"])["person"].as_str().unwrap()[..8].to_string();
+    let removed = friends.done(PHONE, &["devices", "remove", &first]);
+    assert!(removed.out.contains("it let in Recovery code"), "{removed:?}");
+    for command in
+        [&["send", "attic", "still here"][..], &["history", "attic"], &["devices", "remove", "Phone"]]
+    {
+        let refused = friends.run(LAPTOP, command);
+        assert!(refused.code == 3 && refused.err.contains("was removed"), "{refused:?}");
+    }
+    friends.is_told(LAPTOP, "this device was removed by Phone");
+
+    let mistyped = friends.recover(FINDER, &code[1..], &[]);
+    assert!(mistyped.code == 2 && mistyped.err.contains("compare it with your paper"), "{mistyped:?}");
+    let found = friends.recover(FINDER, &code, &["--label", "Finder"]);
+    assert!(found.out.starts_with("welcome back, ada\nyou also have Phone"), "{found:?}");
+    assert!(friends.done(FINDER, &["history", "attic"]).out.contains("an old line"));
+    friends.done(FINDER, &["devices", "remove", "Finder"]);
+    for home in [PHONE, LAPTOP] {
+        friends.is_told(home, "was used by Finder");
+    }
+    assert!(friends.done(PHONE, &["devices"]).out.contains("Phone (this one): last used"));
+    assert!(!friends.done(PHONE, &["rooms"]).err.contains("was used"));
+    let young = friends.run(PHONE, &["devices", "vote", "Phone"]);
+    assert!(young.code == 3 && young.err.contains("seven days"), "{young:?}");
+
+    // The phone has just removed the code, too.
+    let back = friends.recover(LAPTOP, &code, &["--alone", "--new-code"]);
+    assert!(back.code == 0 && back.out.contains("Keep this recovery code"), "{back:?}");
+    assert!(friends.done(LAPTOP, &["history", "attic"]).out.contains("from the phone"));
+    assert_eq!((friends.recover(FINDER, &code, &[]).code, friends.run(PHONE, &["rooms"]).code), (3, 3));
+}
+
+/// Commands that must know who one is.
+fn the_phone_is_ada(friends: &Friends) {
+    assert!(friends.done(PHONE, &["history", "attic"]).out.contains("ada: an old line"));
+    let index = friends.json(PHONE, &["send", "attic", "a draft"])["index"].to_string();
+    friends.done(LAPTOP, &["edit", "attic", &index, "from the laptop"]);
+    friends.done(PHONE, &["edit", "attic", &index, "from the phone"]);
+    friends.done(PHONE, &["register", "ada"]);
+    friends.done(PHONE, &["direct", "ben", "hello"]);
+    friends.done(BEN, &["send", "@ada", "hello back"]);
+    let direct = friends.done(PHONE, &["history", "@ben"]).out;
+    assert!(direct.contains("ada: hello") && direct.contains("ben: hello back"), "{direct}");
+    let link = friends.json(PHONE, &["invite", "attic"])["link"].as_str().unwrap().to_string();
+    friends.done(BEN, &["join", &link]);
+    let theirs = friends.json(BEN, &["devices", "--of", "ada"]);
+    assert_eq!(theirs["devices"].as_array().unwrap().len(), 3, "{theirs}");
+}
