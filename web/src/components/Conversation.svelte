@@ -38,11 +38,15 @@
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
+  let isSealed = $derived(chat.sealed.mustBeSealed(room.name) && chat.version > 1);
+  let host = $derived(isSealed ? chat.sealed.hosts.outsiderServing(room.name) : null);
   let about = $derived(
     info === undefined
       ? ''
       : info.direct !== null
-        ? 'Only the two of you, and whoever runs the machines, can read this'
+        ? isSealed
+          ? 'Only you two'
+          : 'Only the two of you, and whoever runs the machines, can read this'
         : info.access === 'public'
           ? 'Everybody here can read and write'
           : `${plural(info.members, 'person', 'people')}, by invitation`,
@@ -85,7 +89,12 @@
           </span>
         </button>
       </h1>
-      <p class="cut">{about}</p>
+      <p class="cut">
+        {#if host === null}{about}{:else}
+          <span class="desk">{about}. But {host} could read along: their machine shows you this page.</span>
+          <span class="phone">{host} could read along</span>
+        {/if}
+      </p>
     </div>
     {#if view.panel !== 'details' && !room.isClosed && !info?.direct}<button
         class="btn small desk"
@@ -114,6 +123,7 @@
       <p class="silenced">
         {silenced.change === 5 ? 'You were put out of this room' : 'You were stopped from writing here'}{until(silenced.untilUs)}.
       </p>
+    {:else if chat.sealed.known(room.name)?.isHalted}{#if later.parts !== null}<later.parts.Halt room={room.name} />{/if}
     {:else if !room.isClosed}<Composer bind:this={composer} {room} {title} onsend={() => messages?.toEnd()} />{/if}
   {/key}
   {#if view.isAskingMachines && later.parts !== null}<later.parts.Machines />{/if}

@@ -4,7 +4,7 @@
   import type { Operation } from '../lib/chat/operations.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { plural, readAlong, sentence } from '../lib/words.ts';
+  import { plural, sentence } from '../lib/words.ts';
   import { act } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
@@ -17,6 +17,7 @@
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
   import NoticesHelp from './NoticesHelp.svelte';
+  import Readers from './sealed/Readers.svelte';
 
   const chat = getChat();
 
@@ -75,8 +76,8 @@
         {info?.access === 'public'
           ? 'Everybody here can read and write.'
           : info?.direct
-            ? `Only the two of you write here. ${readAlong(chat.committee.n)}`
-            : 'Only people who were invited read and write here.'}
+            ? 'Only the two of you write here.'
+            : 'Only people who were invited write here.'}
       </p>
       {#if chat.version >= 4 && isGroup && (info?.role === 'owner' || info?.role === 'moderator')}
         <button class="link t13 rename" onclick={() => (view.dialog = { kind: 'rename', room: room.name })}>
@@ -109,7 +110,15 @@
     {/if}
     <div class="people">
       <div class="head">
-        <h2 class="t13 grow"><b>{plural(info?.members ?? people.length, 'person', 'people')}</b></h2>
+        <h2 class="t13 grow">
+          <b>
+            {plural(
+              Math.max(info?.members ?? 0, people.filter(({ bannedUntilUs }) => bannedUntilUs === 0).length),
+              'person',
+              'people',
+            )}
+          </b>{#if chat.sealed.isSealed(room.name)}<span class="only dim"> Only they can read this room. </span>{/if}
+        </h2>
         {#if isGroup}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
             Invite
           </button>{/if}
@@ -129,6 +138,7 @@
           And {(info?.members ?? 0) - people.length} more.
         </p>{/if}
     </div>
+    {#if info?.access === 'invite-only'}<Readers room={room.name} />{/if}
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <ul class="rows">
       <Choice icon="save" words={saving || 'Save the room as a folder'} disabled={saving !== ''} onclick={save} />
@@ -147,6 +157,10 @@
 <style>
   .help {
     margin-top: var(--s2);
+  }
+  .only {
+    display: block;
+    font-weight: 400;
   }
   .rename {
     padding: 6px;

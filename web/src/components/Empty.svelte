@@ -4,7 +4,6 @@
   import { home, isLocal } from '../lib/home.ts';
   import { sentence } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
-  import { Links } from '../state/links.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
@@ -26,7 +25,7 @@
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });
 
   async function copyInvitation() {
-    const links = isPublic ? null : new Links(room.name, chat);
+    const links = isPublic ? null : new (await import('./later.ts')).Links(room.name, chat);
     await links?.begin();
     const url = links === null ? `${home()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {
@@ -61,7 +60,11 @@
     {#if direct}
       <p>Nothing is written here yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
     {:else}
-      <p>Nobody has written here yet. Say hello, or bring somebody along.</p>
+      <p>
+        {(info?.floor ?? 0) > 0
+          ? 'You read what is written from now on. Say hello.'
+          : 'Nobody has written here yet. Say hello, or bring somebody along.'}
+      </p>
       {#if hasLink}
         <button class="btn" onclick={copyInvitation}>
           <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}

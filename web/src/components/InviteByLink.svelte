@@ -25,6 +25,8 @@
   let uses = $state(5);
   let days = $state<number>(7);
   let label = $state('');
+  let hasHistory = $state(false);
+  let isSealed = $derived(chat.sealed.isSealed(room));
   let members = $derived(chat.rooms.info(room)?.members);
 
   // Somebody may come while this is open.
@@ -35,7 +37,7 @@
 
   async function change(event: SubmitEvent) {
     event.preventDefault();
-    await links.make({ uses, untilUs: inDays(days), label: label.trim() });
+    await links.make({ uses, untilUs: inDays(days), label: label.trim(), hasHistory });
     isChanging = links.trouble !== '';
   }
 
@@ -52,6 +54,15 @@
 
 {#if isChanging}
   <form onsubmit={change} style:display="contents">
+    {#if isSealed}
+      <fieldset>
+        <legend>What can they read?</legend>
+        <div class="seg">
+          <label><input class="sr" type="radio" name="history" value={false} bind:group={hasHistory} />New messages</label>
+          <label><input class="sr" type="radio" name="history" value={true} bind:group={hasHistory} />Everything</label>
+        </div>
+      </fieldset>
+    {/if}
     <div>
       <label class="name" for="uses">For how many people?</label>
       <input
@@ -79,7 +90,7 @@
         class="field"
         id="label"
         bind:value={label}
-        placeholder="A note for those who look after this room"
+        placeholder={isSealed ? 'A note for yourself' : 'A note for those who look after this room'}
         maxlength="64"
         autocomplete="off"
       />
@@ -90,10 +101,18 @@
       <button class="btn main">Make the link</button>
     </div>
   </form>
-  <InviteByName {room} label="Or let somebody in by name" />
+  <InviteByName {room} {hasHistory} label="Or let somebody in by name" />
 {:else}
   <LinkBox url={links.shown?.url ?? ''} ongive={() => links.give()}>
-    <p>Whoever opens this link can read and write in this room and in the open ones.</p>
+    {#if isSealed}
+      <p>
+        Whoever opens this link can write in this room, and read {terms.hasHistory
+          ? 'all that you can read'
+          : 'what comes from now on'}.
+      </p>
+    {:else}
+      <p>Whoever opens this link can read and write in this room and in the open ones.</p>
+    {/if}
     <p class="t13 dim terms">
       For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}.
       <button class="link" onclick={() => (isChanging = true)}>{isGiven ? 'Make another link' : 'Change'}</button>

@@ -1,11 +1,12 @@
 <script lang="ts">
+  import { toHex } from '../lib/bytes.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { act } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { letIn } from '../state/sealed/inviting.ts';
 
   const chat = getChat();
 
-  let { room, label = 'Who may come in?' }: { room: string; label?: string } = $props();
+  let { room, label = 'Who may come in?', hasHistory = false }: { room: string; label?: string; hasHistory?: boolean } = $props();
   let who = $state('');
   let [trouble, done] = $state(['', '']);
 
@@ -25,7 +26,7 @@
           : `Nobody here is called “${escapeName(wanted)}”. They pick a name first, at the link.`;
       return;
     }
-    trouble = await act(chat, { kind: 'invite', room, member });
+    trouble = await letIn(chat, room, [toHex(member)], hasHistory);
     if (trouble === '') {
       [done, who] = [`${name} can read and write here now.`, ''];
     }

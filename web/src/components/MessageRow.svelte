@@ -104,6 +104,8 @@
             ? 'You deleted this'
             : `Deleted by ${escapeName(message.deletedBy)}`}
       </p>
+    {:else if message.isUnknown && room.lines.at(message.index)?.entry.locked !== undefined}
+      <p class="gone">Opens as soon as somebody who has read it is online.</p>
     {:else if message.isUnknown}
       <p class="gone">Needs a newer version of this page.</p>
     {:else}

@@ -1,9 +1,10 @@
 <script lang="ts">
   import type { Access } from '../lib/chat/operations.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
-  import { readAlong } from '../lib/words.ts';
   import { act } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { createSealed } from '../state/sealed/inviting.ts';
+  import { SEALING_RULES } from '../state/sealed/sealed.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
 
@@ -16,12 +17,17 @@
 
   async function create(event: SubmitEvent) {
     event.preventDefault();
-    const room = typedName(name);
+    let room = typedName(name);
     if (room === '' || isBusy) {
       return;
     }
     [isBusy, trouble] = [true, ''];
-    trouble = await act(chat, { kind: 'create-room', room, access });
+    await chat.learnVersion();
+    if (access === 'invite-only' && chat.sealed.isPossible) {
+      ({ room, trouble } = await createSealed(chat, { title: room, sign: '', hue: null }));
+    } else {
+      trouble = await act(chat, { kind: 'create-room', room, access });
+    }
     isBusy = false;
     if (trouble === '' && view.dialog?.kind === 'new-room') {
       view.dismiss();
@@ -41,7 +47,11 @@
       <legend>Who can join?</legend>
       <label>
         <input type="radio" name="access" value="invite-only" bind:group={access} /><span>
-          <b>Only people I invite</b><small>Only they see it in their list of rooms.</small>
+          <b>Only people I invite</b><small>
+            {chat.version >= SEALING_RULES
+              ? 'Nobody else can read it, or find it.'
+              : 'Only they see it in their list of rooms. Whoever runs a machine can read along.'}
+          </small>
         </span>
       </label>
       <label>
@@ -50,7 +60,6 @@
         </span>
       </label>
     </fieldset>
-    <p class="t13 dim">{readAlong(chat.committee.n)}</p>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <div class="ends">
       <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>

@@ -5,6 +5,7 @@
   import { escapeName, typedName } from '../lib/escape.ts';
   import { act } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { nameSealed } from '../state/sealed/inviting.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
@@ -43,10 +44,11 @@
 
   async function save(event: SubmitEvent) {
     event.preventDefault();
-    const look = { title: title === plain ? '' : title, sign, hue };
+    const isSealed = chat.sealed.isSealed(room);
+    const look = { title: title === plain && !isSealed ? '' : title, sign, hue };
     const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;
-    trouble = isSame ? '' : await act(chat, { kind: 'rename-room', room, ...look });
+    trouble = isSame ? '' : await (isSealed ? nameSealed(chat, room, look) : act(chat, { kind: 'rename-room', room, ...look }));
     isBusy = false;
     if (trouble === '' && view.dialog?.kind === 'rename') {
       view.dismiss();

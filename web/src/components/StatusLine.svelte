@@ -3,6 +3,7 @@
   import { capital } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
+  import { later } from '../state/later.svelte.ts';
   import { notices } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -75,6 +76,8 @@
   {:else if caught !== undefined}
     <span>{cluster.nameOf(Number(caught[0]))} showed something wrong. The others set it right.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
+  {:else if chat.sealed.ownKey.doubt !== null && later.parts !== null}
+    <later.parts.Copied />
   {:else if demo.news !== null}
     <span>{demo.news}</span>
     <button class="link" onclick={() => view.open('stage', 'news')}>See it slowly</button>
@@ -92,6 +95,8 @@
     <span class="phone">Get a notification of answers?</span>
     <button class="link wide" onclick={() => notices.allow()}>Yes</button>
     <button class="link wide" onclick={() => notices.decline()}>No</button>
+  {:else if !isDemo && chat.sealed.canSeal(room.name) && later.parts !== null}
+    <later.parts.Offer room={room.name}><Reminder /></later.parts.Offer>
   {:else}
     <Reminder />
   {/if}

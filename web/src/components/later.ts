@@ -3,4 +3,8 @@
 export { default as Details } from './Details.svelte';
 export { default as Dialogs } from './Dialogs.svelte';
 export { default as Entrance } from './devices/Entrance.svelte';
+export { default as Copied } from './sealed/Copied.svelte';
+export { default as Halt } from './sealed/Halt.svelte';
+export { default as Offer } from './sealed/Offer.svelte';
+export { Links } from '../state/links.svelte.ts';
 export { default as Machines } from './Machines.svelte';

@@ -31,6 +31,11 @@ export function fromHex(text: string): Uint8Array | null {
   return bytes;
 }
 
+/** Of digits that this page has written itself. */
+export function bytesOf(hex: string): Uint8Array {
+  return fromHex(hex) ?? new Uint8Array();
+}
+
 export function concat(...parts: Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;

@@ -19,7 +19,16 @@ const ENDING = /(?<=.)(?:\.tar)?\.[a-z0-9]{1,10}$/i;
 const PICTURE_ENDING = /\.(?:jpe?g|jfif|a?png|gif|webp|avif|hei[cf]|hif|tiff?|bmp|ico|jxl|dng)$/i;
 
 /** A file as it is sent. */
-export type Ready = { bytes: Uint8Array; file: string; size: number; name: string; media: string; width: number; height: number };
+export type Ready = {
+  bytes: Uint8Array;
+  file: string;
+  size: number;
+  name: string;
+  media: string;
+  width: number;
+  height: number;
+  key?: string;
+};
 
 export function isPicture(media: string): boolean {
   return PICTURES.includes(media);

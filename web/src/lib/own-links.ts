@@ -9,6 +9,9 @@ export type OwnLink = {
   seed: string;
   /** Whether it was copied, or its code shown: somebody may have it. */
   isGiven: boolean;
+  /** What replicas are not told of a link into a sealed room, or do not list. */
+  label?: string;
+  hasHistory?: boolean;
 };
 
 /** More than a room can have. */

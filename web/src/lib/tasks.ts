@@ -12,6 +12,17 @@ export function nextTask(): Promise<void> {
   });
 }
 
+const BREATH_MS = 10;
+let breathedMs = 0;
+
+/** For long loops: begins another task if the last breath was a while ago. */
+export async function breathe(): Promise<void> {
+  if (performance.now() - breathedMs > BREATH_MS) {
+    await nextTask();
+    breathedMs = performance.now();
+  }
+}
+
 /**
  * Runs `work` for each call, one run at a time. All calls that come during a run share the next
  * one.

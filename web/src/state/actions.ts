@@ -69,7 +69,7 @@ export async function show(chat: Chat, room: Room, files: readonly Upload[], wri
   for (const one of files) {
     const ready = await one.done;
     if (ready !== null && !one.isStopped) {
-      const { file, size, name, media, width, height } = ready;
+      const { file, size, name, media, width, height, key } = ready;
       const { text, reply } = one;
       keep(
         room,
@@ -77,7 +77,7 @@ export async function show(chat: Chat, room: Room, files: readonly Upload[], wri
         write(
           chat,
           room,
-          { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null },
+          { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null, ...(key !== undefined && { key }) },
           mentioned(chat, text),
         ),
       );
@@ -96,6 +96,10 @@ export function react(chat: Chat, room: Room, { index, reactions }: MessageItem,
 export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem): Promise<unknown> {
   const bytes = (hex: string) => fromHex(hex) ?? new Uint8Array();
   const hidden = chat.sender.send({ kind: 'hide-message', room: room.name, index });
+  // Replicas cannot tell which sealed lines are its edits.
+  for (const edit of room.lines.editsOf(index).filter((at) => room.lines.at(at)?.entry.secret !== undefined)) {
+    chat.sender.send({ kind: 'hide-message', room: room.name, index: edit });
+  }
   if (file !== null) {
     chat.sender.send({ kind: 'drop-file', room: room.name, author: bytes(key), file: bytes(file.file) });
   }
@@ -132,7 +136,9 @@ const MOST_QUOTED = 200;
 export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
   const { index, key, text, author } = item;
   const name = chat.people.nameOf(key) || author;
-  const said = `reports message ${index} of ${room.name}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
+  const secret = room.lines.at(index)?.entry.secret;
+  const where = (chat.sealed.isSealed(room.name) && chat.rooms.looks.of(room.name)?.title) || room.name;
+  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
   const content = encodeContent({
     kind: 'text',
@@ -140,6 +146,7 @@ export async function report(chat: Chat, room: Room, item: MessageItem, why: str
     reply: null,
     saidUs: null,
     reported,
+    ...(secret !== undefined && { secret }),
   });
   const told: string[] = [];
   for (const moderator of reportGoesTo(chat, room, item)) {

@@ -11,8 +11,8 @@ import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 
-/** What a sealed room is called in the log. */
-const SEALED_NAME = /^[0-9a-f]{32}$/;
+/** A sealed room may get its next key while somebody comes: so often they try again. */
+const MOST_TRIES = 5;
 
 export class Arrival {
   invitation = $state.raw<Secret | null>(null);
@@ -61,7 +61,7 @@ export class Arrival {
    * Learns who invites, and where. Ends an invitation that is for another chat, or that lets nobody
    * in.
    */
-  async check({ description, source, people, rooms }: Chat, isNew: boolean): Promise<void> {
+  async check({ description, source, people, rooms, sealed }: Chat, isNew: boolean): Promise<void> {
     const { invitation } = this;
     if (invitation === null) {
       return;
@@ -87,7 +87,10 @@ export class Arrival {
     }
     const { title } = this.#claims;
     // No replica knows the title of a sealed room.
-    this.isSealed = title !== '' && SEALED_NAME.test(room);
+    this.isSealed = title !== '' && (await sealed.sealFor(ticket, room).catch(() => undefined)) !== undefined;
+    if (this.invitation !== invitation) {
+      return;
+    }
     this.look = this.isSealed ? { title, sign: '', hue: null } : looks?.get(room);
     [this.room, this.inviter, this.isSeat] = [room, by?.key ?? '', room !== '' && by === null];
     if (by !== null) {
@@ -106,8 +109,14 @@ export class Arrival {
       // The answer names no room.
       const opens = await chat.source.invitation(ticket);
       room = opens.by === null ? null : opens.room;
-      this.sending = chat.sender.send({ kind: 'redeem-ticket', name }, null, ticket);
-      end = await this.sending.end;
+      const link = { ...this.#claims, maker: opens.by?.key ?? '' };
+      let tries = 0;
+      do {
+        const sealed = await chat.sealed.redeeming(ticket, room ?? '', link);
+        this.sending = chat.sender.send({ kind: 'redeem-ticket', name, ...sealed }, null, ticket);
+        end = await this.sending.end;
+        tries += 1;
+      } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MOST_TRIES);
     } catch (error) {
       // The link is as good as before.
       return { end: { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }, room: null };

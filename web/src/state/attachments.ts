@@ -3,14 +3,16 @@
  * what the message names.
  */
 
+import { bytesOf } from '../lib/bytes.ts';
 import type { File } from '../lib/chat/content.ts';
 import { asAddress } from '../lib/files.ts';
+import { openFile } from '../lib/sealed/file.ts';
 import type { Chat } from './chat.svelte.ts';
 
 const MOST_KEPT = 60;
 
 /** What it is known by. */
-type Named = Pick<File, 'file' | 'media'>;
+type Named = Pick<File, 'file' | 'media' | 'size' | 'key'>;
 
 export class Attachments {
   readonly #chat: Chat;
@@ -41,7 +43,8 @@ export class Attachments {
     this.#pictures.set(file, Promise.resolve(address));
   }
 
-  bytes(room: string, author: string, { file }: Named): Promise<Uint8Array> {
-    return this.#chat.source.file(room, author, file);
+  async bytes(room: string, author: string, { file, key, size }: Named): Promise<Uint8Array> {
+    const stored = await this.#chat.source.file(room, author, file);
+    return key === undefined ? stored : openFile(bytesOf(key), stored, size);
   }
 }

@@ -29,6 +29,7 @@ import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
+import { Sealed } from './sealed/sealed.svelte.ts';
 import { dropKeptTexts } from './searching.svelte.ts';
 import { Sender, type Sending, type SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
@@ -58,6 +59,7 @@ export class Chat {
   readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: Sender;
+  readonly sealed: Sealed;
   readonly cluster = new Cluster();
   readonly arrival = new Arrival();
   readonly attachments = new Attachments(this);
@@ -101,6 +103,8 @@ export class Chat {
     this.lists = new CheckedLists(source, clustersOf(description, committee.cluster));
     this.devices = new OwnDevices(this);
     this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
+    this.sealed = source.opener = new Sealed(this);
+    this.rooms.looks.sealed = (room) => this.sealed.marks.of(room)?.title;
     this.sender = new Sender(
       key,
       committee,
@@ -108,6 +112,7 @@ export class Chat {
       cluster,
       (outcome, sending) => this.#agreed(outcome, sending),
       clusterBefore(clusterId),
+      this.sealed.sealing,
     );
     this.#live = new Live(this, this.#statements, asker);
   }
@@ -300,7 +305,7 @@ export class Chat {
   }
 
   /** A proven agreement: a message shows at its place at once, proof included. */
-  #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): void {
+  async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): Promise<void> {
     const { rooms } = this;
     this.reached(verdict);
     const entry = provenEntry(verdict, this.name ?? '', this.me);
@@ -311,8 +316,12 @@ export class Chat {
     if (rooms.reading.next(entry.room) === entry.index) {
       rooms.reading.saw(entry.room, entry.index + 1);
     }
+    if (entry.room === this.sealed.notebook && sending.room === null && rooms.info(entry.room) === undefined) {
+      return;
+    }
     const room = rooms.room(entry.room);
-    room.addOwn(entry, { kind: 'checked', verdict, receipt });
+    const { entries } = await this.sealed.open(entry.room, { entries: [entry], nextIndex: entry.index + 1 });
+    entries.forEach((opened) => room.addOwn(opened, { kind: 'checked', verdict, receipt }));
     if (sending.room !== null) {
       const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
       // The proof names as many as decide. The others came a moment later, if they could.

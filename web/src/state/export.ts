@@ -3,10 +3,12 @@
  * it, the messages as programs do, its files, and a receipt for each message.
  */
 
+import { toHex } from '../lib/bytes.ts';
 import { messageJson, transcript } from '../lib/chat/folder.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { formatJson } from '../lib/json.ts';
 import { saveBytes } from '../lib/save.ts';
+import { digest } from '../lib/verify/digest.ts';
 import { list, plural } from '../lib/words.ts';
 import { zip, type ZipEntry } from '../lib/zip.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -26,13 +28,19 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   const messages = items.filter((item) => item.kind === 'message');
   const standing = messages.filter(({ isDeleted }) => !isDeleted);
   const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
+  /** By index, the digest of a file as it is saved: that of a sealed one is another in the room. */
+  const saved = new Map<number, string>();
   for (let start = 0; start < standing.length; start += AT_ONCE) {
     tell(`${start} of ${plural(standing.length, 'message')}`);
     const some = standing.slice(start, start + AT_ONCE);
-    files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item)))));
+    files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item, saved)))));
     receipts.push(...(await Promise.all(some.map(({ index }) => receiptOf(room, index)))));
   }
-  const json = { messages: messages.map((item) => messageJson(name, item, room.lines.at(item.index)?.entry)) };
+  const asSaved = (item: MessageItem) => ({
+    ...item,
+    file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
+  });
+  const json = { messages: messages.map((item) => messageJson(name, asSaved(item), room.lines.at(item.index)?.entry)) };
   const entries = [
     { name: 'messages.txt', content: transcript(items) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
@@ -40,7 +48,8 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
     ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
-  const missing = [...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
+  const locked = messages.filter(({ index }) => room.lines.at(index)?.entry.locked !== undefined).map(() => null);
+  const missing = [...leftOut(locked, 'message'), ...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
   return missing.length === 0 ? '' : `Saved without ${list(missing)}, which no machine has now.`;
 }
 
@@ -49,11 +58,19 @@ function leftOut(entries: readonly (ZipEntry | null)[], what: string): string[] 
   return count === 0 ? [] : [plural(count, what)];
 }
 
-function fileOf(chat: Chat, room: Room, { key, file }: MessageItem): Promise<ZipEntry | null>[] {
+function fileOf(
+  chat: Chat,
+  room: Room,
+  { index, key, file }: MessageItem,
+  saved: Map<number, string>,
+): Promise<ZipEntry | null>[] {
   if (file === null) {
     return [];
   }
-  const entry = (content: Uint8Array) => ({ name: `files/${file.file}`, content });
+  const entry = (content: Uint8Array) => {
+    saved.set(index, file.key === undefined ? file.file : toHex(digest(content)));
+    return { name: `files/${saved.get(index)}`, content };
+  };
   return [chat.attachments.bytes(room.name, key, file).then(entry, () => null)];
 }
 

@@ -25,6 +25,8 @@ export class Lines {
   newest = -1;
   #timeline = new Timeline();
   readonly #byIndex = new Map<number, Line>();
+  /** K10: a sealed line that stands twice counts once. By its secret, its lowest index. */
+  readonly #bySecret = new Map<string, number>();
 
   at(index: number): Line | undefined {
     return this.#byIndex.get(index);
@@ -36,9 +38,21 @@ export class Lines {
     return this.#timeline.item(index);
   }
 
+  editsOf(index: number): number[] {
+    return this.#timeline.editsOf(index);
+  }
+
+  /** The entries for which no key was here, as replicas have them. */
+  get locked(): Entry[] {
+    return [...this.#byIndex.values()]
+      .filter(({ entry }) => entry.locked !== undefined)
+      .map(({ entry: { locked = '', ...entry } }) => ({ ...entry, content: locked }));
+  }
+
   /** Forgets everything: the entries that come next begin at this index. */
   beginAt(index: number): void {
     this.#byIndex.clear();
+    this.#bySecret.clear();
     this.#timeline = new Timeline();
     [this.first, this.newest] = [index, index - 1];
   }
@@ -46,12 +60,24 @@ export class Lines {
   /** Takes entries, each once; one may come with its receipt. Rows change with the next `show`. */
   add(entries: readonly Entry[], check?: Checked): void {
     for (const entry of entries) {
-      const line = this.#byIndex.get(entry.index) ?? new Line(entry);
+      const known = this.#byIndex.get(entry.index);
+      const isOpened = known?.entry.locked !== undefined && entry.locked === undefined;
+      const line = known === undefined || isOpened ? new Line(entry) : known;
+      if (isOpened) {
+        this.#timeline.drop(entry.index);
+      }
       this.#byIndex.set(entry.index, line);
       if (check !== undefined) {
         line.check = check;
       }
-      this.#timeline.take(entry);
+      const first = entry.secret === undefined ? undefined : this.#bySecret.get(entry.secret);
+      if (entry.secret !== undefined && entry.index < (first ?? Infinity)) {
+        this.#bySecret.set(entry.secret, entry.index);
+        this.#timeline.drop(first ?? -1);
+      }
+      if (entry.index <= (first ?? Infinity)) {
+        this.#timeline.take(entry);
+      }
     }
     while (this.#byIndex.has(this.first - 1)) {
       this.first -= 1;
@@ -64,6 +90,7 @@ export class Lines {
   /** Forgets the entries below this index. What was done to later ones stays, however much. */
   trim(index: number): void {
     for (; this.first < Math.min(index, this.newest); this.first += 1) {
+      this.#bySecret.delete(this.#byIndex.get(this.first)?.entry.secret ?? '');
       this.#byIndex.delete(this.first);
       this.#timeline.drop(this.first);
     }

@@ -1,16 +1,17 @@
 /** Invitation links to a closed room: the one that is shown, and those in use. */
 
-import { fromHex, toHex } from '../lib/bytes.ts';
-import { ticketOf, writeInvitation } from '../lib/chat/invitation.ts';
+import { bytesOf, fromHex, toHex } from '../lib/bytes.ts';
+import { ticketOf, withTitle, writeInvitation } from '../lib/chat/invitation.ts';
 import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
 import { home } from '../lib/home.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
 import { act } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
+import { createLink } from './sealed/inviting.ts';
 
 const HOUR_MS = 3_600_000;
 
-export type Terms = { uses: number; untilUs: number; label: string };
+export type Terms = { uses: number; untilUs: number; label: string; hasHistory: boolean };
 type Shown = Terms & OwnLink & { url: string };
 
 /** So many days later, on the hour. */
@@ -18,7 +19,7 @@ export function inDays(days: number): number {
   return Math.ceil(Date.now() / HOUR_MS + 24 * days) * HOUR_MS * 1_000;
 }
 
-export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: '' });
+export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: '', hasHistory: false });
 
 /** Links that were made here, or withdrawn: `null`. A replica that is late does not know it yet. */
 const lately = new Map<string, { room: string; made: IssuedInvitation | null }>();
@@ -47,7 +48,8 @@ export class Links {
     const made = [...lately.values()].flatMap((one) => (one.room === this.#room ? (one.made ?? []) : [])).reverse();
     const missing = made.filter(({ key }) => listed.every((one) => one.key !== key));
     made.filter((one) => !missing.includes(one)).forEach(({ key }) => lately.delete(key));
-    this.#all = [...missing, ...listed].filter((one) => (one.isOpen || one.isUsedUp) && lately.get(one.key)?.made !== null);
+    const labelled = listed.map((one) => ({ ...one, label: one.label || (this.#own.find(one.key)?.label ?? '') }));
+    this.#all = [...missing, ...labelled].filter((one) => (one.isOpen || one.isUsedUp) && lately.get(one.key)?.made !== null);
   }
 
   /** Whether somebody may have a link that lets people in. */
@@ -67,7 +69,7 @@ export class Links {
     if (latest === undefined || own === undefined) {
       await this.make(usualTerms());
     } else {
-      this.#show(own, latest);
+      this.#show(own, { ...latest, hasHistory: own.hasHistory ?? false });
     }
   }
 
@@ -75,9 +77,10 @@ export class Links {
   async make(terms: Terms): Promise<void> {
     const seed = crypto.getRandomValues(new Uint8Array(32));
     const { publicKey } = ticketOf(seed);
-    const [own, before] = [{ key: toHex(publicKey), seed: toHex(seed), isGiven: false }, this.shown];
+    const { label, hasHistory } = terms;
+    const [own, before] = [{ key: toHex(publicKey), seed: toHex(seed), isGiven: false, label, hasHistory }, this.shown];
     this.#own.keep(own);
-    this.trouble = await act(this.#chat, { kind: 'create-ticket', key: publicKey, room: this.#room, ...terms });
+    this.trouble = await createLink(this.#chat, this.#room, { key: publicKey, ...terms });
     if (this.trouble !== '') {
       return;
     }
@@ -103,19 +106,20 @@ export class Links {
     }
   }
 
-  #show(own: OwnLink, { uses, untilUs, label }: Terms): void {
-    const { committee, key: me } = this.#chat;
+  #show(own: OwnLink, { uses, untilUs, label, hasHistory }: Terms): void {
+    const { committee, me, sealed, rooms } = this.#chat;
     const seed = fromHex(own.seed) ?? new Uint8Array();
-    const url = `${home()}/#${writeInvitation({ cluster: committee.cluster, seed, inviter: me.publicKey })}`;
-    this.shown = { ...own, url, uses, untilUs, label };
+    const secret = writeInvitation({ cluster: committee.cluster, seed, inviter: bytesOf(me) });
+    const title = sealed.isSealed(this.#room) ? (rooms.looks.of(this.#room)?.title ?? '') : '';
+    this.shown = { ...own, url: `${home()}/#${withTitle(secret, title)}`, uses, untilUs, label, hasHistory };
   }
 
   /** The link that is shown was copied, or a phone can scan it, and so it is in use. */
   give(): void {
     const { shown } = this;
     if (shown !== null && !shown.isGiven) {
-      const { key, seed } = shown;
-      this.#own.keep({ key, seed, isGiven: true });
+      const { key, seed, label, hasHistory } = shown;
+      this.#own.keep({ key, seed, isGiven: true, label, hasHistory });
       this.shown = { ...shown, isGiven: true };
       void this.refresh();
     }

@@ -12,12 +12,15 @@ export class Looks {
   /** By room, the latest question, and up to which entry its answer holds. */
   readonly #asked = new Map<string, { nextIndex: number }>();
 
+  /** The title of a sealed room, which no replica knows. */
+  sealed: (room: string) => Look | undefined = () => undefined;
+
   constructor(source: Pick<Source, 'titles' | 'version'>) {
     this.#source = source;
   }
 
   of(room: string): Look | undefined {
-    return this.#all.get(room);
+    return this.sealed(room) ?? this.#all.get(room);
   }
 
   /** Asks for those that may have been renamed: that writes an entry which is no message. */
@@ -30,7 +33,7 @@ export class Looks {
       if (asked !== undefined && asked.nextIndex === latest?.index) {
         asked.nextIndex += 1;
       }
-      return direct === null && nextIndex > (asked?.nextIndex ?? 0);
+      return direct === null && this.sealed(name) === undefined && nextIndex > (asked?.nextIndex ?? 0);
     });
     const parts = Array.from({ length: Math.ceil(due.length / AT_ONCE) }, (_, at) => due.slice(at * AT_ONCE, (at + 1) * AT_ONCE));
     await Promise.all(parts.map((part) => this.#ask(part)));

@@ -5,6 +5,20 @@ import type { Person } from '../lib/chat/rooms.ts';
 import { roleIn } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 
+/** In a sealed room also those who can read, and whom replicas do not list. */
+async function peopleOf({ source, sealed }: Chat, room: string): Promise<Person[]> {
+  const listed = await source.people(room);
+  const seats =
+    (await sealed
+      .known(room)
+      ?.readers()
+      .catch(() => sealed.known(room)?.checked.seats)) ?? [];
+  const unlisted = seats.filter(({ person }) => listed.every(({ key, bannedUntilUs }) => key !== person || bannedUntilUs > 0));
+  const plain = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
+  const others = listed.filter(({ key }) => unlisted.every(({ person }) => person !== key));
+  return [...others, ...unlisted.map(({ person, name }) => ({ ...plain, key: person, name }))];
+}
+
 export class Members {
   all = $state.raw<readonly Person[]>([]);
   isKnown = $state(false);
@@ -14,7 +28,7 @@ export class Members {
       // Whoever comes, goes or changes writes an entry or changes the count, and so the list.
       const info = chat.rooms.info(room);
       let isLatest = true;
-      chat.source.people(room).then(
+      peopleOf(chat, room).then(
         (found) => {
           found.forEach(({ key, name }) => chat.people.hear(key, name));
           if (isLatest || !this.isKnown) {

@@ -48,6 +48,8 @@ export class Room {
   readonly writing: Writing;
   readonly #services: RoomServices;
   #hasPage = false;
+  /** Below this index nothing is for the visitor, who was given no history. */
+  #floor = 0;
   /** Entries taken since the visitor began to read further up; `null` while they do not. */
   #takenAside: number | null = null;
   /** How many wait to be led to an earlier entry: none is forgotten then. */
@@ -121,7 +123,8 @@ export class Room {
     const page = await source.entries(this.name, { limit: PAGE });
     this.lines.beginAt(page.entries[0]?.index ?? 0);
     const wasLoaded = this.isLoaded;
-    [this.#hasPage, this.hasEarlier] = [true, this.lines.first > 0];
+    this.#floor = page.floor ?? 0;
+    [this.#hasPage, this.hasEarlier] = [true, this.lines.first > this.#floor];
     this.#take(page);
     this.isLoaded = wasLoaded && this.items.length > 0;
     return true;
@@ -141,6 +144,20 @@ export class Room {
     }
     return lines.newest + 1 >= nextIndex;
   }
+
+  /** Keys have come: what was locked may open now. */
+  readonly reopen = coalesced(async () => {
+    const { lines } = this;
+    const { locked } = lines;
+    for (let at = 0; this.#hasPage && (at === 0 || at < locked.length); at += MOST) {
+      const asked = { entries: locked.slice(at, at + MOST), nextIndex: lines.newest + 1 };
+      const { entries, floor = 0 } = await this.#services.source.opener.open(this.name, asked);
+      this.#floor = Math.min(this.#floor, floor);
+      this.hasEarlier = lines.first > this.#floor;
+      lines.add(entries.filter(({ index }) => lines.at(index) !== undefined));
+      lines.show();
+    }
+  });
 
   /** Proven entries that came over the stream, as the room stood after this block. */
   hear(page: EntryPage, block: number): void {
@@ -171,7 +188,7 @@ export class Room {
 
   async #loadEarlier(): Promise<void> {
     const { first } = this.lines;
-    this.hasEarlier = first > 0;
+    this.hasEarlier = first > this.#floor;
     if (!this.hasEarlier) {
       return;
     }
@@ -185,7 +202,7 @@ export class Room {
         this.lines.add(entries);
         this.lines.show();
       }
-      this.hasEarlier = this.lines.first > 0;
+      this.hasEarlier = this.lines.first > this.#floor;
       [this.error, this.isClosed] = ['', false];
     } catch (error) {
       this.#failed(error);
@@ -202,7 +219,7 @@ export class Room {
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));
     }
     this.#reaching -= 1;
-    return this.lines.first <= index;
+    return this.lines.first <= Math.max(index, this.#floor);
   }
 
   /** The receipt of an entry. Nobody hands out that of a hidden one: it would say the text. */

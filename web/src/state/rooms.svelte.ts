@@ -5,7 +5,7 @@ import type { EntryPage } from '../lib/chat/answers.ts';
 import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
-import type { Source } from '../lib/chat/source.ts';
+import { MOST_SEEN, type Source } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { Looks } from './looks.svelte.ts';
@@ -48,6 +48,8 @@ export class Rooms {
   readonly #rooms = new Map<string, Room>();
   /** As they were last amended. The list cannot tell: the stream may have left out an edit. */
   readonly #amended = new Map<string, RoomInfo>();
+  /** Rooms whose unread messages were counted from their floor, though none was read yet. */
+  #counted: ReadonlySet<string> = new Set();
   /** What somebody else said, as soon as it is heard of. */
   readonly #onNews: (room: RoomInfo, entry: Entry) => void;
 
@@ -81,18 +83,51 @@ export class Rooms {
   }
 
   /** How many messages of a room the visitor has not seen. */
-  unread({ name, nextIndex, unread }: RoomInfo): number {
-    const news = this.#rooms.get(name)?.isClosed ? 0 : this.reading.newIn(name, nextIndex);
+  unread({ name, nextIndex, unread, floor = 0 }: RoomInfo): number {
+    const news = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
     // A replica counts only from where it was told that the visitor has read.
-    return news === 0 || unread === null || !this.reading.knows(name) ? news : unread;
+    return news === 0 || unread === null || !(this.reading.knows(name) || this.#counted.has(name)) ? news : unread;
+  }
+
+  /** Keys of a sealed room have come. */
+  reopen(name: string): void {
+    // Whoever opens the room next asks again.
+    void this.#rooms
+      .get(name)
+      ?.reopen()
+      .catch(() => undefined);
+    this.#amended.delete(name);
+    this.block = -1;
+  }
+
+  /** Not each entry of a sealed room is a message, so a new one is counted by replicas at once. */
+  async #list(): Promise<RoomInfo[]> {
+    const place = ({ name, floor = 0 }: RoomInfo) => [name, Math.max(floor, this.reading.next(name))] as const;
+    const isNew = ({ name, floor }: RoomInfo) => floor !== undefined && !this.reading.knows(name);
+    const listed = await this.#source.rooms(this.list.length === 0 ? this.reading.places : this.list.map(place));
+    if (!listed.some((room) => isNew(room) && room.latest !== null && this.info(room.name) === undefined)) {
+      this.#counted = new Set(
+        this.list
+          .slice(0, MOST_SEEN)
+          .filter(isNew)
+          .map(({ name }) => name),
+      );
+      return listed;
+    }
+    const sorted = latestFirst(listed);
+    this.#counted = new Set(
+      sorted
+        .slice(0, MOST_SEEN)
+        .filter(isNew)
+        .map(({ name }) => name),
+    );
+    return this.#source.rooms(sorted.map(place));
   }
 
   readonly refresh = coalesced(async () => {
     const { mark } = this.#source;
     try {
-      const listed = await this.#source.rooms(
-        this.list.length === 0 ? this.reading.places : this.list.map(({ name }) => [name, this.reading.next(name)]),
-      );
+      const listed = await this.#list();
       const whole = this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed);
       await this.looks.follow(listed);
       this.#take(await whole);
@@ -107,7 +142,9 @@ export class Rooms {
     this.reading.take(listed);
     const before = new Map(this.list.map((room) => [room.name, room]));
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
-    for (const room of listed) {
+    // Devices tell each other things in the notebook. It is listed once somebody writes there.
+    const isShown = ({ name, direct, latest }: RoomInfo) => direct?.key !== this.#me || latest !== null || this.#rooms.has(name);
+    for (const room of listed.filter(isShown)) {
       const known = before.get(room.name);
       // The stream may have told of more while the list was on its way.
       const isOvertaken = known !== undefined && known.nextIndex > room.nextIndex;

@@ -42,7 +42,7 @@ export class Searching {
       const copy = this.#copies.get(room.name);
       const oldest = copy?.items[0];
       const sinceUs = (oldest?.kind === 'message' ? oldest.saidUs : null) ?? oldest?.timeUs;
-      return room.nextIndex === 0 || copy?.isClosed || copy?.lines.first === 0 ? [] : [{ room, sinceUs }];
+      return room.nextIndex === 0 || copy?.isClosed || (copy?.isLoaded && !copy.hasEarlier) ? [] : [{ room, sinceUs }];
     });
   }
 

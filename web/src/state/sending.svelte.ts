@@ -9,9 +9,10 @@ import type { Replicas } from '../lib/replicas.ts';
 import type { OwnKey } from '../lib/keys.ts';
 import { backedNonce, Outbox } from '../lib/outbox.ts';
 import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts';
-import { type Outcome, submit } from '../lib/submit.ts';
+import { type Outcome, type Report, submit } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import type { Cluster } from './cluster.svelte.ts';
+import { Letters, type Sealer } from './letters.ts';
 
 /**
  * When an unanswered request is handed in again by itself: at first soon, then ever more rarely.
@@ -20,7 +21,8 @@ const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];
 /** The shortest pause between two attempts, while the replicas get on with their work. */
 const SOON_MS = 2_000;
 
-export type SendingState = { kind: 'sending' } | { kind: 'unsent'; why: string } | Outcome;
+/** `elsewhere`: another tab has seen it to its end. */
+export type SendingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; why: string } | Outcome;
 type Proven = Outcome & { kind: 'agreed' | 'rejected' };
 
 /** What an operation says in a room, as a message of its own; `null` for all else. */
@@ -47,6 +49,8 @@ export class Sending {
   /** Its place among the visitor's requests, once it has one. */
   nonce: number | null = null;
   request: SignedRequest | null = null;
+  /** Its id among the letters, if it is one. */
+  letter: number | null = null;
   /** Resolves once the outbox has it, which survives a reload, or it was never handed in. */
   kept: Promise<unknown> = Promise.resolve();
   isAsking = false;
@@ -96,6 +100,7 @@ export class Sender {
    * they are dismissed.
    */
   waiting = $state.raw<Sending[]>([]);
+  readonly #letters: Letters;
   readonly #key: OwnKey;
   readonly #committee: Committee;
   readonly #replicas: Replicas;
@@ -109,15 +114,16 @@ export class Sender {
   #hasRest = false;
   /** Until then nothing new gets a number. */
   #begun: Promise<void> = Promise.resolve();
-  readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => void;
+  readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown;
 
   constructor(
     key: OwnKey,
     committee: Committee,
     replicas: Replicas,
     cluster: Cluster,
-    onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => void,
+    onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown,
     clusterBefore: string | null = null,
+    sealer: Sealer | null = null,
   ) {
     this.#key = key;
     this.#committee = committee;
@@ -126,6 +132,13 @@ export class Sender {
     this.#outbox = new Outbox(`${toHex(committee.cluster)}/${toHex(key.publicKey)}`);
     this.#before = clusterBefore === null ? null : new Outbox(`${clusterBefore}/${toHex(key.publicKey)}`);
     this.#onAgreed = onAgreed;
+    this.#letters = new Letters(this.#outbox, sealer, {
+      begun: () => this.#begun,
+      waiting: () => this.waiting,
+      adopt: ({ id, payload }) => this.#show(Object.assign(new Sending(payload), { letter: id })),
+      takeUp: (nonce) => this.#takeUp(nonce, nonce + 1),
+      finish: (sending, state) => this.#finish(sending, state),
+    });
   }
 
   /**
@@ -136,6 +149,7 @@ export class Sender {
     this.#begun = this.#findStart();
     await this.#begun;
     await this.#takeUp(0, Infinity);
+    await this.#letters.resume();
   }
 
   /**
@@ -168,20 +182,25 @@ export class Sender {
    */
   async #takeUp(from: number, below: number): Promise<void> {
     const isLeft = (nonce: number) => nonce >= from && nonce < below && !this.waiting.some((sending) => sending.nonce === nonce);
-    for (const { nonce, bytes, digest, payload } of await this.#outbox.waiting()) {
+    for (const { nonce, bytes, digest, payload, letter } of await this.#outbox.waiting()) {
       if (payload === null || !isLeft(nonce)) {
         continue;
       }
       const isSigned = bytes !== null && digest !== null;
       const request = isSigned ? { nonce: BigInt(nonce), digest, payload, bytes } : await this.#signed(nonce, payload);
       // Another call may have taken it up meanwhile.
-      if (isLeft(nonce)) {
-        const sending = new Sending(payload);
-        [sending.nonce, sending.request] = [nonce, request];
-        this.waiting = [...this.waiting, sending];
+      const known = this.waiting.find((one) => one.letter === letter?.id);
+      if (isLeft(nonce) && (known?.request ?? null) === null) {
+        const sending = known ?? this.#show(new Sending(letter?.payload ?? payload));
+        [sending.nonce, sending.request, sending.letter] = [nonce, request, letter?.id ?? null];
         void this.#handIn(sending);
       }
     }
+  }
+
+  #show(sending: Sending): Sending {
+    this.waiting = [...this.waiting, sending];
+    return sending;
   }
 
   /**
@@ -212,8 +231,10 @@ export class Sender {
    */
   send(operation: Operation, after: number | null = null, author: Signer | null = null): Sending {
     const payload = encodeOperation(operation);
-    const sending = new Sending(payload, after);
-    this.waiting = [...this.waiting, sending];
+    const sending = this.#show(new Sending(payload, after));
+    if (this.#letters.take(sending, payload)) {
+      return sending;
+    }
     const name = 'room' in operation ? operation.room : 'name' in operation ? operation.name : '';
     const numbered = this.#numbering.then(() => {
       if (isPart(name)) {
@@ -242,6 +263,7 @@ export class Sender {
    * waiting for its timer.
    */
   hurry(): void {
+    this.#letters.hurry();
     for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
       this.#handInLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
     }
@@ -255,11 +277,12 @@ export class Sender {
     const { nonce, request } = sending;
     // What was never signed may have lost its nonce to another request by now.
     if (nonce === null || request === null) {
+      this.#letters.drop(sending);
       this.#forget(sending);
     } else if (sending.isOpen) {
       sending.isHidden = true;
       const freed = this.#outbox.giveUp(nonce).catch(() => false);
-      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined));
+      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined)).then(() => this.#letters.goOn());
     } else {
       this.#forget(sending);
       void this.#outbox.drop(nonce);
@@ -276,7 +299,7 @@ export class Sender {
    * else whoever sent it tells.
    */
   #stays(sending: Sending, state: SendingState): boolean {
-    return state.kind !== 'agreed' && sending.room !== null && !sending.isHidden;
+    return !['agreed', 'elsewhere'].includes(state.kind) && sending.room !== null && !sending.isHidden;
   }
 
   #finish(sending: Sending, state: SendingState): void {
@@ -309,27 +332,38 @@ export class Sender {
     }
     clearTimeout(sending.timer);
     sending.isAsking = true;
-    const { outcome, liars } = await submit(this.#replicas, this.#committee, this.#key.publicKey, request);
+    const { outcome, liars } = await this.#submit(sending, request);
     sending.isAsking = false;
     sending.askedAtMs = Date.now();
     for (const liar of liars) {
       this.#cluster.catchLiar(liar.replica, `it answered a request of yours without a proof that holds: ${liar.why}`);
     }
-    if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
+    if (outcome.kind === 'rejected' && (await this.#letters.takeBack(sending, outcome.code))) {
+      await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);
+      this.#letters.goOn();
+    } else if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
       // What a browser cannot write down is asked for once more at the next visit.
       await this.#settle(request, outcome, this.#stays(sending, outcome)).catch(() => undefined);
-      this.#finish(sending, outcome);
-      void this.#takeRest().catch(() => undefined);
       if (outcome.kind === 'agreed') {
         sending.tookMs = Date.now() - sending.sentAtMs;
-        this.#onAgreed(outcome, sending);
+        // Its row waits until the line stands opened in its place. Else the room fetches that.
+        await Promise.resolve(this.#onAgreed(outcome, sending)).catch(() => undefined);
       }
+      this.#finish(sending, outcome);
+      void this.#takeRest().catch(() => undefined);
+      this.#letters.goOn();
     } else if (this.waiting.includes(sending)) {
       sending.state = outcome;
       this.#handInLater(sending, AGAIN_MS[Math.min(sending.attempts, AGAIN_MS.length - 1)]);
       sending.attempts += 1;
       void this.#takeUpEarlier(request).catch(() => undefined);
     }
+  }
+
+  #submit(sending: Sending, request: SignedRequest): Promise<Report> {
+    const handIn = (what: SignedRequest) => submit(this.#replicas, this.#committee, this.#key.publicKey, what);
+    const instead = async (payload: Uint8Array) => handIn(await this.#signed(Number(request.nonce), payload));
+    return sending.letter === null ? handIn(request) : this.#letters.submit(request.payload, () => handIn(request), instead);
   }
 
   #handInLater(sending: Sending, waitMs: number | undefined): void {

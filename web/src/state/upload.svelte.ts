@@ -1,7 +1,10 @@
 /** A file on its way: its pieces leave while its message is being written. */
 
-import { fromHex } from '../lib/bytes.ts';
+import { fromHex, toHex } from '../lib/bytes.ts';
 import { asAddress, isPicture, PIECE_BYTES, type Ready } from '../lib/files.ts';
+import { sealFile } from '../lib/sealed/file.ts';
+import { random } from '../lib/sealed/hpke.ts';
+import { digest } from '../lib/verify/digest.ts';
 import type { Chat } from './chat.svelte.ts';
 
 export class Upload {
@@ -46,22 +49,25 @@ export class Upload {
     const { prepare } = await import('../lib/pictures/prepare.ts').catch(() => {
       throw new Error('the page could not load all of itself. Load it anew');
     });
-    const ready = await prepare(file);
-    if (ready.mayTellPlace && !this.isStopped) {
+    const plain = await prepare(file);
+    if (plain.mayTellPlace && !this.isStopped) {
       this.isHeld = true;
       await new Promise<void>((resolve) => (this.#goOn = resolve));
     }
+    const key = (await chat.sealed.sealsFiles(room)) ? random(32) : null;
+    const stored = key === null ? plain.bytes : await sealFile(key, plain.bytes);
+    const ready: Ready = key === null ? plain : { ...plain, file: toHex(digest(stored)), key: toHex(key) };
     if (isPicture(ready.media)) {
       chat.attachments.keep(ready.file, asAddress(ready.bytes, ready.media));
     }
     this.ready = ready;
-    for (let number = 0; number * PIECE_BYTES < ready.size && !this.isStopped; number += 1) {
-      const data = ready.bytes.slice(number * PIECE_BYTES, (number + 1) * PIECE_BYTES);
+    for (let number = 0; number * PIECE_BYTES < stored.length && !this.isStopped; number += 1) {
+      const data = stored.slice(number * PIECE_BYTES, (number + 1) * PIECE_BYTES);
       const operation = {
         kind: 'put-piece',
         room,
         file: fromHex(ready.file) ?? new Uint8Array(),
-        size: ready.size,
+        size: stored.length,
         number,
         data,
       } as const;
@@ -69,7 +75,7 @@ export class Upload {
       if (end.kind === 'rejected' || end.kind === 'unsent') {
         throw new Error(end.kind === 'rejected' ? end.reason : end.why);
       }
-      this.sent += data.length;
+      this.sent = Math.min(ready.size, this.sent + data.length);
     }
     return this.isStopped ? null : ready;
   }

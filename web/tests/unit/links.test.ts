@@ -37,10 +37,18 @@ function links() {
     asked.push(operation);
     return { end: Promise.resolve({ kind: 'agreed' }) };
   };
-  const [cluster, publicKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+  const cluster = new Uint8Array(32).fill(1);
+  const no = () => false;
   const chat = {
     committee: { cluster },
-    key: { publicKey },
+    me: '02'.repeat(32),
+    sealed: {
+      room: plain,
+      isSealed: no,
+      mayBeSealed: no,
+      mustBeSealed: no,
+      sealing: { trying: (work: () => unknown) => work() },
+    },
     source: { invitations: () => Promise.resolve([]) },
     sender: { send },
     rooms: { refresh: plain },

@@ -16,8 +16,11 @@ export const MOST = 1 << 20;
 const ACCESS: readonly Access[] = ['public', 'invite-only'];
 const STATES = ['open', 'used-up', 'expired', 'withdrawn', 'unknown'] as const;
 
-/** Entries without a gap, the oldest first, and the index that the room's next entry gets. */
-export type EntryPage = { entries: Entry[]; nextIndex: number };
+/**
+ * Entries without a gap, the oldest first, and the index that the room's next entry gets. Below
+ * `floor` nothing is for this reader.
+ */
+export type EntryPage = { entries: Entry[]; nextIndex: number; floor?: number };
 /** One that has a room and no maker is a machine's link for its owner. */
 export type Invitation = { state: string; room: string; by: Named | null };
 

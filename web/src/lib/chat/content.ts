@@ -4,7 +4,7 @@
  */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
-import { fromHex, toHex } from '../bytes.ts';
+import { bytesOf, fromHex, toHex } from '../bytes.ts';
 
 /** A message in some room. */
 export type LineAddress = { room: string; index: number };
@@ -16,8 +16,12 @@ export type Text = {
   saidUs: number | null;
   /** The message that this text reports to a moderator. */
   reported?: LineAddress | null;
+  /** Who said it elsewhere, if it was imported. */
+  nick?: string;
+  /** What opens the reported message, if that is sealed. */
+  secret?: string;
 };
-export type File = Omit<Text, 'kind' | 'reported'> & {
+export type File = Omit<Text, 'kind' | 'reported' | 'nick' | 'secret'> & {
   kind: 'file';
   /** SHA-256 of all its bytes. */
   file: string;
@@ -27,6 +31,8 @@ export type File = Omit<Text, 'kind' | 'reported'> & {
   /** Both 0 where it is no picture. */
   width: number;
   height: number;
+  /** What opens it, if it is stored encrypted. `file` is then the digest of that. */
+  key?: string;
 };
 export type Changed = { kind: 'changed'; person: string; name: string; change: number; untilUs: number };
 export type Content =
@@ -41,7 +47,13 @@ export type Content =
   /** Of a later version. A note is left out. */
   | { kind: 'unknown'; isNote: boolean };
 
+/** A sealed line that says something of its own, and one that is about another line. */
+export const [SEALED, SEALED_ASIDE] = [4, 5];
+/** What is only said under seal, and has no row. */
+export const [TITLE, NOTEBOOK] = [6, 7];
 export const FIRST_NOTE = 128;
+/** The note that a room is sealed from here on. */
+export const SEALING = 132;
 const MOST_BYTES = 64 * 1024;
 
 const text = (reader: Reader) => reader.string(MOST_BYTES);
@@ -49,14 +61,28 @@ const number = (reader: Reader) => Number(reader.u64());
 
 const place = (reader: Reader): LineAddress => ({ room: text(reader), index: number(reader) });
 
-/** The field that only reports have. What cannot be read as one is of a later version. */
-function reportedIn(reader: Reader): Pick<Text, 'reported'> {
+const key = (reader: Reader) => toHex(reader.fixed(32));
+
+/** The last fields, as far as they are there. What cannot be read is of a later version. */
+function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) => unknown>): Partial<T> {
+  const found: Partial<T> = {};
   try {
-    return reader.isAtEnd ? {} : { reported: reader.option(place) };
+    for (const name of Object.keys(fields) as (keyof T)[]) {
+      const value = reader.isAtEnd ? undefined : fields[name](reader);
+      Object.assign(found, value === undefined ? {} : { [name]: value });
+    }
   } catch {
-    return {};
+    // Those before it count.
   }
+  return found;
 }
+
+const TEXT_FIELDS = {
+  reported: (reader: Reader) => reader.option(place),
+  nick: (reader: Reader) => reader.option(text) ?? undefined,
+  secret: (reader: Reader) => reader.option(key) ?? undefined,
+};
+const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined };
 
 /** What may follow in a later version is ignored. */
 function read(kind: number, reader: Reader): Content {
@@ -67,7 +93,7 @@ function read(kind: number, reader: Reader): Content {
         text: text(reader),
         reply: reader.option(number),
         saidUs: reader.option(number),
-        ...reportedIn(reader),
+        ...lastFields<Pick<Text, 'reported' | 'nick' | 'secret'>>(reader, TEXT_FIELDS),
       };
     case 1:
       return { kind: 'edit', index: number(reader), text: text(reader) };
@@ -77,8 +103,24 @@ function read(kind: number, reader: Reader): Content {
       const [file, size] = [toHex(reader.fixed(32)), reader.u32()];
       const [name, media, width, height] = [text(reader), text(reader), reader.u16(), reader.u16()];
       const rest = { text: text(reader), reply: reader.option(number), saidUs: reader.option(number) };
-      return { kind: 'file', file, size, name, media, width, height, ...rest };
+      return {
+        kind: 'file',
+        file,
+        size,
+        name,
+        media,
+        width,
+        height,
+        ...rest,
+        ...lastFields<Pick<File, 'key'>>(reader, FILE_FIELDS),
+      };
     }
+    case SEALED_ASIDE:
+    case TITLE:
+    case NOTEBOOK:
+      return { kind: 'unknown', isNote: true };
+    case SEALING:
+      return { kind: 'changed', person: '', name: '', change: SEALING, untilUs: 0 };
     case FIRST_NOTE:
       return { kind: 'hidden', index: number(reader) };
     case FIRST_NOTE + 1:
@@ -115,8 +157,12 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   switch (content.kind) {
     case 'text': {
       const writer = new Writer().u8(0).string(content.text).option(content.reply, index).option(content.saidUs, index);
-      const { reported } = content;
-      return (reported === undefined ? writer : writer.option(reported, (to, at) => index(to.string(at.room), at.index))).bytes();
+      const { reported, secret } = content;
+      if (reported !== undefined) {
+        writer.option(reported, (to, at) => index(to.string(at.room), at.index));
+      }
+      // A report has no nick.
+      return (reported && secret !== undefined ? writer.u8(0).u8(1).fixed(bytesOf(secret), 32) : writer).bytes();
     }
     case 'edit':
       return index(new Writer().u8(1), content.index).string(content.text).bytes();
@@ -128,7 +174,8 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
         .fixed(fromHex(content.file) ?? new Uint8Array(), 32)
         .u32(content.size);
       writer.string(content.name).string(content.media).u16(content.width).u16(content.height).string(content.text);
-      return writer.option(content.reply, index).option(content.saidUs, index).bytes();
+      writer.option(content.reply, index).option(content.saidUs, index);
+      return (content.key === undefined ? writer : writer.u8(1).fixed(bytesOf(content.key), 32)).bytes();
     }
   }
 }

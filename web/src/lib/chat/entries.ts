@@ -19,6 +19,10 @@ export type Entry = {
   /** In hexadecimal; of one that was hidden at most its kind. */
   content: string;
   isHidden: boolean;
+  /** Of a sealed line whose opened content this is: what opens that one line. */
+  secret?: string;
+  /** The sealed content, while this device has no key for it. */
+  locked?: string;
 };
 
 const MOST_ROOM_BYTES = 1024;

@@ -7,7 +7,11 @@ import { noteOf } from './notes.ts';
 import type { Item, MessageItem } from './timeline.ts';
 
 /** One message of `messages.json`. */
-export function messageJson(room: string, item: MessageItem, place: Pick<Entry, 'sequence' | 'position'> | undefined): object {
+export function messageJson(
+  room: string,
+  item: MessageItem,
+  place: Pick<Entry, 'sequence' | 'position' | 'secret'> | undefined,
+): object {
   const { index, author, key, text, reply, reported, file, reactions, notify } = item;
   return {
     room,
@@ -38,6 +42,7 @@ export function messageJson(room: string, item: MessageItem, place: Pick<Entry, 
     reactions,
     notify,
     is_unknown: item.isUnknown,
+    ...(place?.secret !== undefined && !item.isDeleted && { secret: place.secret }),
   };
 }
 

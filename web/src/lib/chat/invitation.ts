@@ -53,6 +53,11 @@ export function writeInvitation({ cluster, seed, inviter }: Invitation): string 
   return letters(concat(cluster, seed, inviter));
 }
 
+/** No replica can tell a guest the title of a sealed room. Older programs pass over it. */
+export function withTitle(invitation: string, title: string): string {
+  return title === '' ? invitation : `${invitation}-${letters(new TextEncoder().encode(title))}`;
+}
+
 /** What mail programs put into a long word: breaks, signs of a quotation, and unseen hyphens. */
 const BREAK = /=?[\s>\p{Default_Ignorable_Code_Point}]+/u;
 /** An invitation, and behind it the end of the word: a full stop or a tracker may follow. */

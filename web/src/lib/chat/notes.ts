@@ -1,6 +1,7 @@
 /** What changed about a room or among its people, in a sentence. */
 
 import { escapeName } from '../escape.ts';
+import { SEALING } from './content.ts';
 import { until } from './moderation.ts';
 import type { ChangeItem, RenamingItem } from './timeline.ts';
 
@@ -28,6 +29,8 @@ export function noteOf(item: ChangeItem | RenamingItem): string {
       return `${whom} is a member like others now`;
     case 7:
       return `${who} made ${whom} a moderator`;
+    case SEALING:
+      return `${who} sealed this room. From here on, only its people can read.`;
     default:
       return `${who} made ${whom} an owner`;
   }

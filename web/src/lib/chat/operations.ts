@@ -1,23 +1,34 @@
 /** The chat's operations by their numbers; the mirror of `ChatOperation`. */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
-import { fromHex, toHex } from '../bytes.ts';
+import { bytesOf, fromHex, toHex } from '../bytes.ts';
 import { type DeviceList, writeList } from '../devices/list.ts';
+import { type SealedOperation, writeSealed } from '../sealed/operations.ts';
 import { contentOfText } from './content.ts';
 
 export type Access = 'public' | 'invite-only';
 export type Role = 'member' | 'moderator' | 'owner';
 export type Operation =
   | { kind: 'register'; name: string }
+  | SealedOperation
   | { kind: 'create-room'; room: string; access: Access }
   | { kind: 'join' | 'leave' | 'claim-room'; room: string }
   | { kind: 'invite' | 'remove'; room: string; member: Uint8Array }
   /** The form that replicas of before know, for plain texts. */
   | { kind: 'post'; room: string; text: string }
   /** An invitation link, known by the public half of its key. */
-  | { kind: 'create-ticket'; key: Uint8Array; room: string; uses: number; untilUs: number; label: string }
+  | {
+      kind: 'create-ticket';
+      key: Uint8Array;
+      room: string;
+      uses: number;
+      untilUs: number;
+      label: string;
+      previous?: string;
+      firstKey?: number;
+    }
   /** Written by the ticket; who has a name needs no other one. */
-  | { kind: 'redeem-ticket'; name: string }
+  | { kind: 'redeem-ticket'; name: string; previous?: string }
   | { kind: 'revoke'; key: Uint8Array }
   | { kind: 'set-encryption-key'; key: Uint8Array; version: number }
   | ({ kind: 'set-devices' } & DeviceList)
@@ -50,6 +61,10 @@ const NUMBERS: Record<Operation['kind'], number> = {
   'offer-device': 17,
   'propose-device': 18,
   'open-direct': 19,
+  admit: 13,
+  'rotate-key': 14,
+  'request-keys': 15,
+  'share-keys': 16,
   'hide-message': 20,
   'post-content': 21,
   'put-piece': 22,
@@ -62,8 +77,8 @@ const NUMBERS: Record<Operation['kind'], number> = {
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MOST_BYTES = 64 * 1024;
 const MOST_MENTIONS = 16;
-/** Stands for what only encrypted rooms have. */
-const NONE = new Uint8Array(32);
+/** Stands for what only sealed rooms have. */
+const NONE = '00'.repeat(32);
 
 export function encodeOperation(operation: Operation): Uint8Array {
   const writer = new Writer().u8(NUMBERS[operation.kind]);
@@ -71,7 +86,10 @@ export function encodeOperation(operation: Operation): Uint8Array {
     case 'register':
       return writer.string(operation.name).bytes();
     case 'redeem-ticket':
-      return writer.string(operation.name).fixed(NONE, 32).fixed(NONE, 32).bytes();
+      return writer
+        .string(operation.name)
+        .fixed(bytesOf(NONE + (operation.previous ?? NONE)), 64)
+        .bytes();
     case 'revoke':
       return writer.fixed(operation.key, 32).bytes();
     case 'set-encryption-key':
@@ -88,13 +106,13 @@ export function encodeOperation(operation: Operation): Uint8Array {
     case 'open-direct':
       return writer.fixed(operation.person, 32).bytes();
     case 'create-ticket': {
-      const { key, room, uses, untilUs, label } = operation;
+      const { key, room, uses, untilUs, label, previous = NONE, firstKey = 0 } = operation;
       return writer
         .fixed(key, 32)
         .u8(0)
         .string(room)
-        .fixed(NONE, 32)
-        .u64(0n)
+        .fixed(bytesOf(previous), 32)
+        .u64(BigInt(firstKey))
         .u16(uses)
         .u64(BigInt(untilUs))
         .string(label)
@@ -140,6 +158,12 @@ export function encodeOperation(operation: Operation): Uint8Array {
         .fixed(operation.person, 32)
         .u8(operation.what === 'mute' ? 0 : 1)
         .u64(BigInt(operation.untilUs));
+      break;
+    case 'admit':
+    case 'rotate-key':
+    case 'request-keys':
+    case 'share-keys':
+      writeSealed(writer, operation);
       break;
     default:
   }

@@ -23,7 +23,10 @@ export type Question =
   | { kind: 'devices'; people: readonly { person: string; after: number }[] }
   | { kind: 'my-devices' }
   | { kind: 'offer'; key: Uint8Array }
-  | { kind: 'titles'; rooms: readonly string[] };
+  | { kind: 'titles' | 'seals'; rooms: readonly string[] }
+  | { kind: 'seats' }
+  | { kind: 'roster' | 'key-requests'; room: string }
+  | { kind: 'rotations' | 'shared-keys'; room: string; after: number; reader: string };
 
 /** Stands for the place before the first entry. */
 const BEFORE_ALL = 2n ** 64n - 1n;
@@ -101,10 +104,24 @@ export function encodeQuestion(question: Question): Uint8Array {
     case 'offer':
       return new Writer().u8(22).fixed(question.key, 32).bytes();
     case 'titles':
+    case 'seals':
       return new Writer()
-        .u8(18)
+        .u8(question.kind === 'titles' ? 18 : 24)
         .list(question.rooms, (list, room) => list.string(room))
         .bytes();
+    case 'seats':
+      return Uint8Array.of(19);
+    case 'roster':
+    case 'key-requests':
+      return new Writer()
+        .u8(question.kind === 'roster' ? 25 : 28)
+        .string(question.room)
+        .bytes();
+    case 'rotations':
+    case 'shared-keys': {
+      const writer = new Writer().u8(question.kind === 'rotations' ? 26 : 27).string(question.room);
+      return person(place(writer, question.after), key(question.reader)).bytes();
+    }
   }
 }
 

@@ -6,6 +6,11 @@ import type { Access, Role } from './operations.ts';
 /** The room where everybody begins. */
 export const LOBBY = 'lobby';
 
+/** Whether a name is that of a room of two. */
+export const isDirect = (room: string) => /^@[0-9a-f]{64}$/.test(room);
+/** Whether it is one that is drawn for a new sealed room. */
+export const isDrawn = (room: string) => /^[0-9a-f]{32}$/.test(room);
+
 export type Named = { key: string; name: string };
 
 export type RoomInfo = {
@@ -27,6 +32,8 @@ export type RoomInfo = {
   /** As far as a replica counts them; `null` where it does not. */
   unread: number | null;
   mentions: number;
+  /** Of a sealed room: the index below which nothing is for the reader. */
+  floor?: number;
 };
 
 /** What a room is called and drawn as, beside its name, which is its address. Each may be empty. */

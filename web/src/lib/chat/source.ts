@@ -25,7 +25,7 @@ const DOOR_RULES = 5;
 /** A signature serves for so long: a room that is read often is not signed for each time. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /** Rooms whose read place is told: the question stands in an address, which has an end. */
-const MOST_SEEN = 40;
+export const MOST_SEEN = 40;
 /** Items in one answer at most. */
 export const MOST_ROOMS = 500;
 /**
@@ -37,7 +37,14 @@ const MOST_PAGES = 20;
 const FILE_HEDGE_MS = 2_000;
 const MOST_NAME_CHARACTERS = 1_024;
 
+/** What opens sealed lines. Nothing that is read of a room passes it by. */
+export type Opener = {
+  open(room: string, page: answers.EntryPage): Promise<answers.EntryPage>;
+  list(rooms: readonly RoomInfo[]): Promise<RoomInfo[]>;
+};
+
 export class Source {
+  opener: Opener = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
   /** Which rules hold: with 1 there are plain texts alone. */
   version = 1;
   /** The key of the link by which somebody without a name came: behind the door it alone may ask. */
@@ -52,6 +59,7 @@ export class Source {
   #shared: ReadonlySet<string> = new Set();
   /** The chat's own time, where it is ahead of this machine's clock. */
   #newestUs = 0;
+  #freshUs = 0;
 
   constructor(asker: Asker, signer: Signer, clientDomain: Uint8Array, isDemo = false) {
     this.#isDemo = isDemo;
@@ -132,6 +140,13 @@ export class Source {
     return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#asker.ask(await this.#sign(question, signer));
   }
 
+  /** K4: the same for a question that is signed now, and unique: no recorded answer fits it. */
+  async askFresh(question: Question, signer = this.#signer): Promise<Uint8Array> {
+    this.#freshUs = Math.max(this.#freshUs, this.nowUs) + 1 + Math.floor(1_000 * Math.random());
+    const body = signedBody(signer.publicKey, BigInt(this.#freshUs), encodeQuestion(question));
+    return this.#asker.ask(signedQuestion(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body)))));
+  }
+
   async entries(room: string, range: Range): Promise<answers.EntryPage> {
     const question: Question = (await this.#hasFirstRules())
       ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
@@ -152,14 +167,14 @@ export class Source {
     const vouched = typeof asked === 'string' ? fromHex(asked) : null;
     const whole = vouched !== null && isVouched(vouched, question) ? vouched : question;
     const proven = await this.#asker.take(json, whole, from).catch(() => null);
-    return proven && { ...this.#page(proven.answer, room), room, block: proven.block };
+    return proven && { ...(await this.#page(proven.answer, room)), room, block: proven.block };
   }
 
-  #page(answer: Uint8Array, room: string): answers.EntryPage {
+  #page(answer: Uint8Array, room: string): Promise<answers.EntryPage> {
     const page = answers.readEntries(answer, room);
     // Replicas judge by the chat's time how old a signature is.
     this.#newestUs = Math.max(this.#newestUs, page.entries.at(-1)?.timeUs ?? 0);
-    return page;
+    return this.opener.open(room, page);
   }
 
   /** What a receipt's address ends with, to show that the reader may see this entry. */
@@ -189,7 +204,7 @@ export class Source {
     const [{ rooms: own }, listed] = await Promise.all([mine.then(answers.readRooms), this.#listed(null)]);
     this.#shared = new Set(own.filter(({ access }) => access === 'public').map(({ name }) => name));
     const isOwn = new Set(own.map(({ name }) => name));
-    return [...own, ...listed.filter(({ name }) => !isOwn.has(name))];
+    return this.opener.list([...own, ...listed.filter(({ name }) => !isOwn.has(name))]);
   }
 
   async #listed(reader: Uint8Array | null): Promise<RoomInfo[]> {
@@ -204,9 +219,10 @@ export class Source {
   }
 
   async room(room: string, next: number): Promise<RoomInfo> {
-    return answers.readRoom(
+    const info = answers.readRoom(
       await this.ask((await this.#hasFirstRules()) ? { kind: 'room', room } : { kind: 'summary', room, next }),
     );
+    return (await this.opener.list([info]))[0] ?? info;
   }
 
   async people(room: string): Promise<Person[]> {

@@ -89,6 +89,11 @@ export class Timeline {
     return this.#items;
   }
 
+  /** The indexes of all edits of a message, also those that do not count. */
+  editsOf(index: number): number[] {
+    return this.#effectsOn(index).flatMap(({ entry, content }) => (content.kind === 'edit' ? entry.index : []));
+  }
+
   item(index: number): Item | undefined {
     this.#renew();
     return this.#view.get(index);
@@ -182,7 +187,7 @@ export class Timeline {
 
 /** Of what was hidden its kind is left: a reaction or an edit leaves no row behind. */
 function contentOfHidden(kind: string): Content {
-  const isMessage = !['01', '02'].includes(kind) && Number.parseInt(kind || '0', 16) < FIRST_NOTE;
+  const isMessage = !['01', '02', '05'].includes(kind) && Number.parseInt(kind || '0', 16) < FIRST_NOTE;
   return isMessage ? { kind: 'text', text: '', reply: null, saidUs: null } : { kind: 'unknown', isNote: true };
 }
 

@@ -2,7 +2,7 @@
 
 import { escapeName } from '../escape.ts';
 import type { Content } from './content.ts';
-import { LOBBY, type Look, type RoomInfo } from './rooms.ts';
+import { isDrawn, LOBBY, type Look, type RoomInfo } from './rooms.ts';
 
 const MOST_CHARACTERS = 120;
 
@@ -12,7 +12,7 @@ export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, loo
 
 /** What a room is called that was never renamed. */
 export function plainTitle(name: string): string {
-  return name === LOBBY ? 'Lobby' : name;
+  return name === LOBBY ? 'Lobby' : isDrawn(name) ? 'Closed room' : name;
 }
 
 /** What stands in a face. Replicas take any text as a sign, so only its beginning counts. */

@@ -31,10 +31,18 @@ const hasNative = () =>
     () => false,
   ));
 
-/** WebKit on Linux fails with keys that begin with a zero byte. */
-async function suiteFor(...keys: Uint8Array[]): Promise<CipherSuite> {
-  const isFit = (await hasNative()) && keys.every((key) => key[0] !== 0);
-  return (await (isFit ? import('./suite-native.ts') : import('./suite-portable.ts'))).suite;
+/** Loads what this browser needs. The page's own machine may be away when it is needed. */
+export async function loadSuite(): Promise<CipherSuite> {
+  return (await ((await hasNative()) ? import('./suite-native.ts') : import('./suite-portable.ts'))).suite;
+}
+
+/** WebKit on Linux fails with keys that begin with a zero byte: those get a second try. */
+async function attempt(keys: Uint8Array[], work: (suite: CipherSuite) => Promise<Uint8Array>): Promise<Uint8Array | null> {
+  const done = await work(await loadSuite()).catch(() => null);
+  if (done !== null || keys.every((key) => key[0] !== 0)) {
+    return done;
+  }
+  return work((await import('./suite-portable.ts')).suite).catch(() => null);
 }
 
 export async function pairOf(secret: Uint8Array): Promise<Pair> {
@@ -60,30 +68,22 @@ export async function newPair(): Promise<Pair> {
 }
 
 /** `enc ‖ ciphertext`; `null` if nothing can be encrypted for this key. */
-export async function sealFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Array): Promise<Uint8Array | null> {
-  const suite = await suiteFor(publicKey);
-  // Each try has a random key of its own, at which a browser may fail.
-  for (let tries = 0; tries < 3; tries += 1) {
-    try {
-      const { encapsulatedSecret, ciphertext } = await suite.Seal(await suite.DeserializePublicKey(publicKey), plain, { info });
-      return concat(encapsulatedSecret, ciphertext);
-    } catch {
-      continue;
-    }
-  }
-  return null;
+export function sealFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Array): Promise<Uint8Array | null> {
+  const once = async (suite: CipherSuite) => {
+    const { encapsulatedSecret, ciphertext } = await suite.Seal(await suite.DeserializePublicKey(publicKey), plain, { info });
+    return concat(encapsulatedSecret, ciphertext);
+  };
+  // Each try has a random key of its own, which may begin with a zero byte.
+  return attempt([publicKey], (suite) => once(suite).catch(() => once(suite)));
 }
 
 /** `null` if it was not sealed for this pair, or with another `info`. */
-export async function openWith(pair: Pair, info: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | null> {
-  const suite = await suiteFor(pair.secret, pair.publicKey, sealed);
-  try {
+export function openWith(pair: Pair, info: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | null> {
+  return attempt([pair.secret, pair.publicKey, sealed], async (suite) => {
     const own = {
       privateKey: await suite.DeserializePrivateKey(pair.secret),
       publicKey: await suite.DeserializePublicKey(pair.publicKey),
     };
-    return await suite.Open(own, sealed.slice(0, KEY_BYTES), sealed.slice(KEY_BYTES), { info });
-  } catch {
-    return null;
-  }
+    return suite.Open(own, sealed.slice(0, KEY_BYTES), sealed.slice(KEY_BYTES), { info });
+  });
 }

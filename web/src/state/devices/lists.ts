@@ -22,6 +22,11 @@ export class CheckedLists {
     [this.#source, this.#clusters] = [source, clusters];
   }
 
+  /** As far as they were checked, without a question. */
+  known(person: string): Lists | undefined {
+    return this.#known.get(person);
+  }
+
   /** As they are known, unless that is not up to this number. Throws like `fresh`. */
   async of(person: string, atLeast = 0): Promise<Lists> {
     const known = this.#known.get(person);

@@ -1,0 +1,17 @@
+<script lang="ts">
+  import { getChat } from '../../state/context.ts';
+  import { view } from '../../state/view.svelte.ts';
+
+  /** K11: somebody has acted as this device, and it does not know of that. */
+  const { ownKey } = getChat().sealed;
+</script>
+
+{#if ownKey.doubt === 'asked'}
+  <span>Was this device restored from a backup?</span>
+  <button class="link wide" onclick={() => ownKey.answer(null)}>Yes</button>
+  <button class="link wide" onclick={() => ownKey.answer('copied')}>No</button>
+{:else}
+  <span class="desk">Then somebody has a copy of it. Add another device, and remove this one.</span>
+  <span class="phone">It was copied. Replace it.</span>
+  <button class="link" onclick={() => (ownKey.answer(null), (view.dialog = { kind: 'profile' }))}>Your devices</button>
+{/if}

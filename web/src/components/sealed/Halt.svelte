@@ -1,0 +1,60 @@
+<script lang="ts">
+  import { escapeName } from '../../lib/escape.ts';
+  import { number } from '../../lib/words.ts';
+  import { getChat } from '../../state/context.ts';
+  import { goOnInNewRoom } from '../../state/sealed/inviting.ts';
+
+  const chat = getChat();
+
+  /** K1: stands in the composer's place. */
+  let { room }: { room: string } = $props();
+  let count = $derived(Math.min(chat.sealed.known(room)?.checked.seats.length ?? 0, chat.rooms.info(room)?.members ?? 0));
+  let isBusy = $state(false);
+  let trouble = $state('');
+
+  async function goOn() {
+    isBusy = true;
+    trouble = await goOnInNewRoom(chat, room);
+    isBusy = false;
+  }
+</script>
+
+<div class="halt" role="alert">
+  <b>
+    <svg viewBox="0 0 10 10" aria-hidden="true"><path d="M5 .5 10 9.5H0z" /></svg>
+    The machines try to let somebody in whom none of you invited.
+  </b>
+  <p>So nothing is sent here any more. In a new room, only you {count > 1 ? number(count) : ''} can read.</p>
+  <button class="btn small" disabled={isBusy} onclick={goOn}>Go on in a new room</button>
+  {#if trouble !== ''}<p>{escapeName(trouble)}</p>{/if}
+</div>
+
+<style>
+  .halt {
+    display: grid;
+    flex: none;
+    justify-items: start;
+    gap: var(--s2);
+    width: calc(100% - 2 * var(--s4));
+    max-width: calc(var(--column) - 2 * var(--s4));
+    margin: 0 auto var(--s4);
+    padding: var(--s3) var(--s4);
+    border: 1px solid var(--lie);
+    border-radius: var(--r-l);
+    background: var(--lie-soft);
+  }
+  b {
+    display: flex;
+    align-items: baseline;
+    gap: var(--s2);
+  }
+  svg {
+    flex: none;
+    width: 10px;
+    height: 10px;
+    fill: var(--lie);
+  }
+  button {
+    background: var(--paper);
+  }
+</style>

@@ -1,0 +1,37 @@
+<script lang="ts">
+  import { untrack, type Snippet } from 'svelte';
+  import { escapeName } from '../../lib/escape.ts';
+  import { list } from '../../lib/words.ts';
+  import { getChat } from '../../state/context.ts';
+  import { Members } from '../../state/members.svelte.ts';
+  import { nameSealed } from '../../state/sealed/inviting.ts';
+
+  const chat = getChat();
+
+  /** Tells the owner of a closed room that is not sealed who else could read it, if anybody. */
+  let { room, children }: { room: string; children: Snippet } = $props();
+  const members = untrack(() => new Members(chat, room));
+  let names = $derived(members.isKnown ? chat.sealed.hosts.outsiders(members.all) : []);
+  let isBusy = $state(false);
+  let trouble = $state('');
+
+  async function seal() {
+    isBusy = true;
+    trouble = await nameSealed(chat, room);
+    isBusy = false;
+  }
+</script>
+
+{#if names.length === 0}
+  {@render children()}
+{:else}
+  {#if trouble === ''}
+    <span class="desk">
+      {list(names)} could read this room, too: their {names.length === 1 ? 'machine keeps' : 'machines keep'} it.
+    </span>
+    <span class="phone">{list(names)} could read this.</span>
+  {:else}
+    <span>{escapeName(trouble)}</span>
+  {/if}
+  <button class="link" disabled={isBusy} onclick={seal}>Seal it</button>
+{/if}

@@ -1,0 +1,72 @@
+<script lang="ts">
+  import { escapeName } from '../../lib/escape.ts';
+  import { roomDigits } from '../../lib/sealed/digests.ts';
+  import { newestId } from '../../lib/sealed/roster.ts';
+  import { getChat } from '../../state/context.ts';
+  import { nameSealed } from '../../state/sealed/inviting.ts';
+
+  const chat = getChat();
+
+  /** Who could read a closed room beside its people, and the proof for whoever asks. */
+  let { room }: { room: string } = $props();
+  let sealed = $derived(chat.sealed.known(room));
+  let host = $derived(chat.sealed.hosts.outsiderServing(room));
+  let isAsked = $state(false);
+  let isBusy = $state(false);
+  let trouble = $state('');
+  let digits = $derived(sealed === undefined || sealed.number === 0 ? '' : roomDigits(newestId(sealed.checked)));
+  /** K9: the newest key that is due to this device, and has not opened. */
+  let missing = $derived.by(() => {
+    const number = isAsked ? sealed?.missing.at(-1) : undefined;
+    const maker = sealed?.checked.rotations[(number ?? 0) - 1]?.person;
+    return maker === undefined
+      ? ''
+      : `Key ${number}, made by ${chat.people.shown(maker) || 'a former member'}, did not open here. The others are asked for it.`;
+  });
+
+  async function seal() {
+    isBusy = true;
+    trouble = await nameSealed(chat, room);
+    isBusy = false;
+  }
+</script>
+
+<div class="readers t13 dim">
+  {#if host !== null}
+    <p>
+      But {host} could read along: their machine shows you this page, and could change it. A machine of your own has no such gap, nor
+      has <code>outvote chat</code> in a terminal.
+    </p>
+  {/if}
+  {#if digits !== ''}
+    <button class="link" aria-expanded={isAsked} onclick={() => (isAsked = !isAsked)}>Check who reads</button>
+    {#if isAsked}
+      <p class="digits"><span aria-hidden="true">{digits}</span><span class="sr">{[...digits].join(' ')}</span></p>
+      <p>
+        Compare these digits with the others, face to face or by telephone. If they are the same, the machines show you all the
+        same readers. They change with the room’s key: when somebody comes or goes, and every week.
+      </p>
+      {#if missing !== ''}<p>{missing}</p>{/if}
+    {/if}
+  {:else if !chat.sealed.mustBeSealed(room)}
+    <p>Whoever runs one of the machines could read this room, too.</p>
+    {#if chat.sealed.canSeal(room)}<button class="link" disabled={isBusy} onclick={seal}>Seal the room</button>{/if}
+    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+  {/if}
+</div>
+
+<style>
+  .readers {
+    display: grid;
+    justify-items: start;
+    gap: var(--s2);
+  }
+  .link {
+    padding: 6px 0;
+  }
+  .digits {
+    color: var(--ink);
+    font: var(--t17);
+    font-variant-numeric: tabular-nums;
+  }
+</style>

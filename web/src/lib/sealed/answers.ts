@@ -1,0 +1,95 @@
+/** What replicas say of sealed rooms; the mirror of `apps/chat/src/sealed/views.rs`. */
+
+import { BorshError, Reader } from '../borsh.ts';
+import { toHex } from '../bytes.ts';
+import { readSignedOperation, type SignedOperation } from '../devices/signed.ts';
+
+/** A person on a roster. `keys` are the devices and recovery codes of that list. */
+export type Seat = { person: string; name: string; firstKey: number; list: number; keys: string[] };
+export type Admission = { signed: SignedOperation; person: string; list: number };
+/** From one roster to the next. */
+export type Step = { admissions: Admission[]; gone: string[]; seats: Seat[]; links: string[] };
+
+/** How a sealed room stands. `requests` and `shares` rise with each of these. */
+export type Seal = {
+  room: string;
+  number: number;
+  id: string;
+  isOutdated: boolean;
+  untilUs: number;
+  firstKey: number;
+  requests: number;
+  shares: number;
+};
+export type Rotation = {
+  step: Step;
+  person: string;
+  device: string;
+  commitment: string;
+  signature: Uint8Array;
+  /** The room's next entry at that time. */
+  index: number;
+  timeUs: number;
+  wrapped: Uint8Array | null;
+};
+/** The roster of the next rotation, with an encryption key for each of its keys; zeros: asleep. */
+export type NextRoster = { number: number; step: Step; readers: Uint8Array[] };
+export type KeyRequest = { person: string; device: string; first: number; last: number; timeUs: number };
+
+const MOST = 1 << 20;
+
+const number = (reader: Reader) => Number(reader.u64());
+const key = (reader: Reader) => toHex(reader.fixed(32));
+
+function begin(answer: Uint8Array, kind: number): Reader {
+  const reader = new Reader(answer);
+  if (reader.u8() !== kind) {
+    throw new BorshError('this answer needs a newer version of the page');
+  }
+  return reader;
+}
+
+function step(reader: Reader): Step {
+  return {
+    admissions: reader.list(MOST, () => ({ signed: readSignedOperation(reader), person: key(reader), list: reader.u32() })),
+    gone: reader.list(MOST, key),
+    seats: reader.list(MOST, () => {
+      const who = { person: key(reader), name: reader.string(MOST) };
+      return { ...who, firstKey: number(reader), list: reader.u32(), keys: reader.list(MOST, key) };
+    }),
+    links: reader.list(MOST, key),
+  };
+}
+
+export function readSeals(answer: Uint8Array): Seal[] {
+  return begin(answer, 153).list(MOST, (reader) => {
+    const head = { room: reader.string(MOST), number: number(reader), id: key(reader) };
+    const age = { isOutdated: reader.bool(), untilUs: number(reader) };
+    reader.u64(); // Since which entry it is sealed: the first rotation says that, too.
+    return { ...head, ...age, firstKey: number(reader), requests: number(reader), shares: number(reader) };
+  });
+}
+
+export function readNextRoster(answer: Uint8Array): NextRoster {
+  const reader = begin(answer, 154);
+  return { number: number(reader), step: step(reader), readers: reader.list(MOST, () => reader.fixed(32)) };
+}
+
+export function readRotations(answer: Uint8Array): Rotation[] {
+  return begin(answer, 155).list(MOST, (reader) => {
+    const made = { step: step(reader), person: key(reader), device: key(reader), commitment: key(reader) };
+    const rest = { signature: reader.fixed(64), index: number(reader), timeUs: number(reader) };
+    return { ...made, ...rest, wrapped: reader.option(() => reader.fixed(80)) };
+  });
+}
+
+export function readShares(answer: Uint8Array): { number: number; sealed: Uint8Array }[] {
+  return begin(answer, 156).list(MOST, (reader) => ({ number: number(reader), sealed: reader.blob(MOST) }));
+}
+
+export function readKeyRequests(answer: Uint8Array): KeyRequest[] {
+  return begin(answer, 157).list(MOST, (reader) => {
+    const who = { person: key(reader), device: key(reader) };
+    return { ...who, first: number(reader), last: number(reader), timeUs: number(reader) };
+  });
+}

@@ -1,0 +1,27 @@
+/** AES-256-GCM for keys that are used once, so that the nonce is zero. */
+
+const NONCE = new Uint8Array(12);
+const NOTHING = new Uint8Array();
+
+async function run(way: 'encrypt' | 'decrypt', key: Uint8Array, bytes: Uint8Array, data: Uint8Array): Promise<() => unknown> {
+  if (globalThis.crypto.subtle === undefined) {
+    const { gcm } = await import('./suite-portable.ts');
+    return () => gcm(key, NONCE, data)[way](bytes);
+  }
+  const imported = await crypto.subtle.importKey('raw', key.slice(), 'AES-GCM', false, [way]);
+  return () => crypto.subtle[way]({ name: 'AES-GCM', iv: NONCE, additionalData: data.slice() }, imported, bytes.slice());
+}
+
+export async function encrypt(key: Uint8Array, plain: Uint8Array, data: Uint8Array = NOTHING): Promise<Uint8Array> {
+  return new Uint8Array((await (await run('encrypt', key, plain, data))()) as ArrayBuffer);
+}
+
+/** `null` if it was changed, or is for another key. Throws if the cipher cannot be loaded. */
+export async function decrypt(key: Uint8Array, sealed: Uint8Array, data: Uint8Array = NOTHING): Promise<Uint8Array | null> {
+  const work = await run('decrypt', key, sealed, data);
+  try {
+    return new Uint8Array((await work()) as ArrayBuffer);
+  } catch {
+    return null;
+  }
+}

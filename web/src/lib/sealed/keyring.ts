@@ -1,0 +1,38 @@
+/**
+ * What this browser keeps of a sealed room. Room keys are kept by their rotation's id and go along
+ * when a chat moves. What was checked is kept by the cluster: the next one is checked anew.
+ */
+
+import { transact } from '../database.ts';
+import type { Checked } from './roster.ts';
+
+export type RoomKeys = ReadonlyMap<string, Uint8Array>;
+
+export class Keyring {
+  readonly #keys: string;
+  readonly #checked: string;
+
+  constructor(cluster: string, device: string, room: string) {
+    this.#keys = `room-keys/${device}/${room}`;
+    this.#checked = `roster/${cluster}/${device}/${room}`;
+  }
+
+  /** Adds these, and says all that any tab has added. */
+  keys(more: RoomKeys = new Map()): Promise<RoomKeys> {
+    return transact(['keys'], more.size === 0 ? 'readonly' : 'readwrite', async (store, wait) => {
+      const all = new Map([...((await wait<RoomKeys | undefined>(store('keys').get(this.#keys))) ?? []), ...more]);
+      if (more.size > 0) {
+        await wait(store('keys').put(all, this.#keys));
+      }
+      return all;
+    });
+  }
+
+  checked(): Promise<Checked | undefined> {
+    return transact(['keys'], 'readonly', (store, wait) => wait<Checked | undefined>(store('keys').get(this.#checked)));
+  }
+
+  async keep(checked: Checked): Promise<void> {
+    await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').put(checked, this.#checked)));
+  }
+}

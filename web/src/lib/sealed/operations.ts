@@ -1,0 +1,30 @@
+/** The operations that only sealed rooms have. Keys and digests are in hexadecimal. */
+
+import type { Writer } from '../borsh.ts';
+import { bytesOf } from '../bytes.ts';
+
+type Rotating = { previous: string; roster: string; commitment: string };
+export type SealedOperation = { room: string } & (
+  | { kind: 'admit'; previous: string; person: string; list: number; firstKey: number }
+  | ({ kind: 'rotate-key'; readers: Uint8Array; signature: Uint8Array; wrapped: Uint8Array } & Rotating)
+  | { kind: 'request-keys'; first: number; last: number }
+  | { kind: 'share-keys'; device: string; first: number; last: number; sealed: Uint8Array }
+);
+
+/** Writes what stands behind the room. */
+export function writeSealed(writer: Writer, operation: SealedOperation): Writer {
+  const key = (hex: string) => writer.fixed(bytesOf(hex), 32);
+  switch (operation.kind) {
+    case 'admit':
+      key(operation.previous);
+      return key(operation.person).u32(operation.list).u64(BigInt(operation.firstKey));
+    case 'rotate-key':
+      key(operation.previous).fixed(operation.readers, 32);
+      key(operation.roster);
+      return key(operation.commitment).fixed(operation.signature, 64).blob(operation.wrapped);
+    case 'request-keys':
+      return writer.u64(BigInt(operation.first)).u64(BigInt(operation.last));
+    case 'share-keys':
+      return key(operation.device).u64(BigInt(operation.first)).u64(BigInt(operation.last)).blob(operation.sealed);
+  }
+}

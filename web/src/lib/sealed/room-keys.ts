@@ -1,0 +1,54 @@
+/** A room's keys on their way to a device; the mirror of `apps/chat/src/sealed/keys.rs`. */
+
+import { hkdf } from '@noble/hashes/hkdf.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { Reader, Writer } from '../borsh.ts';
+import { concat, utf8 } from '../bytes.ts';
+import { nextTask } from '../tasks.ts';
+import { openWith, type Pair, random, sealFor } from './hpke.ts';
+
+export type Numbered = { number: number; key: Uint8Array };
+
+export const MOST_SHARED = 1_500;
+const WRAPPED_BYTES = 80;
+const SHARED = utf8('outvote shared keys');
+/** Wrapped in one task. WebCrypto works beside the page, and JavaScript takes 8 ms for one. */
+const atOnce = () => (globalThis.crypto.subtle === undefined ? 2 : 25);
+
+const infoOf = (id: Uint8Array) => concat(utf8('outvote room key'), id);
+
+export function commitmentOf(key: Uint8Array): Uint8Array {
+  return hkdf(sha256, key, undefined, utf8('outvote commitment'), 32);
+}
+
+/** K6: one broken encryption key must not stop a room, so it gets random bytes. */
+export async function wrapForAll(encryptionKeys: readonly Uint8Array[], id: Uint8Array, key: Uint8Array): Promise<Uint8Array[]> {
+  const wrapped: Uint8Array[] = [];
+  while (wrapped.length < encryptionKeys.length) {
+    const some = encryptionKeys.slice(wrapped.length, wrapped.length + atOnce());
+    wrapped.push(...(await Promise.all(some.map(async (one) => (await sealFor(one, infoOf(id), key)) ?? random(WRAPPED_BYTES)))));
+    await nextTask();
+  }
+  return wrapped;
+}
+
+export function unwrap(pair: Pair, id: Uint8Array, wrapped: Uint8Array): Promise<Uint8Array | null> {
+  return openWith(pair, infoOf(id), wrapped);
+}
+
+export function share(encryptionKey: Uint8Array, keys: readonly Numbered[]): Promise<Uint8Array | null> {
+  const plain = new Writer().list(keys, (list, { number, key }) => list.u64(BigInt(number)).fixed(key, 32)).bytes();
+  return sealFor(encryptionKey, SHARED, plain);
+}
+
+/** None if it does not open, or holds something else. Each is yet to be held to its commitment. */
+export async function openShared(pair: Pair, sealed: Uint8Array): Promise<Numbered[]> {
+  const reader = new Reader((await openWith(pair, SHARED, sealed)) ?? new Uint8Array());
+  try {
+    const keys = reader.list(MOST_SHARED, () => ({ number: Number(reader.u64()), key: reader.fixed(32) }));
+    reader.end();
+    return keys;
+  } catch {
+    return [];
+  }
+}

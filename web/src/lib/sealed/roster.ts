@@ -1,0 +1,182 @@
+/**
+ * K1: a roster grows only by signatures of keys that are on it. The mirror of `sealed::Checked`,
+ * with the same test vectors. A `Checked` is plain data, and no function here changes one.
+ */
+
+import { Reader } from '../borsh.ts';
+import { bytesOf, toHex } from '../bytes.ts';
+import { isDirect, isDrawn } from '../chat/rooms.ts';
+import type { Lists } from '../devices/lists.ts';
+import { holds } from '../devices/signed.ts';
+import { breathe } from '../tasks.ts';
+import { isUsableKey, isValid } from '../verify/ed25519.ts';
+import type { Admission, Rotation, Seat, Step } from './answers.ts';
+import { directRoom, guestMark, NO_ID, rosterDigest, rotationBytes, rotationId } from './digests.ts';
+
+/** No honest replica says this. Its message is a word for programs, as in `sealed::Lie`. */
+export class Lie extends Error {}
+
+/** One of a person's lists, checked (K2): its keys, and which of them are devices. */
+export type List = { keys: readonly string[]; devices: readonly string[] };
+/** Throws if that list is not known. */
+export type ListOf = (person: string, number: number) => Promise<List>;
+
+type Link = { maker: string; firstKey: number; uses: number; guests: readonly string[] };
+export type Accepted = Pick<Rotation, 'person' | 'commitment' | 'index' | 'timeUs'> & { id: string };
+export type Roster = {
+  /** Ascending by person. */
+  seats: readonly Seat[];
+  links: readonly string[];
+  /** Every link that was ever made. */
+  made: ReadonlyMap<string, Link>;
+};
+export type Checked = Roster & {
+  room: string;
+  /** The first has the number 1. */
+  rotations: readonly Accepted[];
+  /** By person: from which rotation on they sat with which list; `null`: not at all. */
+  sat: ReadonlyMap<string, readonly (readonly [number, number | null])[]>;
+};
+
+type May = Map<string, { firstKey: number; list: number }>;
+type Door = { may: May; open: Set<string>; made: Map<string, Link> };
+
+const [CREATE_TICKET, REDEEM_TICKET, ADMIT] = [9, 10, 13];
+const MOST_BYTES = 1 << 16;
+
+export const unsealed = (room: string): Checked => ({
+  room,
+  seats: [],
+  links: [],
+  made: new Map(),
+  rotations: [],
+  sat: new Map(),
+});
+export const newestId = ({ rotations }: Checked) => rotations.at(-1)?.id ?? NO_ID;
+
+export function listOf(lists: Lists, number: number): List | undefined {
+  const keys = lists.at(number) && [...(lists.at(number) ?? [])].sort();
+  return keys && { keys, devices: keys.filter((key) => lists.ever.get(key)?.isCode === false) };
+}
+
+function must(isSo: boolean, otherwise: string): asserts isSo {
+  if (!isSo) {
+    throw new Lie(otherwise);
+  }
+}
+
+/** What an operation says that lets somebody in. */
+function readAdmission(payload: Uint8Array) {
+  const reader = new Reader(payload);
+  const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MOST_BYTES), () => Number(reader.u64())];
+  try {
+    const kind = reader.u8();
+    if (kind === ADMIT) {
+      return { kind: 'admit', room: text(), previous: key(), person: key(), list: reader.u32(), firstKey: number() } as const;
+    } else if (kind === CREATE_TICKET) {
+      const [link, target] = [key(), reader.u8()];
+      return target === 0
+        ? ({ kind: 'link', link, room: text(), previous: key(), firstKey: number(), uses: reader.u16() } as const)
+        : null;
+    }
+    return kind === REDEEM_TICKET ? ({ kind: 'guest', name: text(), encryptionKey: key(), previous: key() } as const) : null;
+  } catch {
+    return null;
+  }
+}
+
+async function admit(before: Checked, { may, open, made }: Door, { signed, person, list }: Admission, lists: ListOf) {
+  const said = readAdmission(signed.payload);
+  must(said !== null && (await holds(signed)), 'signature');
+  const come = (who: string, firstKey: number, atLeast: number) =>
+    may.set(who, { firstKey: firstKey || before.rotations.length + 1, list: Math.max(atLeast, may.get(who)?.list ?? 0) });
+  if (said.kind === 'guest') {
+    const link = made.get(signed.author);
+    must(link !== undefined && open.has(signed.author), 'link');
+    must(said.previous === guestMark(newestId(before), person, list), 'replayed');
+    const guests = [...new Set([...link.guests, person])];
+    must(guests.length <= link.uses, 'used-up');
+    made.set(signed.author, { ...link, guests });
+    come(person, link.firstKey, list);
+    return;
+  }
+  const host = may.get(person);
+  must(said.room === before.room && said.previous === newestId(before), 'replayed');
+  must(host !== undefined, 'stranger');
+  must(list >= host.list, 'old-list');
+  must((await lists(person, list)).devices.includes(signed.author), 'device');
+  must(said.firstKey === 0 || said.firstKey >= host.firstKey, 'history');
+  if (said.kind === 'admit') {
+    come(said.person, said.firstKey, said.list);
+  } else {
+    must(!made.has(said.link), 'link');
+    made.set(said.link, { maker: person, firstKey: said.firstKey, uses: said.uses, guests: [] });
+    open.add(said.link);
+  }
+}
+
+/** The roster that this step leads to. Throws a `Lie`, or what `lists` throws. */
+export async function nextRoster(before: Checked, step: Step, lists: ListOf): Promise<Roster> {
+  const { room } = before;
+  const isFirst = before.rotations.length === 0;
+  const may: May = new Map(before.seats.map((seat) => [seat.person, seat]));
+  const door = { may, open: new Set(before.links), made: new Map(before.made) };
+  // Asked for together, so that they can share a question.
+  await Promise.all([...step.admissions, ...step.seats].map(({ person, list }) => lists(person, list)));
+  for (const admission of step.admissions) {
+    await admit(before, door, admission, lists);
+    await breathe();
+  }
+  const names = new Map(before.seats.map(({ person, name }) => [person, name]));
+  const gone = new Set(step.gone);
+  const seats = new Map(before.seats.filter(({ person }) => !gone.has(person)).map((seat) => [seat.person, seat]));
+  for (const seat of step.seats) {
+    const allowed = isFirst ? { firstKey: 1, list: 0 } : may.get(seat.person);
+    must(allowed !== undefined, 'uninvited');
+    must(seat.firstKey === allowed.firstKey, 'history');
+    must(seat.list >= allowed.list, 'old-list');
+    must((names.get(seat.person) ?? seat.name) === seat.name, 'name');
+    must((await lists(seat.person, seat.list)).keys.join() === seat.keys.join(), 'keys');
+    seats.set(seat.person, seat);
+  }
+  const people = [...seats.keys()].sort();
+  const [one = '', other = one] = people;
+  must(
+    step.links.every((link) => door.open.has(link)),
+    'link',
+  );
+  must(new Set([...seats.values()].map(({ name }) => name)).size === seats.size, 'name');
+  must(!isDirect(room) || (people.length <= 2 && directRoom(one, other) === room), 'founders');
+  must(!isFirst || !isDrawn(room) || people.length === 1, 'founders');
+  return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: door.made };
+}
+
+/** The room after this rotation. Throws as `nextRoster` does. */
+export async function take(before: Checked, rotation: Rotation, lists: ListOf): Promise<Checked> {
+  const { step, person, device, commitment, signature, index, timeUs } = rotation;
+  const { room } = before;
+  const roster = await nextRoster(before, step, lists);
+  const seat = roster.seats.find((one) => one.person === person);
+  must(seat !== undefined && (await lists(person, seat.list)).devices.includes(device), 'author');
+  const id = rotationId({
+    device,
+    room,
+    previous: newestId(before),
+    roster: rosterDigest(roster.seats, roster.links),
+    commitment,
+  });
+  const isSigned = isUsableKey(bytesOf(device)) && (await isValid(bytesOf(device), rotationBytes(id, commitment), signature));
+  must(isSigned, 'signature');
+  const rotations = [...before.rotations, { id, person, commitment, index, timeUs }];
+  const sat = new Map(before.sat);
+  const note = (who: string, list: number | null) => sat.set(who, [...(sat.get(who) ?? []), [rotations.length, list]]);
+  step.gone.forEach((who) => note(who, null));
+  step.seats.forEach((one) => note(one.person, one.list));
+  return { ...roster, room, rotations, sat };
+}
+
+/** The number of the list with which a person sat in that rotation; `null` if they did not. */
+export function listIn({ sat, rotations }: Checked, number: number, person: string): number | null {
+  const stay = number > rotations.length ? undefined : sat.get(person)?.findLast(([from]) => from <= number);
+  return stay?.[1] ?? null;
+}

@@ -1,0 +1,219 @@
+/**
+ * K8: the one way by which anything is written into a room that may be sealed. A letter waits on
+ * this device as it was written, and is sealed when its turn comes. A room has one letter on its
+ * way at a time, for all tabs together, so one that comes back keeps its place.
+ */
+
+import { toHex } from '../lib/bytes.ts';
+import { decodeWritten, encodeOperation, type Written } from '../lib/chat/operations.ts';
+import { type Letter, nextLetter, type Outbox, travelling } from '../lib/outbox.ts';
+import type { Report } from '../lib/submit.ts';
+import { coalesced } from '../lib/tasks.ts';
+import { digest } from '../lib/verify/digest.ts';
+import type { Sending, SendingState } from './sending.svelte.ts';
+
+/** K4: for so long after its question was signed, a look at a room counts as fresh. */
+export const FRESH_MS = 5_000;
+const AGAIN_MS = 2_000;
+/** Refusals after which a letter is sealed anew. */
+const OVERTAKEN = ['key-outdated', 'text-not-sealed', 'nonce-reused'];
+
+/** Waiting would not help. Any other error of a sealer means: later. */
+export class Unsendable extends Error {}
+
+export type Sealer = {
+  /** Whether what is written there goes by letter. */
+  mayBeSealed(room: string): boolean;
+  /** Whether this goes before all that waits. */
+  isUrgent(written: Written): boolean;
+  /** The content as it may leave now, and when the look at the room was taken. */
+  seal(written: Written): Promise<{ content: Uint8Array; lookedMs: number }>;
+  /** Whether content that was sealed earlier may still leave. */
+  isCurrent(written: Written): Promise<boolean>;
+};
+
+/** What letters need of the sender. */
+type Post = {
+  begun(): Promise<void>;
+  waiting(): readonly Sending[];
+  adopt(letter: Letter): Sending;
+  takeUp(nonce: number): Promise<void>;
+  finish(sending: Sending, state: SendingState): void;
+};
+
+export class Letters {
+  readonly #outbox: Outbox;
+  readonly #sealer: Sealer | null;
+  readonly #post: Post;
+  /** By room, what sends its letters. */
+  readonly #rounds = new Map<string, () => Promise<void>>();
+  /** Rooms whose letters wait for the replicas. */
+  readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
+  /** When the look was taken for payloads that were not handed in yet, by their digests. */
+  readonly #looks = new Map<string, number>();
+  /** What this tab shows and what the outbox holds change in turns. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(outbox: Outbox, sealer: Sealer | null, post: Post) {
+    [this.#outbox, this.#sealer, this.#post] = [outbox, sealer, post];
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Says whether this payload is a letter, and then sends it. */
+  take(sending: Sending, payload: Uint8Array): boolean {
+    const [written, sealer] = [decodeWritten(payload), this.#sealer];
+    if (written === null || !sealer?.mayBeSealed(written.room)) {
+      return false;
+    }
+    sending.kept = this.#inTurn(async () => {
+      sending.letter = await this.#outbox.addLetter(written.room, payload, sealer.isUrgent(written), Date.now());
+    }).then(
+      () => this.#send(written.room),
+      () => this.#post.finish(sending, { kind: 'unsent', why: 'this browser could not keep it' }),
+    );
+    return true;
+  }
+
+  /** Takes up what earlier visits left. */
+  async resume(): Promise<void> {
+    const { waiting, sent } = await this.#outbox.letters();
+    [...waiting, ...sent].forEach(({ room }) => this.#send(room));
+  }
+
+  /** A request has come to its end, so the next letter may follow. */
+  goOn(): void {
+    [...this.#rounds.keys()].filter((room) => !this.#stuck.has(room)).forEach((room) => this.#send(room));
+  }
+
+  /** The replicas can be reached again. */
+  hurry(): void {
+    [...this.#stuck.keys()].forEach((room) => this.#send(room));
+  }
+
+  drop(sending: Sending): void {
+    void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.endLetter(sending.letter)));
+  }
+
+  /** Says whether a letter that was refused for this reason waits again. */
+  async takeBack(sending: Sending, code: string): Promise<boolean> {
+    const { letter, nonce, isHidden } = sending;
+    if (letter === null || nonce === null || isHidden || !OVERTAKEN.includes(code)) {
+      return false;
+    }
+    // If that fails the request is still there, and is taken up again.
+    await this.#outbox.putBack(nonce).catch(() => undefined);
+    [sending.nonce, sending.request] = [null, null];
+    return true;
+  }
+
+  /**
+   * Hands in a letter's request. Once its look is stale, a new one decides: what was sealed for
+   * somebody who has gone since is shown to no replica. Its nonce is used up by a request that
+   * says nothing. If that finds the nonce taken, the replicas have the letter already.
+   */
+  async submit(payload: Uint8Array, handIn: () => Promise<Report>, instead: (payload: Uint8Array) => Promise<Report>) {
+    const [written, name] = [decodeWritten(payload), toHex(digest(payload))];
+    const ageMs = Date.now() - (this.#looks.get(name) ?? 0);
+    this.#looks.delete(name);
+    const isFresh = written === null || (ageMs >= 0 && ageMs < FRESH_MS);
+    const isCurrent = isFresh || (await this.#sealer?.isCurrent(written).catch(() => undefined));
+    if (isCurrent === undefined) {
+      return { outcome: { kind: 'pending', why: 'no replica answered in time' }, liars: [] } satisfies Report;
+    }
+    if (isCurrent || written === null) {
+      return handIn();
+    }
+    const report = await instead(encodeOperation({ kind: 'hide-message', room: written.room, index: Number.MAX_SAFE_INTEGER }));
+    const { outcome } = report;
+    if (outcome.kind !== 'rejected') {
+      return report;
+    }
+    return outcome.code === 'nonce-reused' ? handIn() : { ...report, outcome: { ...outcome, code: 'key-outdated' } };
+  }
+
+  #send(room: string): void {
+    const round = this.#rounds.get(room) ?? coalesced(() => this.#round(room));
+    this.#rounds.set(room, round);
+    void round();
+  }
+
+  async #round(room: string): Promise<void> {
+    clearTimeout(this.#stuck.get(room));
+    this.#stuck.delete(room);
+    try {
+      await this.#post.begun();
+      while (await this.#step(room)) {
+        // Each step ends a letter, or finds that another one goes first.
+      }
+    } catch {
+      this.#stuck.set(
+        room,
+        setTimeout(() => this.#send(room), AGAIN_MS),
+      );
+      const { waiting } = await this.#outbox.letters().catch(() => ({ waiting: [] }));
+      for (const sending of this.#post.waiting()) {
+        if (sending.state.kind === 'sending' && waiting.some((one) => one.id === sending.letter && one.room === room)) {
+          sending.state = { kind: 'pending', why: 'no replica answered in time' };
+        }
+      }
+    }
+  }
+
+  /** Says whether there is more to do at once. */
+  async #step(room: string): Promise<boolean> {
+    const now = await this.#inTurn(() => this.#follow(room));
+    const [sent, letter] = [travelling(now, room), nextLetter(now, room)];
+    const written = letter && decodeWritten(letter.payload);
+    if (sent !== undefined) {
+      await this.#post.takeUp(sent.nonce);
+      // Its end leads on, unless another tab has seen that end just now.
+      return !this.#post.waiting().some(({ nonce, letter, request }) => nonce === sent.nonce || (letter === sent.id && request));
+    }
+    if (letter === undefined || !written || this.#sealer === null) {
+      return false;
+    }
+    try {
+      const { content, lookedMs } = await this.#sealer.seal(written);
+      const payload = encodeOperation({ kind: 'post-content', ...written, content });
+      if ((await this.#outbox.claim(letter, payload, Date.now())) !== null) {
+        this.#looks.set(toHex(digest(payload)), lookedMs);
+      }
+    } catch (error) {
+      if (!(error instanceof Unsendable)) {
+        throw error;
+      }
+      await this.#outbox.endLetter(letter.id, error.message);
+    }
+    return true;
+  }
+
+  /** Makes this tab show a room's letters as the outbox has them: other tabs change it, too. */
+  async #follow(room: string) {
+    const post = this.#post;
+    const now = await this.#outbox.letters();
+    for (const sending of post.waiting()) {
+      const isGone = sending.letter !== null && [...now.waiting, ...now.sent].every(({ id }) => id !== sending.letter);
+      if (isGone && sending.request === null) {
+        post.finish(sending, { kind: 'elsewhere' });
+      }
+    }
+    for (const letter of now.waiting.filter((one) => one.room === room)) {
+      const sending = post.waiting().find((one) => one.letter === letter.id) ?? post.adopt(letter);
+      if (letter.refusal !== undefined && !sending.isOver) {
+        post.finish(sending, { kind: 'unsent', why: letter.refusal });
+        // Only messages stay in sight.
+        await (sending.room === null ? this.#outbox.endLetter(letter.id) : undefined);
+      }
+    }
+    // Another tab has had it refused, and this one is to show that.
+    for (const { nonce } of now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null))) {
+      await post.takeUp(nonce);
+    }
+    return now;
+  }
+}

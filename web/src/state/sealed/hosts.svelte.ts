@@ -1,0 +1,57 @@
+/** Whose machines keep the chat. That chooses words about who could read, and gives no right. */
+
+import { Reader } from '../../lib/borsh.ts';
+import { toHex } from '../../lib/bytes.ts';
+import type { Named } from '../../lib/chat/rooms.ts';
+import { escapeName } from '../../lib/escape.ts';
+import { field } from '../../lib/json.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+const MOST = 1 << 16;
+
+/** The answer to `Seats`: by machine, who came in by the link that it gave its owner. */
+function readOwners(answer: Uint8Array): Map<number, Named | null> {
+  const owner = (reader: Reader) => ({ key: toHex(reader.fixed(32)), name: reader.string(MOST) });
+  return new Map(new Reader(answer.subarray(1)).list(MOST, (reader) => [reader.u16(), reader.option(owner)] as const));
+}
+
+export class Hosts {
+  readonly #chat: Chat;
+  #owners = $state.raw<ReadonlyMap<number, Named | null> | null>(null);
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  async learn(): Promise<void> {
+    if (this.#owners === null && !this.#chat.committee.demo) {
+      this.#owners = await this.#chat.source.ask({ kind: 'seats' }).then(readOwners, () => null);
+    }
+  }
+
+  /** What a machine's owner is called, unless it is one of these people, or the visitor. */
+  #outsider(machine: number, people: readonly Named[]): string | null {
+    const { description, ownMachine, me } = this.#chat;
+    const members = field(description, 'members');
+    const owner = this.#owners?.get(machine);
+    const name = owner?.name ?? String((Array.isArray(members) && field(members[machine], 'name')) || '');
+    const isOwner = (one: Named) => (owner ? one.key === owner.key : one.name.toLowerCase() === name.toLowerCase());
+    const isInside = machine === ownMachine || owner?.key === me || people.some(isOwner);
+    return isInside ? null : escapeName(name) || `the owner of machine ${machine}`;
+  }
+
+  /** Who keeps a room without being in it. In a demonstration all machines are the visitor's. */
+  outsiders(people: readonly Named[]): string[] {
+    const machines = Array.from({ length: this.#owners === null ? 0 : this.#chat.committee.n }, (_, id) => id);
+    return [...new Set(machines.flatMap((machine) => this.#outsider(machine, people) ?? []))];
+  }
+
+  /** Who could change this page, and is not in this sealed room. */
+  outsiderServing(room: string): string | null {
+    const { sealed, rooms, cluster } = this.#chat;
+    const seats = sealed.known(room)?.checked.seats.map(({ person, name }) => ({ key: person, name })) ?? [];
+    const direct = rooms.info(room)?.direct;
+    const people = direct ? [direct] : seats;
+    return this.#owners === null || people.length === 0 ? null : this.#outsider(cluster.me, people);
+  }
+}

@@ -1,0 +1,152 @@
+/** Making a sealed room, naming it, and letting people in. Each says why not; else `''`. */
+
+import { Refused } from '../../lib/asker.ts';
+import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
+import type { Operation } from '../../lib/chat/operations.ts';
+import type { Look } from '../../lib/chat/rooms.ts';
+import { plainTitle } from '../../lib/chat/titles.ts';
+import { random } from '../../lib/sealed/hpke.ts';
+import { MOST_TITLE_BYTES, MOST_TITLE_NUMBER } from '../../lib/sealed/title.ts';
+import { sentence } from '../../lib/words.ts';
+import { act, whyNot } from '../actions.ts';
+import type { Chat } from '../chat.svelte.ts';
+import type { SendingState } from '../sending.svelte.ts';
+import { Behind, type SealedRoom } from './room.svelte.ts';
+
+const NO_NAME = 'This is no name: it is too long, or has signs that nobody sees.';
+const isTitle = (title: string) => utf8(title).length <= MOST_TITLE_BYTES && !/\p{Cc}/u.test(title);
+
+async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
+  const trouble = await chat.sealed.sealing
+    .trying(work)
+    .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
+  void chat.rooms.refresh();
+  return trouble;
+}
+
+/** Says the room's name in the log, which tells nothing of it. */
+export async function createSealed(chat: Chat, look: Look): Promise<{ room: string; trouble: string }> {
+  const { marks, sealing } = chat.sealed;
+  const room = toHex(random(16));
+  if (!isTitle(look.title)) {
+    return { room, trouble: NO_NAME };
+  }
+  marks.set(room, { origin: 'own', title: { ...look, number: 1, index: -1, rotation: 0 } });
+  const trouble = await act(chat, { kind: 'create-room', room, access: 'invite-only' });
+  // The first line makes the first key.
+  return { room, trouble: trouble || whyNot(await sealing.sayTitle(chat.sealed.room(room), { ...look, number: 1 }).end) };
+}
+
+/** A title stands right behind a rotation, where readers look for it. Seals a room that is not. */
+export function nameSealed(chat: Chat, name: string, look?: Look): Promise<string> {
+  const { sealed, rooms } = chat;
+  const room = sealed.room(name);
+  return attempt(chat, async () => {
+    if (look !== undefined && !isTitle(look.title)) {
+      return NO_NAME;
+    }
+    await sealed.sealing.look(room);
+    await sealed.sealing.rotate(room);
+    const number = Math.min((sealed.marks.of(name)?.title?.number ?? 0) + 1, MOST_TITLE_NUMBER);
+    const title = look ?? rooms.looks.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
+    return whyNot(await sealed.sealing.sayTitle(room, { ...title, number }, look !== undefined).end);
+  });
+}
+
+/** S3: an invitation names the newest rotation. Throws `Behind` if that is another one by now. */
+async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promise<SendingState> {
+  const end = await chat.order(operation);
+  if (end.kind === 'rejected' && end.code === 'key-outdated') {
+    await chat.sealed.sealing.rotate(room);
+  }
+  if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
+    throw new Behind('somebody else was faster. Try again');
+  }
+  return end;
+}
+
+/** The newest rotation's id; `null` where the room is not sealed, and need not be. */
+async function newest({ sealed }: Chat, room: SealedRoom): Promise<string | null> {
+  const told = sealed.mayBeSealed(room.name) ? await sealed.sealing.look(room) : null;
+  if (told === null && sealed.mustBeSealed(room.name)) {
+    await sealed.sealing.rotate(room);
+    throw new Behind('the room has a new key');
+  }
+  return told?.id ?? null;
+}
+
+export type LinkTerms = { key: Uint8Array; uses: number; untilUs: number; label: string; hasHistory: boolean };
+
+export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: LinkTerms): Promise<string> {
+  const room = chat.sealed.room(name);
+  return attempt(chat, async () => {
+    const previous = await newest(chat, room);
+    const link = { kind: 'create-ticket', room: name, ...terms } as const;
+    return previous === null
+      ? act(chat, link)
+      : whyNot(await signed(chat, room, { ...link, label: '', previous, firstKey: hasHistory ? room.firstKey : 0 }));
+  });
+}
+
+/** Lets people in by their keys. Each reads the title at once, and history if that is meant. */
+export async function letIn(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
+  const { sealing, sharing, devices, marks } = chat.sealed;
+  const room = chat.sealed.room(name);
+  for (const person of people) {
+    const trouble = await attempt(chat, async () => {
+      const previous = await newest(chat, room);
+      if (previous === null) {
+        return act(chat, { kind: 'invite', room: name, member: bytesOf(person) });
+      }
+      const [list, firstKey] = [await devices.newest(person), hasHistory ? room.firstKey : 0];
+      return whyNot(await signed(chat, room, { kind: 'admit', room: name, previous, person, list, firstKey }));
+    });
+    if (trouble !== '') {
+      return trouble;
+    }
+  }
+  // They are in. What fails from here on is made up for by the next line, and by their requests.
+  await attempt(chat, async () => {
+    if (room.number > 0 && (await sealing.look(room))?.isOutdated) {
+      const title = marks.of(name)?.title;
+      await (title === undefined ? sealing.rotate(room) : sealing.sayTitle(room, title).end);
+    }
+    for (const seat of room.checked.seats.filter(({ person }) => hasHistory && people.includes(person))) {
+      await sharing.give(room, seat.person, seat.keys, seat.firstKey, room.number - 1);
+    }
+    return '';
+  });
+  return '';
+}
+
+/** K1: a new room with those of the last roster that holds, as far as they are still here. */
+export async function goOnInNewRoom(chat: Chat, name: string): Promise<string> {
+  const { sealed, rooms, source, me } = chat;
+  const here = await source.people(name).catch((error: unknown) => (error instanceof Refused ? [] : null));
+  if (here === null) {
+    return 'The machines do not answer. Try again.';
+  }
+  const { seats } = sealed.room(name).checked;
+  const others = seats.filter(
+    ({ person }) => person !== me && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
+  );
+  const look = { sign: '', hue: null, ...rooms.looks.of(name) };
+  const { room, trouble } = await createSealed(chat, {
+    ...look,
+    title: look.title || rooms.info(name)?.direct?.name || plainTitle(name),
+  });
+  if (trouble !== '') {
+    return trouble;
+  }
+  const { writing } = rooms.room(name);
+  const unsent = chat.sender.waiting.filter((one) => one.room === name && one.isOver && one.said.kind === 'text');
+  const texts = unsent.map(({ said }) => (said.kind === 'text' ? said.text : ''));
+  rooms.room(room).writing.putBack([...texts, writing.draft].filter(Boolean).join('\n'));
+  unsent.forEach((one) => chat.sender.dismiss(one));
+  writing.sent();
+  const people = others.map(({ person }) => person);
+  const left = await letIn(chat, room, people, false);
+  await rooms.learn(room);
+  chat.open(room);
+  return left;
+}

@@ -1,0 +1,56 @@
+/**
+ * What this browser knows of sealed rooms before it asks. A room that has a mark stays sealed,
+ * whatever replicas say later.
+ */
+
+import { keep, readKept } from '../../lib/kept.ts';
+import type { Title } from '../../lib/sealed/title.ts';
+
+/** A title, its line's index, and the number of the rotation under which that stands. */
+export type Said = Title & { index: number; rotation: number };
+export type Mark = {
+  title?: Said;
+  /** K3: the visitor made the room, or came by this link, and the roster is yet to show that. */
+  origin?: 'own' | { link: string; inviter: string } | undefined;
+};
+
+export class Marks {
+  readonly #prefix: string;
+  /** Another one whenever a mark changes. */
+  #news = $state.raw({});
+  readonly #known = new Map<string, Mark | null>();
+
+  constructor(cluster: string, device: string) {
+    this.#prefix = `outvote.sealed.${cluster}.${device}.`;
+    addEventListener('storage', ({ key }) => {
+      if (key?.startsWith(this.#prefix)) {
+        this.#known.delete(key.slice(this.#prefix.length));
+        this.#news = {};
+      }
+    });
+  }
+
+  of(room: string): Mark | null {
+    void this.#news;
+    if (!this.#known.has(room)) {
+      this.#known.set(room, readKept(this.#prefix + room) as Mark | null);
+    }
+    return this.#known.get(room) ?? null;
+  }
+
+  set(room: string, change: Mark = {}): void {
+    const before = this.of(room);
+    if (before === null || Object.keys(change).length > 0) {
+      this.#known.set(room, { ...before, ...change });
+      keep(this.#prefix + room, { ...before, ...change });
+      this.#news = {};
+    }
+  }
+
+  hearTitle(room: string, title: Said): void {
+    const known = this.of(room)?.title;
+    if (known === undefined || (title.number - known.number || title.index - known.index) > 0) {
+      this.set(room, { title });
+    }
+  }
+}

@@ -1,0 +1,85 @@
+/** The one place where what is read in a sealed room is opened. */
+
+import { bytesOf, toHex } from '../../lib/bytes.ts';
+import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../../lib/chat/content.ts';
+import type { Entry } from '../../lib/chat/entries.ts';
+import { open, readSealed, secretOf } from '../../lib/sealed/message.ts';
+import { listIn } from '../../lib/sealed/roster.ts';
+import { readTitle, shownOf } from '../../lib/sealed/title.ts';
+import { nextTask } from '../../lib/tasks.ts';
+import type { Sealed } from './sealed.svelte.ts';
+import type { SealedRoom } from './room.svelte.ts';
+
+/** Lines that are opened in one task. Without WebCrypto a signature takes 4 ms. */
+const atOnce = () => (globalThis.crypto.subtle === undefined ? 3 : 40);
+/** The content of what does not count: a note that no page knows, which has no row. */
+const NOTHING = 'ff';
+
+const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
+const idOf = ({ content }: Entry) => content.slice(2, 66);
+const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(entry));
+const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
+
+/** Whether only a sealed room has such an entry. */
+export const tellsOfSeal = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
+
+/** The same entries, with what they say in place of what is sealed. */
+export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonly Entry[]): Promise<Entry[]> {
+  const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
+  let known = numbers();
+  const isNew = (entry: Entry) => isSealedLine(entry) && idOf(entry).length === 64 && !known.has(idOf(entry));
+  if (room.seal === null || (!room.isHalted && entries.some(isNew))) {
+    await room.look();
+  }
+  for (;;) {
+    const [count, opened] = [room.keys.size, [] as Entry[]];
+    known = numbers();
+    while (opened.length < entries.length) {
+      await (opened.length > 0 ? nextTask() : undefined);
+      const some = entries.slice(opened.length, opened.length + atOnce());
+      opened.push(...(await Promise.all(some.map((entry) => openOne(sealed, room, entry, known.get(idOf(entry)))))));
+    }
+    // Keys that came meanwhile were told to a room that did not have these lines yet.
+    if (room.keys.size === count || opened.every((entry) => entry.locked === undefined)) {
+      return opened;
+    }
+  }
+}
+
+async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
+  const kind = kindOf(entry);
+  if (kind >= FIRST_NOTE) {
+    // A room that was sealed from its start does not speak of it.
+    return (kind === SEALING && entry.index === 0) || entry.index < room.floor ? ignored(entry) : entry;
+  }
+  if (entry.isHidden || !isSealedLine(entry)) {
+    // Replicas take no plain line in a sealed room, so no member has written one.
+    const isForged = !entry.isHidden && entry.index >= (room.checked.rotations[0]?.index ?? Infinity);
+    return isForged || entry.index < room.floor ? ignored(entry) : entry;
+  }
+  const line = readSealed(bytesOf(entry.content));
+  const list = number === undefined ? null : listIn(room.checked, number, entry.key);
+  if (line === null || number === undefined || list === null) {
+    return ignored(entry);
+  }
+  const key = room.keys.get(idOf(entry));
+  const secret = key === undefined ? room.reported.get(entry.index) : secretOf(key, line.salt);
+  const opened = secret === undefined ? null : await open(line, secret);
+  if (opened === null && key === undefined) {
+    return { ...(number < room.firstKey ? ignored(entry) : entry), locked: entry.content };
+  }
+  // K10
+  if (opened === null || secret === undefined || !(await sealed.devices.vouches(entry.key, list, toHex(opened.device)))) {
+    return ignored(entry);
+  }
+  const title = readTitle(opened.content);
+  const content = toHex(title === null ? opened.content : shownOf(opened.content, title));
+  if (title !== null) {
+    sealed.marks.hearTitle(room.name, { ...title, index: entry.index, rotation: number });
+  }
+  const said = room.name.startsWith('@') ? decodeContent(content) : null;
+  if (said?.kind === 'text' && said.reported && said.secret !== undefined) {
+    sealed.hearReport(said.reported, bytesOf(said.secret));
+  }
+  return { ...entry, content, secret: toHex(secret) };
+}

@@ -1,0 +1,80 @@
+/** K11: this device's encryption key is set at its first visit, and replaced each week. */
+
+import { areEqual, toHex } from '../../lib/bytes.ts';
+import { keep, readKept } from '../../lib/kept.ts';
+import { loadSuite } from '../../lib/sealed/hpke.ts';
+import { dropSecretsBefore, type Secret, secretAfter, secretsOf } from '../../lib/sealed/secrets.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+/** A page may be open for weeks. */
+const LOOK_MS = 3_600_000;
+
+/** The chat has a key for this device that is not here: first that is asked about, then told. */
+type Doubt = 'asked' | 'copied' | null;
+
+export class OwnKey {
+  doubt = $state<Doubt>(null);
+  readonly #chat: Chat;
+  readonly #place: string;
+  #published: { atMs: number; done: Promise<void> } | null = null;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    this.#place = `outvote.doubt.${toHex(chat.committee.cluster)}.${chat.device}`;
+    this.doubt = readKept(this.#place) as Doubt;
+  }
+
+  answer(doubt: Doubt): void {
+    this.doubt = doubt;
+    keep(this.#place, doubt);
+  }
+
+  /** Resolves once the chat has a key of this device whose secret is here, or takes no more. */
+  publish(): Promise<void> {
+    if (this.#published === null || Math.abs(Date.now() - this.#published.atMs) > LOOK_MS) {
+      const done = this.#publish();
+      this.#published = { atMs: Date.now(), done };
+      done.catch(() => (this.#published = null));
+    }
+    return this.#published.done;
+  }
+
+  async #publish(): Promise<void> {
+    const { lists, me, device, key } = this.#chat;
+    const [{ ever }] = await Promise.all([lists.fresh(me), loadSuite()]);
+    const { encryptionKey = null, version = 0 } = ever.get(device) ?? {};
+    const secrets = await secretsOf(key.publicKey);
+    const [newest, told] = [
+      secrets.at(-1),
+      secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
+    ];
+    const isUnknown = encryptionKey !== null && told === undefined;
+    if (isUnknown) {
+      this.answer('asked');
+    }
+    // A copy of this device has all the secrets that are here.
+    const isKept = newest !== undefined && !isUnknown && Date.now() - newest.madeMs < WEEK_MS;
+    const own = isKept ? newest : await secretAfter(key.publicKey, newest);
+    if (own !== told) {
+      const end = await this.#chat.order({ kind: 'set-encryption-key', key: own.publicKey, version: version + 1 });
+      // After too many changes in a day the old key serves on.
+      if (end.kind !== 'agreed' && (end.kind !== 'rejected' || end.code !== 'too-many')) {
+        throw new Error('this device’s key is not set yet');
+      } else if (end.kind !== 'agreed') {
+        return;
+      }
+    }
+    if (secrets.some((one) => one !== own)) {
+      void this.#dropOlder(own).catch(() => undefined);
+    }
+  }
+
+  /** Nothing is wrapped for an older key any more. Its secret goes once all of that is open. */
+  async #dropOlder(own: Secret): Promise<void> {
+    const { rooms, isWhole } = await this.#chat.sealed.follow();
+    if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {
+      await dropSecretsBefore(this.#chat.key.publicKey, own.publicKey);
+    }
+  }
+}

@@ -1,0 +1,264 @@
+/** One sealed room: its rotations as far as they are checked, and the keys that this device has. */
+
+import { areEqual, bytesOf, toHex } from '../../lib/bytes.ts';
+import {
+  readNextRoster,
+  readRotations,
+  readSeals,
+  readShares,
+  type Rotation,
+  type Seal,
+  type Seat,
+} from '../../lib/sealed/answers.ts';
+import type { Pair } from '../../lib/sealed/hpke.ts';
+import { Keyring, type RoomKeys } from '../../lib/sealed/keyring.ts';
+import { commitmentOf, type Numbered, openShared, unwrap } from '../../lib/sealed/room-keys.ts';
+import { type Checked, Lie, nextRoster, type Roster, take, unsealed } from '../../lib/sealed/roster.ts';
+import { secretsOf } from '../../lib/sealed/secrets.ts';
+import { breathe } from '../../lib/tasks.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+/** An answer is older than what this page knows. That is no lie: it is asked for again. */
+export class Behind extends Error {}
+
+export class SealedRoom {
+  readonly name: string;
+  checked: Checked;
+  /** By the ids of their rotations. */
+  keys: RoomKeys = new Map();
+  /** What replicas said last. */
+  seal: Seal | null = null;
+  /** K1: how replicas have shown a reader whom no member invited, if they have. */
+  lie = $state('');
+  /** What opens single lines, by their indexes, as reports have told. */
+  readonly reported = new Map<number, Uint8Array>();
+  readonly #chat: Chat;
+  readonly #keyring: Keyring;
+  readonly #onKeys: () => void;
+  #turn: Promise<unknown> = Promise.resolve();
+  #isRead = false;
+  /** The newest share that was opened, and the room's count of shares at the last look. */
+  readonly #shares = { opened: 0, count: 0 };
+
+  constructor(chat: Chat, name: string, onKeys: () => void) {
+    [this.#chat, this.name, this.#onKeys] = [chat, name, onKeys];
+    this.checked = $state.raw(unsealed(name));
+    this.#keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
+  }
+
+  /** Nothing is written or shared then. */
+  get isHalted(): boolean {
+    return this.lie !== '';
+  }
+
+  /** That of the newest rotation; 0 before the first. */
+  get number(): number {
+    return this.checked.rotations.length;
+  }
+
+  /** The number of the oldest key that the visitor may have. */
+  get firstKey(): number {
+    return this.seal?.firstKey ?? 1;
+  }
+
+  /** The index below which nothing is for the visitor. */
+  get floor(): number {
+    const from = this.firstKey > 1 ? (this.checked.rotations[this.firstKey - 1]?.index ?? Infinity) : 0;
+    return Math.min(from, ...this.reported.keys());
+  }
+
+  /** The numbers of the keys that the visitor may have, and this device has not. */
+  get missing(): number[] {
+    return this.checked.rotations.flatMap(({ id }, at) => (at + 1 >= this.firstKey && !this.keys.has(id) ? at + 1 : []));
+  }
+
+  held(first: number, last = Infinity): Numbered[] {
+    return this.checked.rotations.flatMap(({ id }, at) => {
+      const key = this.keys.get(id);
+      return key !== undefined && at + 1 >= first && at + 1 <= last ? { number: at + 1, key } : [];
+    });
+  }
+
+  /** K4: asks how the room stands now, and follows that. `null`: it is not sealed. */
+  async look(): Promise<Seal | null> {
+    const answer = await this.#chat.source.askFresh({ kind: 'seals', rooms: [this.name] });
+    const seal = readSeals(answer).find(({ room }) => room === this.name) ?? null;
+    await this.follow(seal);
+    return seal;
+  }
+
+  /** Takes the rotations up to this one, and what was shared with this device. */
+  follow(seal: Seal | null): Promise<void> {
+    const done = this.#turn.then(() => this.#halting(() => this.#follow(seal)));
+    this.#turn = done.catch(() => undefined);
+    // What was accepted before a lie is read on.
+    return done.catch((error: unknown) => (error instanceof Lie ? undefined : Promise.reject(error)));
+  }
+
+  async #halting<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      this.lie ||= error instanceof Lie ? error.message : '';
+      throw error;
+    }
+  }
+
+  async #follow(seal: Seal | null): Promise<void> {
+    if (!this.#isRead) {
+      [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
+      this.#isRead = true;
+    }
+    if (seal === null || seal.number < this.number) {
+      return;
+    }
+    this.#chat.sealed.marks.set(this.name);
+    this.seal = seal;
+    while (this.number < seal.number && !this.isHalted) {
+      await this.#takeRotations();
+    }
+    if (this.checked.rotations[seal.number - 1]?.id !== seal.id) {
+      throw new Lie('fork');
+    }
+    if (seal.shares > this.#shares.count && this.missing.length > 0) {
+      this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), this.#shares.opened);
+      this.#shares.count = seal.shares;
+    }
+  }
+
+  async #secrets(): Promise<Pair[]> {
+    return (await secretsOf(this.#chat.key.publicKey)).toReversed();
+  }
+
+  async #rotations(after: number, reader: string): Promise<Rotation[]> {
+    const rotations = readRotations(await this.#chat.source.ask({ kind: 'rotations', room: this.name, after, reader }));
+    if (rotations.length === 0) {
+      throw new Behind('the machines are not up to date');
+    }
+    return rotations;
+  }
+
+  async #takeRotations(): Promise<void> {
+    const { device, sealed } = this.#chat;
+    const rotations = await this.#rotations(this.number, device);
+    const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
+    let { checked } = this;
+    try {
+      for (const rotation of rotations) {
+        const next = await take(checked, rotation, sealed.devices.listOf);
+        found.push(...(await unwrapped(next, next.rotations.length, rotation, secrets)));
+        checked = next;
+        await breathe();
+      }
+    } finally {
+      // Keys first: no rotation is taken a second time.
+      await this.#add(found, checked);
+      await this.#keyring.keep(checked);
+    }
+  }
+
+  async #takeShares(reader: string, secrets: readonly Pair[], from: number): Promise<number> {
+    for (let after = from; ;) {
+      const shares = readShares(await this.#chat.source.ask({ kind: 'shared-keys', room: this.name, after, reader }));
+      if (shares.every(({ number }) => number <= after)) {
+        return after;
+      }
+      for (const { number, sealed } of shares) {
+        for (const pair of secrets) {
+          await this.#add(await openShared(pair, sealed));
+        }
+        after = Math.max(after, number);
+      }
+    }
+  }
+
+  /** K9: a key counts if it matches the commitment of an accepted rotation. */
+  async #add(found: readonly Numbered[], checked = this.checked): Promise<void> {
+    const more = new Map<string, Uint8Array>();
+    for (const { number, key } of found) {
+      const rotation = checked.rotations[number - 1];
+      if (rotation !== undefined && areEqual(commitmentOf(key), bytesOf(rotation.commitment))) {
+        more.set(rotation.id, key);
+      }
+      await breathe();
+    }
+    const all = await this.#keyring.keys(more);
+    const isNews = all.size > this.keys.size || checked !== this.checked;
+    this.keys = new Map([...this.keys, ...all]);
+    this.checked = checked.rotations.length > this.number ? checked : this.checked;
+    if (isNews) {
+      this.#onKeys();
+    }
+  }
+
+  /** A key that this device made, once its rotation is accepted (K5). */
+  keepOwn(made: Numbered): Promise<void> {
+    return this.#add([made]);
+  }
+
+  /** Takes all that was wrapped for a recovery code, or shared with it. */
+  async takeFrom(code: string, pair: Pair): Promise<void> {
+    for (let number = this.firstKey - 1; number < this.number;) {
+      const found: Numbered[] = [];
+      for (const rotation of await this.#rotations(number, code)) {
+        number += 1;
+        found.push(...(await unwrapped(this.checked, number, rotation, [pair])));
+        await breathe();
+      }
+      await this.#add(found);
+    }
+    await this.#takeShares(code, [pair], 0);
+  }
+
+  /** The roster of the next rotation, checked, with the encryption keys that replicas name. */
+  next(): Promise<Roster & { before: Checked; readers: Uint8Array[] }> {
+    return this.#halting(async () => {
+      const { source, sealed } = this.#chat;
+      const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
+      const before = this.checked;
+      if (number !== before.rotations.length) {
+        throw new Behind('somebody else was faster');
+      }
+      return { ...(await nextRoster(before, step, sealed.devices.listOf)), before, readers };
+    });
+  }
+
+  /** Who can read what is written next, by signatures: replicas could leave out a reader. */
+  async readers(): Promise<readonly Seat[]> {
+    const seal = await this.look();
+    return (seal?.isOutdated && !this.isHalted ? await this.next() : this.checked).seats;
+  }
+
+  /** K3: the visitor made this room, or whoever the link named has made that link. */
+  checkOrigin(): Promise<void> {
+    return this.#halting(async () => {
+      const { me, sealed } = this.#chat;
+      const origin = sealed.marks.of(this.name)?.origin;
+      if (origin === undefined || (origin === 'own' && this.number === 0)) {
+        return;
+      }
+      const isSo =
+        origin === 'own'
+          ? this.checked.rotations[0]?.person === me
+          : (this.checked.made.get(origin.link) ?? (await this.next()).made.get(origin.link))?.maker === origin.inviter;
+      if (!isSo) {
+        throw new Lie('inviter');
+      }
+      // A link that no rotation has yet proves less: replicas could still choose another one.
+      if (origin === 'own' || this.checked.made.has(origin.link)) {
+        sealed.marks.set(this.name, { origin: undefined });
+      }
+    });
+  }
+}
+
+async function unwrapped({ rotations }: Checked, number: number, { wrapped }: Rotation, secrets: readonly Pair[]) {
+  const id = rotations[number - 1]?.id;
+  for (const pair of secrets) {
+    const key = wrapped === null || id === undefined ? null : await unwrap(pair, bytesOf(id), wrapped);
+    if (key !== null) {
+      return [{ number, key }];
+    }
+  }
+  return [];
+}

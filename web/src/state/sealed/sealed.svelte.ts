@@ -1,0 +1,274 @@
+/** Sealed rooms, as the rest of the page meets them. */
+
+import { Refused } from '../../lib/asker.ts';
+import { bytesOf, toHex } from '../../lib/bytes.ts';
+import type { EntryPage } from '../../lib/chat/answers.ts';
+import { type LineAddress, NOTEBOOK } from '../../lib/chat/content.ts';
+import type { Entry } from '../../lib/chat/entries.ts';
+import { isDirect, isDrawn, type RoomInfo } from '../../lib/chat/rooms.ts';
+import { MOST_ROOMS, type Opener } from '../../lib/chat/source.ts';
+import type { Signer } from '../../lib/request.ts';
+import { readSeals, type Seal } from '../../lib/sealed/answers.ts';
+import { directRoom, guestMark, NO_ID } from '../../lib/sealed/digests.ts';
+import type { Pair } from '../../lib/sealed/hpke.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { Devices } from './devices.ts';
+import { Hosts } from './hosts.svelte.ts';
+import { Marks } from './marks.svelte.ts';
+import { openAll, tellsOfSeal } from './opening.ts';
+import { OwnKey } from './own-key.svelte.ts';
+import { SealedRoom } from './room.svelte.ts';
+import { Sealing } from './sealing.ts';
+import { Sharing } from './sharing.ts';
+
+/** The rules from which on rooms are sealed. */
+export const SEALING_RULES = 5;
+/** A title is sought behind so many of the newest rotations, among so many entries each. */
+const [TITLE_ROTATIONS, TITLE_WITHIN] = [8, 20];
+/** Entries of the notebook that a device reads which knows nothing. */
+const FIRST_NOTES = 1_000;
+
+export class Sealed implements Opener {
+  readonly marks: Marks;
+  readonly devices: Devices;
+  readonly hosts: Hosts;
+  readonly ownKey: OwnKey;
+  readonly sealing: Sealing;
+  readonly sharing: Sharing;
+  /** Whether replicas have said which rooms are sealed. */
+  isKnown = $state(false);
+  readonly #chat: Chat;
+  #rooms = $state.raw<ReadonlyMap<string, SealedRoom>>(new Map());
+  /** By room, its newest message as it was opened, and how things stood then. */
+  readonly #previews = new Map<string, { state: string; latest: Entry | null }>();
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    this.marks = new Marks(toHex(chat.committee.cluster), chat.device);
+    this.devices = new Devices(chat);
+    this.hosts = new Hosts(chat);
+    this.ownKey = new OwnKey(chat);
+    this.sealing = new Sealing(chat);
+    this.sharing = new Sharing(chat);
+  }
+
+  get isPossible(): boolean {
+    return this.#chat.source.version >= SEALING_RULES;
+  }
+
+  isSealed(room: string): boolean {
+    return this.marks.of(room) !== null;
+  }
+
+  mayBeSealed(room: string): boolean {
+    return this.isSealed(room) || (this.isPossible && this.#chat.rooms.info(room)?.access !== 'public');
+  }
+
+  /** No plain line leaves for such a room, whatever replicas say of it. */
+  mustBeSealed(room: string): boolean {
+    return this.isSealed(room) || (this.mayBeSealed(room) && (isDirect(room) || isDrawn(room)));
+  }
+
+  /** Whether it is a closed room of before, which the visitor may seal. */
+  canSeal(room: string): boolean {
+    const info = this.#chat.rooms.info(room);
+    return this.isKnown && info?.access === 'invite-only' && info.role === 'owner' && !this.mustBeSealed(room);
+  }
+
+  /** Whether a file is encrypted before it leaves. In doubt it is. */
+  async sealsFiles(room: string): Promise<boolean> {
+    return (
+      this.mustBeSealed(room) ||
+      (this.mayBeSealed(room) &&
+        (await this.room(room)
+          .look()
+          .catch(() => true)) !== null)
+    );
+  }
+
+  room(name: string): SealedRoom {
+    const room = this.#rooms.get(name) ?? new SealedRoom(this.#chat, name, () => this.#chat.rooms.reopen(name));
+    this.#rooms = this.#rooms.has(name) ? this.#rooms : new Map(this.#rooms).set(name, room);
+    return room;
+  }
+
+  /** The same without making one, for what is drawn. */
+  known(name: string): SealedRoom | undefined {
+    return this.isSealed(name) ? this.#rooms.get(name) : undefined;
+  }
+
+  async open(name: string, page: EntryPage): Promise<EntryPage> {
+    if (!this.isSealed(name) && !(this.mayBeSealed(name) && page.entries.some(tellsOfSeal))) {
+      return page;
+    }
+    const room = this.room(name);
+    const entries = await openAll(this, room, page.entries);
+    return { ...page, entries, floor: Math.min(room.floor, page.nextIndex) };
+  }
+
+  /** Follows all of the visitor's sealed rooms, or these. Says those that are up to date. */
+  async follow(names: readonly string[] = []): Promise<{ rooms: SealedRoom[]; isWhole: boolean }> {
+    const seals = readSeals(await this.#chat.source.ask({ kind: 'seals', rooms: names }));
+    // One room's trouble keeps no other one from being listed.
+    const ends = await Promise.allSettled(seals.map((seal) => this.room(seal.room).follow(seal)));
+    const rooms = seals.filter((_, at) => ends[at]?.status === 'fulfilled').map(({ room }) => this.room(room));
+    return { rooms, isWhole: rooms.length === seals.length };
+  }
+
+  /** From now on room keys are wrapped for this device. What fails is tried with the next list. */
+  wake(): void {
+    if (this.isPossible && this.#chat.name !== null) {
+      this.ownKey.publish().catch(() => undefined);
+    }
+  }
+
+  async list(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
+    this.wake();
+    const closed = listed.filter(({ access }) => access !== 'public').map(({ name }) => name);
+    if (this.isPossible && closed.length > 0) {
+      const { rooms } = await this.follow(closed.length === 1 ? closed : []);
+      rooms.forEach((room) => void this.sharing.follow(room));
+      void this.hosts.learn();
+      this.isKnown = true;
+    }
+    return Promise.all(listed.map(async (info) => (this.isSealed(info.name) ? this.#listed(info) : info)));
+  }
+
+  /** A sealed room as it is listed: with its title known, and its newest message opened. */
+  async #listed(info: RoomInfo): Promise<RoomInfo> {
+    const room = this.room(info.name);
+    const floor = Math.min(room.floor, info.nextIndex);
+    const newest = Math.min(info.nextIndex, (room.checked.rotations.at(-1)?.index ?? 0) + TITLE_WITHIN);
+    const state = `${info.latest?.index} ${newest} ${room.number} ${room.keys.size}`;
+    if (this.#previews.get(info.name)?.state !== state) {
+      try {
+        const [latest] = await Promise.all([this.#preview(info), this.#seekTitle(room)]);
+        this.#previews.set(info.name, { state, latest });
+      } catch {
+        return { ...info, floor, latest: null };
+      }
+    }
+    return { ...info, floor, latest: this.#previews.get(info.name)?.latest ?? null };
+  }
+
+  async #preview({ name, latest, nextIndex }: RoomInfo): Promise<Entry | null> {
+    if (latest === null) {
+      return null;
+    }
+    // Of a long line replicas list the first byte.
+    const isCut = latest.content.length === 2 && !latest.isHidden;
+    const { entries } = await (isCut
+      ? this.#chat.source.entries(name, { after: latest.index - 1, limit: 1 })
+      : this.open(name, { entries: [latest], nextIndex }));
+    return entries.find(({ content }) => content !== 'ff') ?? null;
+  }
+
+  /** Opening a title's line is enough to learn it. */
+  async #seekTitle(room: SealedRoom): Promise<void> {
+    const oldest = isDirect(room.name) ? Infinity : Math.max(1, room.number - TITLE_ROTATIONS + 1);
+    for (let number = room.number; number >= oldest; number -= 1) {
+      const [title, rotation] = [this.marks.of(room.name)?.title, room.checked.rotations[number - 1]];
+      // A guest repeats the title of a link, with the number 0: there may be a better one.
+      if (title !== undefined && title.number > 0 && title.rotation >= number) {
+        return;
+      } else if (rotation !== undefined && room.keys.has(rotation.id)) {
+        await this.#chat.source.entries(room.name, { after: rotation.index - 1, limit: TITLE_WITHIN });
+      }
+    }
+  }
+
+  /** A report opens its line also to a moderator who has no key for that. */
+  hearReport({ room: name, index }: LineAddress, secret: Uint8Array): void {
+    if (this.isSealed(name) && !this.room(name).reported.has(index)) {
+      this.room(name).reported.set(index, secret);
+      this.#chat.rooms.reopen(name);
+    }
+  }
+
+  /** How the room stands into which a link leads, if that is sealed and the link works. */
+  async sealFor(ticket: Signer, room: string): Promise<Seal | undefined> {
+    try {
+      return this.isPossible && room !== ''
+        ? readSeals(await this.#chat.source.askFresh({ kind: 'seals', rooms: [room] }, ticket))[0]
+        : undefined;
+    } catch (error) {
+      return error instanceof Refused ? undefined : Promise.reject(error);
+    }
+  }
+
+  /**
+   * What `RedeemTicket` says of the room. Notes the title in the link, and whom it names as its
+   * inviter (K3). `maker` is who replicas say has made it.
+   */
+  async redeeming(
+    ticket: Signer,
+    room: string,
+    link: Record<'inviter' | 'title' | 'maker', string>,
+  ): Promise<{ previous: string }> {
+    const { me, name } = this.#chat;
+    const { inviter, title, maker } = link;
+    const seal = await this.sealFor(ticket, room);
+    if (seal === undefined) {
+      return { previous: NO_ID };
+    } else if (inviter !== maker) {
+      throw new Error('this invitation was changed on its way: ask whoever sent it for a new one');
+    }
+    this.marks.set(room, { origin: { link: toHex(ticket.publicKey), inviter } });
+    if (title !== '') {
+      this.marks.hearTitle(room, { title, sign: '', hue: null, number: 0, index: -1, rotation: 0 });
+    }
+    return { previous: guestMark(seal.id, me, name === null ? 0 : await this.devices.newest(me)) };
+  }
+
+  /** Gives all room keys to a device or recovery code that was listed just now. */
+  async shareWith(device: string): Promise<void> {
+    for (const room of (await this.follow()).rooms) {
+      await this.sharing.give(room, this.#chat.me, [device], room.firstKey);
+    }
+  }
+
+  /** Takes all that was wrapped for a recovery code. Throws if not all could be had. */
+  async takeFromCode(code: string, pair: Pair): Promise<void> {
+    const { rooms, isWhole } = await this.follow();
+    await Promise.all(rooms.map((room) => room.takeFrom(code, pair)));
+    await this.#chat.rooms.refresh();
+    if (!isWhole) {
+      throw new Error('the machines did not show all rooms');
+    }
+  }
+
+  get notebook(): string {
+    return directRoom(this.#chat.me, this.#chat.me);
+  }
+
+  /** Writes a line for one's own devices. */
+  async note(content: Uint8Array): Promise<void> {
+    const { sender, me } = this.#chat;
+    if (!this.isSealed(this.notebook)) {
+      await sender.send({ kind: 'open-direct', person: bytesOf(me) }).end;
+    }
+    await sender.send({ kind: 'post-content', room: this.notebook, notify: [], content }).end;
+  }
+
+  /** The lines of one's own devices behind this index. `last` stops before one that is locked. */
+  async notes(after: number): Promise<{ contents: Uint8Array[]; last: number }> {
+    const found = { contents: [] as Uint8Array[], last: after };
+    const read = (range: { after?: number; limit: number }) => this.#chat.source.entries(this.notebook, range);
+    if (!this.isSealed(this.notebook)) {
+      return found;
+    }
+    let [at, isLocked] = [after < 0 ? Math.max(0, (await read({ limit: 1 })).nextIndex - FIRST_NOTES) - 1 : after, false];
+    for (let isMore = true; isMore;) {
+      const { entries, nextIndex } = await read({ after: at, limit: MOST_ROOMS });
+      for (const { index, content, secret, locked } of entries) {
+        isLocked ||= locked !== undefined;
+        [at, found.last] = [index, isLocked ? found.last : index];
+        if (secret !== undefined && bytesOf(content)[0] === NOTEBOOK) {
+          found.contents.push(bytesOf(content));
+        }
+      }
+      isMore = entries.length > 0 && at + 1 < nextIndex;
+    }
+    return found;
+  }
+}

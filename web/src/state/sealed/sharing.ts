@@ -1,0 +1,121 @@
+/** K7: room keys that a device lacks are asked for, and given, without anybody noticing. */
+
+import { bytesOf, utf8 } from '../../lib/bytes.ts';
+import { type KeyRequest, readKeyRequests } from '../../lib/sealed/answers.ts';
+import { MOST_SHARED, share } from '../../lib/sealed/room-keys.ts';
+import { digest } from '../../lib/verify/digest.ts';
+import type { Chat } from '../chat.svelte.ts';
+import type { SealedRoom } from './room.svelte.ts';
+
+/** A visit asks so often for the keys of a room: some may open for nobody. */
+const MOST_REQUESTS = 3;
+
+export class Sharing {
+  readonly #chat: Chat;
+  /** By room, how things stood when its requests were last looked at. */
+  readonly #looked = new Map<string, string>();
+  readonly #busy = new Set<string>();
+  readonly #requests = new Map<string, number>();
+  readonly #answered = new Set<string>();
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  /** Asks and answers, if anything has changed. What fails is tried with the next change. */
+  async follow(room: SealedRoom): Promise<void> {
+    const { name, seal, missing } = room;
+    const state = () =>
+      `${room.seal?.requests} ${room.missing.length > 0 && room.seal?.shares} ${room.missing} ${room.keys.size}`;
+    const before = state();
+    const isIdle = missing.length === 0 && seal?.requests === 0;
+    if (seal === null || isIdle || room.isHalted || this.#busy.has(name) || this.#looked.get(name) === before) {
+      return;
+    }
+    this.#busy.add(name);
+    try {
+      const open = await this.#open(room);
+      await this.#request(room, open);
+      await this.#answer(room, open);
+      this.#looked.set(name, before);
+    } catch {
+      return;
+    } finally {
+      this.#busy.delete(name);
+    }
+    await this.follow(room);
+  }
+
+  async #open({ name }: SealedRoom): Promise<KeyRequest[]> {
+    return readKeyRequests(await this.#chat.source.ask({ kind: 'key-requests', room: name }));
+  }
+
+  async #request(room: SealedRoom, open: readonly KeyRequest[]): Promise<void> {
+    const { device, sealed, sender } = this.#chat;
+    if (room.missing.length === 0) {
+      return;
+    }
+    // The share that ended a request may have come since the last look.
+    await Promise.all([room.look(), sealed.ownKey.publish()]);
+    const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
+    if (first === undefined || last === undefined || count >= MOST_REQUESTS) {
+      return;
+    }
+    if (!open.some((one) => one.device === device && one.first <= first && one.last >= last)) {
+      this.#requests.set(room.name, count + 1);
+      await sender.send({ kind: 'request-keys', room: room.name, first, last }).end;
+    }
+  }
+
+  async #answer(room: SealedRoom, open: readonly KeyRequest[]): Promise<void> {
+    const { device, me, rooms, sender, sealed } = this.#chat;
+    const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
+    const isDue = (one: KeyRequest) =>
+      one.device !== device && room.held(one.first, one.last).length > 0 && !this.#answered.has(nameOf(one));
+    const [oldest] = open.filter(isDue);
+    if (oldest === undefined) {
+      return;
+    }
+    // Of many who are here one answers, and the others find that done.
+    const place = (digest(utf8(`${oldest.device} ${oldest.timeUs} ${device}`))[0] ?? 0) / 255;
+    const others = room.checked.seats.filter(({ person }) => person !== oldest.person).length;
+    const isAtOnce = others <= 1 || open.some((one) => isDue(one) && one.person === me);
+    await new Promise((resolve) => setTimeout(resolve, isAtOnce ? 0 : 1_000 + 9_000 * place));
+    if (!(await this.#open(room)).some(isDue)) {
+      return;
+    }
+    // Answers are of this operation's block or a later one, so no old roster passes for today's.
+    const direct = rooms.info(room.name)?.direct?.key ?? (room.name.startsWith('@') ? me : undefined);
+    const end = await sender.send(
+      direct === undefined ? { kind: 'join', room: room.name } : { kind: 'open-direct', person: bytesOf(direct) },
+    ).end;
+    if (end.kind !== 'agreed') {
+      return;
+    }
+    await sealed.sealing.look(room);
+    const { seats } = await room.next();
+    for (const one of (await this.#open(room)).filter(isDue)) {
+      const seat = seats.find(({ person, keys }) => person === one.person && keys.includes(one.device));
+      if (seat !== undefined) {
+        await this.give(room, seat.person, [one.device], Math.max(one.first, seat.firstKey), one.last);
+        this.#answered.add(nameOf(one));
+      }
+    }
+  }
+
+  /** Shares keys with these devices of a person, as far as they are listed now, and awake. */
+  async give(room: SealedRoom, person: string, devices: readonly string[], from: number, to = Infinity): Promise<void> {
+    const { sealed, sender } = this.#chat;
+    const keys = room.held(from, to);
+    const readers = keys.length === 0 ? [] : await sealed.devices.awake(person);
+    for (const { key: device, encryptionKey } of readers.filter(({ key }) => devices.includes(key))) {
+      for (let at = 0; at < keys.length; at += MOST_SHARED) {
+        const some = keys.slice(at, at + MOST_SHARED);
+        const [first = 0, last = 0, bytes] = [some[0]?.number, some.at(-1)?.number, await share(encryptionKey, some)];
+        if (bytes !== null) {
+          await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end;
+        }
+      }
+    }
+  }
+}

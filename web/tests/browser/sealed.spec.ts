@@ -1,0 +1,257 @@
+/** Sealed rooms, among real replicas. With `OUTVOTE_PICTURES` set, their states are drawn there. */
+
+import { readFileSync } from 'node:fs';
+import { type Browser, expect, type Page } from '@playwright/test';
+import { Reader, Writer } from '../../src/lib/borsh.ts';
+import { bytesOf, concat, toHex } from '../../src/lib/bytes.ts';
+import { readAnswer } from '../../src/lib/verify/answer.ts';
+import { complaints } from '../support/axe.ts';
+import { Client } from '../support/client.ts';
+import { composer, createRoom, lines, openPage, post, register, texts, title, waiting, write } from '../support/page.ts';
+import { gif } from '../support/pictures.ts';
+import { test } from '../support/real.ts';
+import { allReplicas, foundIn, keyIds, lineIn } from '../support/sealed.ts';
+import { signAnswer } from '../support/signed.ts';
+
+const dialog = (page: Page) => page.getByRole('dialog');
+const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
+const row = (page: Page, name: string) => page.locator('.room-row', { has: page.locator('b', { hasText: name }) });
+
+async function expectFine(page: Page, state: string): Promise<void> {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  expect(await complaints(page), state).toEqual([]);
+  const folder = process.env['OUTVOTE_PICTURES'];
+  await (folder === undefined ? undefined : page.screenshot({ path: `${folder}/${state}.png` }));
+}
+
+async function act(page: Page, text: string, name: string): Promise<void> {
+  await lines(page, text).locator('.words').first().hover();
+  await press(page, 'More');
+  await dialog(page).getByRole('button', { name, exact: true }).click();
+}
+
+async function inviteByName(page: Page, name: string, reads = 'New messages'): Promise<void> {
+  await press(page, 'Invite');
+  await press(page, /^(Change|Make another link)$/);
+  await dialog(page).getByText(reads).click();
+  await dialog(page).getByLabel('Or let somebody in by name').fill(name);
+  await page.keyboard.press('Enter');
+  await expect(dialog(page)).toContainText(`${name} can read and write here now.`);
+  await page.keyboard.press('Escape');
+}
+
+async function putOut(page: Page, name: string): Promise<void> {
+  await title(page).click();
+  await page.locator('.people').getByRole('button', { name }).click();
+  await press(page, `Put ${name} out of the room`);
+  await dialog(page).locator('.btn.main').click();
+  await expect(lines(page, `put ${name} out`)).toBeVisible();
+  await press(page, 'Close details');
+}
+
+/** As on plain HTTP in a home network. */
+async function withoutWebCrypto(browser: Browser): Promise<Page> {
+  const page = await (await browser.newContext()).newPage();
+  await page.addInitScript(() => Reflect.deleteProperty(Crypto.prototype, 'subtle'));
+  return page;
+}
+
+test('two browsers talk as ever, one without WebCrypto, and no replica’s folder has a word of it', async ({
+  browser,
+  person,
+  demo,
+}) => {
+  const mira = await person(0, 'Mira');
+  await post(mira, 'an open word');
+  await createRoom(mira, 'Quince harvest', 'invite-only');
+  await post(mira, 'the ladder is in the shed');
+  await press(mira, 'Invite');
+  await expect(dialog(mira)).toContainText('read what comes from now on');
+  await press(mira, 'Change');
+  await dialog(mira).getByText('Everything').click();
+  await dialog(mira).getByLabel('What is it for?').fill('for the neighbours');
+  await expectFine(mira, 'invite-change');
+  await press(mira, 'Make the link');
+  await expect(dialog(mira)).toContainText('read all that you can read');
+  const link = await dialog(mira).getByRole('textbox', { name: 'Link' }).inputValue();
+  await mira.keyboard.press('Escape');
+
+  // K7: the guest asks for the keys of before, and Mira's page answers.
+  const noor = await withoutWebCrypto(browser);
+  await openPage(noor, link);
+  await expect(noor.getByRole('heading')).toHaveText('Mira invites you to Quince harvest');
+  await register(noor, 'Noor');
+  await expect(texts(noor)).toHaveText(['the ladder is in the shed']);
+  await expect(title(noor)).toHaveText('Quince harvest');
+
+  const picture = gif(40);
+  await noor.locator('input[type=file]').setInputFiles({ name: 'orchard.gif', mimeType: 'image/gif', buffer: picture });
+  await post(noor, 'ripe alredy');
+  await lines(mira, 'ripe alredy').locator('.pic').click();
+  const [download] = await Promise.all([mira.waitForEvent('download'), dialog(mira).getByRole('img').press('s')]);
+  expect([download.suggestedFilename(), readFileSync(await download.path())]).toEqual(['orchard.gif', picture]);
+  await mira.keyboard.press('Escape');
+  await lines(mira, 'ripe alredy').locator('.words').hover();
+  await press(mira, 'Thumbs up');
+  await expect(noor.getByRole('button', { name: 'Thumbs up, 1' })).toBeVisible();
+  await act(noor, 'ripe alredy', 'Edit');
+  await post(noor, 'ripe already');
+  await act(mira, 'ripe already', 'Reply');
+  await post(mira, 'then Saturday');
+  await expect(lines(noor, 'then Saturday').locator('.quote')).toHaveText('Noor ripe already');
+  await act(mira, 'the ladder', 'Delete');
+  await dialog(mira).getByRole('button', { name: 'Delete' }).click();
+  await expect(lines(noor, 'Deleted by Mira')).toBeVisible();
+
+  // A direct message is counted and shown in the list, also a long one.
+  await noor.locator('.by').getByRole('button', { name: 'Mira' }).first().click();
+  await press(noor, 'Write to Mira');
+  await expect(noor.locator('.title p')).toHaveText('Only you two');
+  await post(noor, `a surprise for Ola ${'and more '.repeat(150)}`);
+  await expect(row(mira, 'Noor')).toContainText('a surprise for Ola');
+  await expect(row(mira, 'Noor').locator('.count')).toHaveText(/^1\b/);
+  await mira.reload();
+  await expect(row(mira, 'Quince harvest')).toContainText('You: then Saturday');
+  await mira.keyboard.press('Control+k');
+  await mira.keyboard.type('surprise');
+  await expect(mira.getByRole('option')).toHaveText([/surprise for Ola/]);
+  await mira.keyboard.press('Escape');
+
+  // K12
+  await row(noor, 'Quince harvest').click();
+  const digits = [];
+  for (const page of [mira, noor]) {
+    await title(page).click();
+    await expect(page.locator('.people')).toContainText('Only they can read this room.');
+    await expect(page.locator('body')).not.toContainText(/\bkeys?\b|seal|encrypt/i);
+    await press(page, 'Check who reads');
+    digits.push(await page.locator('.digits [aria-hidden]').textContent());
+  }
+  expect(digits).toEqual([expect.stringMatching(/^\d{5}( \d{5}){3}$/), digits[0]]);
+  await expectFine(mira, 'digits');
+  const [saved] = await Promise.all([mira.waitForEvent('download'), press(mira, 'Save the room as a folder')]);
+  const archive = readFileSync(await saved.path());
+  expect(['ripe already', '"secret": "', 'receipts/', picture].filter((part) => !archive.includes(part))).toEqual([]);
+
+  const words = ['Quince', 'ladder', 'neighbours', 'ripe alre', 'orchard', 'Saturday', 'surprise', picture.subarray(0, 60)];
+  expect(foundIn(demo, ['an open word', ...words, '\x04\0\0\0👍'])).toEqual(['an open word']);
+});
+
+test('what waited in a tunnel leaves once and in order, and never for somebody who was put out', async ({ person, demo }) => {
+  const [ada, ben, eve] = [await person(0, 'Ada'), await person(1, 'Ben'), await person(2, 'Eve')];
+  await createRoom(ada, 'Plans', 'invite-only');
+  await post(ada, 'before the others');
+  await inviteByName(ada, 'Ben');
+  await inviteByName(ada, 'Eve');
+  for (const page of [ben, eve]) {
+    await row(page, 'Plans').click();
+    await post(page, 'here I am');
+  }
+  await expect(texts(eve)).toHaveText(['here I am', 'here I am']);
+
+  // The first is sealed while Eve is in the room, and gets no further.
+  const [lost, left] = [[] as string[], [] as string[]];
+  let isInTunnel = true;
+  await ben.context().route('**/api/v1/submit', (route) => {
+    const line = lineIn(route.request());
+    (isInTunnel ? lost : left).push(...(line === null ? [] : [line.slice(2, 66)]));
+    return isInTunnel ? route.abort() : route.continue();
+  });
+  await write(ben, 'tunnel 1');
+  await expect.poll(() => lost.length).toBeGreaterThan(0);
+  const tab = await ben.context().newPage();
+  await openPage(tab, ben.url());
+  await expect(waiting(tab)).toHaveCount(1);
+  await ben.context().setOffline(true);
+  await write(ben, 'tunnel 2');
+  await expect(waiting(ben).last()).toContainText('Leaves when you are back online');
+  await write(tab, 'tunnel 3');
+  await expect(waiting(tab).last()).toContainText('tunnel 3');
+  await putOut(ada, 'Eve');
+  const evesKeys = await keyIds(eve);
+  expect(evesKeys).toContain(lost[0]);
+
+  // K8. Ada writes at the same time, so that two may make the next key at once.
+  isInTunnel = false;
+  await Promise.all([ben.context().setOffline(false), write(ada, 'she is gone')]);
+  await tab.reload();
+  const waited = (page: Page) => texts(page).filter({ hasText: 'tunnel' });
+  for (const page of [ada, ben, tab]) {
+    await expect(waited(page)).toHaveText(['tunnel 1', 'tunnel 2', 'tunnel 3']);
+    await expect(lines(page, 'she is gone')).toHaveCount(1);
+    await expect(waiting(page)).toHaveCount(0);
+  }
+  expect(left.length).toBeGreaterThan(2);
+  expect(left.filter((id) => evesKeys.includes(id))).toEqual([]);
+  expect(await keyIds(eve)).toEqual(evesKeys);
+  await expect(row(eve, 'Plans')).toHaveCount(0);
+  await expect(lines(ben, 'before the others')).toHaveCount(0);
+  expect(foundIn(demo, ['tunnel'])).toEqual([]);
+});
+
+test('an owner seals a room of before; when all replicas add a reader, people go on in a new one', async ({ person, demo }) => {
+  const [kim, ola] = [await person(0, 'Kim'), await person(1, 'Ola')];
+  const [old, spy] = [await Client.register(demo.url(0), 'Old'), await Client.register(demo.url(0), 'Spy')];
+  await old.act({ kind: 'create-room', room: 'Book club', access: 'invite-only' });
+  await old.handOver('Book club', 'Kim');
+  await old.handOver('Book club', 'Ola');
+  await row(kim, 'Book club').click();
+  await post(kim, 'chapter nine');
+  await title(kim).click();
+  await expect(kim.locator('.readers')).toContainText('could read this room, too');
+  await press(kim, 'Seal the room');
+  await expect(lines(kim, 'Kim sealed this room. From here on, only its people can read.')).toBeVisible();
+  await expectFine(kim, 'sealed');
+  await press(kim, 'Close details');
+  await row(ola, 'Book club').click();
+  await post(ola, 'chapter ten');
+  await expect(texts(kim)).toHaveText(['chapter nine', 'chapter ten']);
+  await expect(old.act({ kind: 'post', room: 'Book club', text: 'me too' })).rejects.toThrow('text-not-sealed');
+
+  // K1: the next roster has one more seat, and nobody's signature for it.
+  const liars = await allReplicas(demo);
+  await kim.route('**/api/v1/answers?*', async (route) => {
+    const question = bytesOf(new URL(route.request().url()).searchParams.get('question') ?? '');
+    if (
+      question[0] !== 9 ||
+      question[1 + 32 + 8 + 4] !== 25 ||
+      !toHex(question).includes(Buffer.from('Book club').toString('hex'))
+    ) {
+      return route.continue();
+    }
+    const response = await route.fetch();
+    const json = (await response.json()) as { answer: string; signatures: { sequence: number }[] };
+    const told = readAnswer(bytesOf(json.answer));
+    const number = new Reader('done' in told ? told.done.subarray(1) : new Uint8Array()).u64();
+    const key = spy.signer.publicKey;
+    const seat = new Writer().fixed(key, 32).string('Spy').u64(1n).u32(0).u32(1).fixed(key, 32).bytes();
+    const done = concat(new Writer().u8(154).u64(number).u32(0).u32(0).u32(1).bytes(), seat, new Uint8Array(8));
+    const sequence = Math.max(...json.signatures.map((one) => one.sequence));
+    return route.fulfill({ response, json: signAnswer(liars, question, { done }, sequence) });
+  });
+  await old.act({ kind: 'leave', room: 'Book club' });
+  await write(kim, 'chapter eleven');
+  await expect(kim.getByRole('alert')).toContainText('The machines try to let somebody in whom none of you invited.');
+  await expect(composer(kim)).toHaveCount(0);
+  await expectFine(kim, 'reader');
+  await press(kim, 'Go on in a new room');
+  await expect(composer(kim)).toHaveValue('chapter eleven');
+  await composer(kim).press('Enter');
+  await expect(row(ola, 'Book club').first()).toContainText('Kim: chapter eleven');
+  await expect(kim.locator('.title p')).toHaveText('2 people, by invitation');
+  expect(foundIn(demo, ['chapter nine', 'chapter ten', 'chapter eleven'])).toEqual(['chapter nine']);
+});
+
+test('the terminal reads what the page wrote, and the page what the terminal wrote', async ({ person, demo }) => {
+  const chat = (...words: string[]) => demo.run('chat', ...words, '--home', demo.home);
+  const page = await person(0, 'Tove');
+  await chat('register', 'Jonas');
+  await createRoom(page, 'Hut weekend', 'invite-only');
+  await post(page, 'who drives?');
+  await inviteByName(page, 'Jonas', 'Everything');
+  await post(page, 'I have the map');
+  await chat('send', 'Hut weekend', 'I take the van');
+  await expect(texts(page)).toHaveText(['who drives?', 'I have the map', 'I take the van']);
+  await expect.poll(() => chat('history', 'Hut weekend')).toMatch(/who drives\?[^]*I have the map/);
+  expect(foundIn(demo, ['Hut weekend', 'who drives', 'the map', 'the van'])).toEqual([]);
+});

@@ -1,0 +1,59 @@
+/** A person with an older program: it hands in operations, and seals nothing. */
+
+import * as ed25519 from '@noble/ed25519';
+import { bytesOf, toHex, utf8 } from '../../src/lib/bytes.ts';
+import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
+import { type Signer, signRequest } from '../../src/lib/request.ts';
+import { type Committee, decodeCommittee } from '../../src/lib/verify/committee.ts';
+import { digest } from '../../src/lib/verify/digest.ts';
+import { signNatively } from './native.ts';
+
+export async function committeeAt(url: string): Promise<Committee> {
+  const { committee } = (await (await fetch(`${url}/api/v1/cluster`)).json()) as { committee: string };
+  return decodeCommittee(bytesOf(committee));
+}
+
+export class Client {
+  readonly signer: Signer;
+  readonly #url: string;
+  readonly #domain: Uint8Array;
+  #nonce = 0n;
+
+  private constructor(url: string, domain: Uint8Array, name: string) {
+    const secret = digest(utf8(name));
+    this.signer = { publicKey: ed25519.getPublicKey(secret), sign: (bytes) => Promise.resolve(signNatively(bytes, secret)) };
+    [this.#url, this.#domain] = [url, domain];
+  }
+
+  /** Takes this name in a demonstration. */
+  static async register(url: string, name: string): Promise<Client> {
+    const client = new Client(url, (await committeeAt(url)).clientDomain, name);
+    await client.act({ kind: 'register', name });
+    return client;
+  }
+
+  /** With the author's own signature. Throws unless it is agreed. */
+  async act(operation: Operation, author = this.signer): Promise<void> {
+    this.#nonce += 1n;
+    const { bytes } = await signRequest(this.signer, this.#domain, this.#nonce, encodeOperation(operation), author);
+    const asked = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ request: toHex(bytes) }),
+    };
+    let said: { outcome?: string };
+    do {
+      said = (await (await fetch(`${this.#url}/api/v1/submit`, asked)).json()) as { outcome?: string };
+    } while (said.outcome === 'pending');
+    if (said.outcome !== 'committed') {
+      throw new Error(`${operation.kind}: ${JSON.stringify(said).slice(0, 400)}`);
+    }
+  }
+
+  /** A closed room of before, which belongs to the person with this name, too. */
+  async handOver(room: string, owner: string): Promise<void> {
+    const { key } = (await (await fetch(`${this.#url}/api/v1/names/${owner}`)).json()) as { key: string };
+    await this.act({ kind: 'invite', room, member: bytesOf(key) });
+    await this.act({ kind: 'set-role', room, person: bytesOf(key), role: 'owner' });
+  }
+}

@@ -1,0 +1,69 @@
+/** What tests of sealed rooms look at: replicas' folders, what a page hands in, and its keys. */
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Page, Request } from '@playwright/test';
+import { Reader } from '../../src/lib/borsh.ts';
+import { bytesOf, toHex } from '../../src/lib/bytes.ts';
+import { decodeWritten } from '../../src/lib/chat/operations.ts';
+import { committeeAt } from './client.ts';
+import type { TestCluster } from './cluster.ts';
+import type { Demo } from './demo.ts';
+
+/** The files of a demonstration's replicas. One may be deleted while they are listed. */
+function replicaFiles({ home }: Demo): { name: string; bytes: Buffer }[] {
+  const names = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter((name) => /^replica/.test(name));
+  return names.flatMap((name) => {
+    try {
+      return statSync(join(home, name)).isFile() ? { name, bytes: readFileSync(join(home, name)) } : [];
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** Those of these that stand in any replica's folder, as they are or in hexadecimal. */
+export function foundIn(demo: Demo, wanted: readonly (string | Buffer)[]): (string | Buffer)[] {
+  const files = replicaFiles(demo);
+  return wanted.filter((one) =>
+    files.some(({ bytes }) => bytes.includes(one) || bytes.includes(Buffer.from(one).toString('hex'))),
+  );
+}
+
+/** The committee with its secrets: all replicas lie together, in what the test signs. */
+export async function allReplicas(demo: Demo): Promise<TestCluster> {
+  const committee = await committeeAt(demo.url(0));
+  const texts = replicaFiles(demo).flatMap(({ bytes }) => (bytes.length < 1_024 ? String(bytes) : []));
+  const secretOf = (key: Uint8Array) =>
+    /secret (\w+)/.exec(texts.find((text) => text.includes(`public ${toHex(key)}`)) ?? '')?.[1];
+  return {
+    committee,
+    bytes: new Uint8Array(),
+    secrets: committee.members.map(({ consensusKey }) => bytesOf(secretOf(consensusKey) ?? '')),
+  };
+}
+
+/** The content of the line that a page hands in, in hexadecimal; `null` for anything else. */
+export function lineIn(request: Request): string | null {
+  if (!request.url().endsWith('/api/v1/submit') || request.method() !== 'POST') {
+    return null;
+  }
+  const reader = new Reader(bytesOf((request.postDataJSON() as { request: string }).request));
+  reader.fixed(32 + 8 + 4);
+  reader.option(() => reader.fixed(96));
+  reader.bool();
+  const written = decodeWritten(reader.blob(1 << 20));
+  return written && toHex(written.content);
+}
+
+/** The ids of all room keys that this browser has. */
+export function keyIds(page: Page): Promise<string[]> {
+  return page.evaluate(async () => {
+    const asked = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const database = await asked(indexedDB.open('outvote'));
+    const range = IDBKeyRange.bound('room-keys/', 'room-keys0');
+    const rooms = await asked<Map<string, Uint8Array>[]>(database.transaction('keys').objectStore('keys').getAll(range));
+    database.close();
+    return rooms.flatMap((keys) => [...keys.keys()]);
+  });
+}
