@@ -156,9 +156,10 @@ pub enum ChatOperation {
         /// The name that a new person takes; people who have one keep it.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
-        /// For encrypted rooms; zeros until there are any.
+        /// Random bytes since the fifth rules, or zeros: strangers see the digest of an operation,
+        /// and would find its name by guessing.
         encryption_key: [u8; 32],
-        /// As above.
+        /// Zeros, unless the room is sealed.
         previous: Digest,
     } = 10,
     /// Replaces the list of a person's devices and recovery codes. It takes the author's own

@@ -62,7 +62,7 @@ async fn must(client: &Client, operation: ChatOperation) -> Result<(), RoundErro
 }
 
 impl ChatLoad {
-    /// Makes the people and their rooms, and lets them talk. The first owns the replica with this home.
+    /// Makes the people and their rooms, and lets them talk. The first comes by this home's link.
     pub(crate) async fn begin(
         committee: &CommitteeFile,
         home: &Path,

@@ -13,8 +13,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// What stands for a question in a query.
-pub(super) const QUESTION: &str =
-    "the canonical bytes of a question in hexadecimal; what is for members takes a signed one";
+pub(super) const QUESTION: &str = "the canonical bytes of a question in hexadecimal; what is for members, and outside demonstrations nearly \
+     everything, takes a signed one";
 
 fn answers() -> Route {
     let said = open_object(&[("kind", text())], "its kind says which fields follow");

@@ -9,7 +9,7 @@ use crate::answer::ChatAnswer;
 use crate::operation::{ChatOperation, Restriction};
 use crate::question::ChatQuestion;
 use outvote_node::{ExecutedBlock, ExecutedRequest, ExecutedResult, NodeHandle};
-use outvote_types::{BoundedVec, Digest, PublicKey, ResultKind};
+use outvote_types::{BoundedVec, Digest, PublicKey, ResultKind, Sequence};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -35,13 +35,22 @@ pub(super) struct Changed {
     pub(super) rooms: BTreeMap<String, Written>,
     /// Whether any other room may have news, too.
     pub(super) is_partial: bool,
+    /// The last block that was read.
+    pub(super) last: Option<Sequence>,
 }
 
 impl Changed {
     /// Something happened, and it is not known what.
     pub(super) fn miss(&mut self) {
         self.is_partial = true;
-        self.news.push(News::Doubt);
+        self.doubt();
+    }
+
+    /// Each listener asks again for this, and is answered from the state behind all these blocks.
+    fn doubt(&mut self) {
+        if !self.news.iter().any(|news| matches!(news, News::Doubt)) {
+            self.news.push(News::Doubt);
+        }
     }
 }
 
@@ -60,13 +69,17 @@ impl Changes {
     }
 
     pub(super) async fn read(&mut self, block: &ExecutedBlock, changed: &mut Changed) {
+        changed.last = Some(block.sequence());
         for (result, request) in block.results().zip(block.requests()) {
             let place = (request.digest, request.index);
             match (result.kind, request.payload) {
                 (ResultKind::Held, Some(payload)) => self.hold(place, payload),
                 (ResultKind::Applied, Some(payload)) => self.note(result, request, payload, changed).await,
                 (ResultKind::Applied, None) => match self.held.remove(&place) {
-                    Some(payload) => self.note(result, request, &payload, changed).await,
+                    Some(payload) => {
+                        self.held_bytes = self.held_bytes.saturating_sub(payload.len() + HELD_OVERHEAD_BYTES);
+                        self.note(result, request, &payload, changed).await;
+                    }
                     None => changed.miss(),
                 },
                 _ => {}
@@ -75,7 +88,7 @@ impl Changes {
     }
 
     fn hold(&mut self, place: (Digest, u32), payload: &[u8]) {
-        if self.held_bytes > HELD_BYTES_MAX || self.held.is_empty() {
+        if self.held_bytes > HELD_BYTES_MAX {
             (self.held, self.held_bytes) = (BTreeMap::new(), 0);
         }
         self.held_bytes += payload.len() + HELD_OVERHEAD_BYTES;
@@ -94,7 +107,7 @@ impl Changes {
         }
         let Ok(operation) = ChatOperation::decode(payload) else { return };
         if matches!(operation, ChatOperation::SetDevices { .. } | ChatOperation::UseRules { .. }) {
-            return changed.news.push(News::Doubt);
+            return changed.doubt();
         }
         let by = match operation {
             ChatOperation::RedeemTicket { .. } => self.person(request.session).await,

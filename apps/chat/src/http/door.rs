@@ -13,7 +13,7 @@ use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use outvote_crypto::KeyPair;
 use outvote_node::{ApiError, NodeHandle};
-use outvote_types::{Digest, PublicKey};
+use outvote_types::{Digest, PublicKey, Sequence};
 use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -66,6 +66,16 @@ impl Inside {
         }
         let vouched = question.vouched(|statement| self.handle.approve(statement).map(Into::into));
         Ok(vouched.ok_or_else(stopping)?.encode())
+    }
+
+    /// G34: the index before which a room's entries may go to the invited. A block behind `last`
+    /// may have struck a listener off, who has not heard of it yet.
+    pub(super) async fn bound(&self, room: &str, last: Option<Sequence>) -> Option<u64> {
+        let sequence = last.filter(|_| self.vouches)?.next();
+        match self.ask(&ChatQuestion::IndexAt { room: room.into(), sequence }).await {
+            Ok(ChatAnswer::Head { next_index, .. }) => Some(next_index),
+            _ => None,
+        }
     }
 
     pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<ChatAnswer, ApiError> {

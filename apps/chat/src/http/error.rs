@@ -44,7 +44,11 @@ const CODES: [(&str, StatusCode, &str); 26] = [
         StatusCode::NOT_FOUND,
         "see /api/v1/rooms for public rooms; what is for members takes a signed question to /api/v1/ask",
     ),
-    ("not-registered", StatusCode::NOT_FOUND, "register first: hand a signed operation to /api/v1/submit"),
+    (
+        "not-registered",
+        StatusCode::NOT_FOUND,
+        "take a name first, by an invitation link or in a demonstration",
+    ),
     (
         "not-a-member",
         StatusCode::FORBIDDEN,

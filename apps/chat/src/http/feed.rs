@@ -14,7 +14,7 @@ use super::seats::{Seat, Seats};
 use crate::question::MAX_PAGE;
 use axum::body::Bytes;
 use outvote_node::{ExecutedBlocks, NodeHandle, Report};
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -231,7 +231,7 @@ impl Posts {
                 rooms.insert(room, written.count);
             }
             for (room, written) in rooms {
-                self.read(room, written).await;
+                self.read(room, written, changed.last).await;
             }
         }
     }
@@ -243,12 +243,13 @@ impl Posts {
 
     /// Reads and passes on what a room has of new entries. Where it is not known how far listeners
     /// have come there, at most `written` of the latest are theirs, and these are notes.
-    async fn read(&mut self, room: String, written: u32) {
+    async fn read(&mut self, room: String, written: u32, last: Option<Sequence>) {
         let (known, inside) = (self.next.get(&room).copied(), Inside::of(&self.handle).await);
+        let before = inside.bound(&room, last).await;
         let (mut first, mut limit) = (known, if known.is_some() { MAX_PAGE } else { written });
         loop {
             let after = first.map(|first| first.wrapping_sub(1));
-            let page = messages::page(&inside, &room, (None, after), limit, None).await;
+            let page = messages::page(&inside, &room, (before, after), limit, None).await;
             let Ok((messages, next_index)) = page else {
                 // Not for everybody, or the replica cannot say now: who may read it asks for
                 // itself.
@@ -263,7 +264,7 @@ impl Posts {
             }
             let read = messages.last().map(|message| message.index + 1);
             (first, limit) = (read.or(first), MAX_PAGE);
-            if read.is_none_or(|read| read >= next_index) {
+            if read.is_none_or(|read| read >= before.unwrap_or(next_index)) {
                 break;
             }
         }

@@ -203,7 +203,7 @@ impl Rooms {
                 }
                 next = executed.next().now_or_never().flatten();
             }
-            let Changed { news, rooms: mut written, is_partial } = changed;
+            let Changed { news, rooms: mut written, is_partial, last } = changed;
             for news in news {
                 self.audience.tell(news).await;
             }
@@ -213,7 +213,7 @@ impl Rooms {
             if self.known.len() >= ROOMS_KNOWN_MAX {
                 self.known.clear();
             }
-            let rounds = stream::iter(written).map(|(room, written)| self.tell_of(room, written));
+            let rounds = stream::iter(written).map(|(room, written)| self.tell_of(room, written, last));
             let told: Vec<(String, Option<u64>)> = rounds.buffer_unordered(ROOMS_AT_ONCE).collect().await;
             for (room, next) in told {
                 match next {
@@ -225,7 +225,7 @@ impl Rooms {
     }
 
     /// Tells listeners of a room's news, and says which entry is the next that they lack.
-    async fn tell_of(&self, room: String, written: Written) -> (String, Option<u64>) {
+    async fn tell_of(&self, room: String, written: Written, last: Option<Sequence>) -> (String, Option<u64>) {
         let sequence = *self.handle.last_executed().borrow();
         let inside = Inside::of(&self.handle).await;
         let Ok((_, end)) = messages::page(&inside, &room, (Some(0), None), 1, None).await else {
@@ -233,6 +233,7 @@ impl Rooms {
             self.audience.tell(News::Closed(Arc::from(room.as_str()))).await;
             return (room, None);
         };
+        let end = inside.bound(&room, last).await.unwrap_or(end);
         let guess = end.saturating_sub(written.count.into());
         let next = self.known.get(&room).copied().or(written.first).unwrap_or(guess);
         if next >= end {

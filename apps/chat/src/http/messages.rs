@@ -4,11 +4,11 @@
 use super::door::Inside;
 use super::error::unexpected;
 use crate::answer::ChatAnswer;
-use crate::content::Content;
+use crate::content::{Content, Nick};
 use crate::question::ChatQuestion;
 use crate::views::{EntryView, MessageView};
 use outvote_node::ApiError;
-use outvote_node::schema::{count, flag, hexadecimal, list, object, text};
+use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, text};
 use outvote_types::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
@@ -22,6 +22,8 @@ pub(crate) struct ShownMessage {
     room: String,
     author: String,
     key: String,
+    /// Who said it in the log that the author brought in.
+    nick: Option<Nick>,
     time_us: u64,
     /// For programs that know nothing but texts.
     text: String,
@@ -41,6 +43,7 @@ pub(super) fn schema() -> Value {
         ("room", text()),
         ("author", text()),
         ("key", hexadecimal()),
+        ("nick", maybe(text())),
         ("time_us", count()),
         ("text", text()),
         ("edited", flag()),
@@ -66,6 +69,7 @@ impl ShownMessage {
             room: room.into(),
             author: entry.author,
             key: entry.key.to_hex(),
+            nick: Nick::read(&entry.content),
             time_us: entry.time_us,
             text,
             edited: false,
@@ -85,6 +89,7 @@ impl ShownMessage {
             room: message.room,
             author: message.author,
             key: message.key.to_hex(),
+            nick: None,
             time_us: message.time_us,
             text: message.text,
             edited: message.edited,
@@ -96,8 +101,8 @@ impl ShownMessage {
     }
 }
 
-/// A page of messages, as far as they are open to all in the chat, with `before` and `after` as in a
-/// [`ChatQuestion::History`], and the index that the next one will get.
+/// A page of messages, as far as they are open to all in the chat, with `before` and `after` as in
+/// a [`ChatQuestion::History`], and the index that the next one will get.
 pub(crate) async fn page(
     inside: &Inside,
     room: &str,

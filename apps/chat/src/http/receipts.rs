@@ -1,7 +1,6 @@
 //! Receipts by their place. A receipt holds what was said, so a person who may not read a room gets
 //! none of it either.
 
-use super::ask::QUESTION;
 use super::door::is_by_invitation;
 use super::error::{ask, ask_bytes, from_client};
 use super::extract::{Asked, optional_key};
@@ -19,6 +18,9 @@ use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_types::{PublicKey, Sequence};
 use serde::Deserialize;
 use std::time::Duration;
+
+const QUESTION: &str = "in hexadecimal, a signed question for the entries among which the message stands; needed in \
+                        closed rooms, and outside demonstrations";
 
 pub(crate) fn about() -> Route {
     Route::new("The receipt of an operation by its place, which its message shows", receipt_schema())
@@ -39,7 +41,7 @@ pub(crate) struct ReceiptQuery {
     sequence: u64,
     position: u32,
     reader: Option<String>,
-    /// For a message that is not for everybody: a signed question for entries among which it stands.
+    /// For a message that is not for all: a signed question for entries among which it stands.
     question: Option<String>,
 }
 

@@ -32,7 +32,9 @@ fn room_schema() -> Value {
 
 pub(crate) fn about_list() -> Route {
     let answer = object(&[("rooms", schema::list(room_schema())), ("next", maybe(text()))]);
-    Route::new("Public rooms by name", answer)
+    Route::new("Public rooms by name. Outside demonstrations this and the other routes for rooms, names and identities take \
+         `Authorization: Bearer` with a signed question for your rooms in hexadecimal, or the token in keys/http.token of the \
+         replica's home", answer)
         .query("as_key", READER, schema::key())
         .query("after", "the `next` of the page before", text())
         .query("limit", LIMIT, up_to(u32::MAX.into()))

@@ -79,10 +79,12 @@ pub(super) fn redeem(
     context: &Context,
     acting: &Acting,
     name: &str,
-    (encryption_key, previous): ([u8; 32], Digest),
+    (salt, previous): ([u8; 32], Digest),
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    if encryption_key != [0; 32] || (previous != Digest::ZERO && !state.read().rules()?.seals_rooms()) {
+    let rules = state.read().rules()?;
+    // G35: random bytes keep a name from being guessed by the operation's digest.
+    if (salt != [0; 32] && !rules.has_door()) || (previous != Digest::ZERO && !rules.seals_rooms()) {
         return Err(Refusal::BadOperation("operation"));
     }
     let (key, person) = (context.author, context.session);

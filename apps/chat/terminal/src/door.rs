@@ -10,6 +10,7 @@ use outvote_chat::{
 };
 use outvote_command::failure::Failure;
 use outvote_command::identities::Identities;
+use outvote_command::output::note;
 use outvote_command::time_words::now_us;
 use outvote_types::WallTime;
 use std::path::Path;
@@ -21,7 +22,10 @@ const BRIEFLY_US: u64 = 3600 * 1_000_000;
 /// somebody here who may invite to the lobby.
 pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
     match link_of_machine(speaker).await? {
-        Some(link) => Ok(link),
+        Some(link) => {
+            note("this comes in by a machine's own link, which is for one person: the machine's owner");
+            Ok(link)
+        }
         None => link_of_inviter(speaker).await?.ok_or_else(not_invited),
     }
 }

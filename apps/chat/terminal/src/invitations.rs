@@ -230,9 +230,19 @@ pub(super) async fn status(speaker: &Speaker, link: &KeyPair) -> Result<Invitati
     }
 }
 
+/// G35: what keeps strangers from guessing a name by the digest of its operation.
+async fn salt(speaker: &Speaker) -> Result<[u8; 32], Failure> {
+    if !speaker.reader().await?.is_by_invitation().await? {
+        return Ok([0; 32]);
+    }
+    let random = KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+    Ok(*random.seed())
+}
+
 /// Has the link with this key let the speaker in.
 pub(super) async fn come_by(speaker: &Speaker, link: &KeyPair) -> Result<(ChatAnswer, Sequence), Failure> {
     let name = speaker.sender()?.name().into();
-    let operation = ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous: Digest::ZERO };
+    let operation =
+        ChatOperation::RedeemTicket { name, encryption_key: salt(speaker).await?, previous: Digest::ZERO };
     speaker.act_by(Some(link), &operation).await
 }

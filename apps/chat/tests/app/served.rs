@@ -64,7 +64,7 @@ async fn what_a_browser_signs_is_agreed_proven_and_shown_by_every_replica() {
         let expected = json!([{
             "index": 0, "sequence": place.0, "position": place.1, "room": "lobby", "author": "ada",
             "key": ada.public().to_hex(), "time_us": time_us, "text": text, "edited": false, "deleted": false,
-            "content": hex::encode(Content::text(text).encode()), "notify": [], "hidden": false,
+            "content": hex::encode(Content::text(text).encode()), "notify": [], "hidden": false, "nick": null,
         }]);
         assert_eq!(page["messages"], expected);
         let key = ada.public().to_hex();

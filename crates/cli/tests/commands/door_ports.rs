@@ -4,10 +4,11 @@ use crate::common::running::{PATIENCE, all_reach_each_other};
 use crate::common::{Stage, until};
 use crate::door::{answer, chat, get, request, start};
 use outvote::{Client, CommitteeFile, KeyPair, Operation, Sequence};
+use outvote_chat::devices::{DeviceList, Listed};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, RoomName};
-use outvote_crypto::{KeyFile, KeyRole};
+use outvote_crypto::{KeyFile, KeyRole, sign_author};
 use outvote_session::SignedAnswer;
-use outvote_types::{Blob, BoundedVec, Domain, PublicKey, WallTime, encode};
+use outvote_types::{Blob, BoundedVec, Domain, Nonce, PublicKey, ResultKind, WallTime, encode};
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -100,7 +101,7 @@ fn hear(stream: &mut BufReader<TcpStream>, words: &str) -> String {
     }
 }
 
-/// What each route that `/openapi.json` lists answers, to each of these questions where it takes one.
+/// What each route in `/openapi.json` answers, to each of these questions where it takes one.
 fn of_all_routes(port: u16, key: PublicKey, asked: &[ChatQuestion], blocks: u64) -> String {
     let document: Value = serde_json::from_str(&get(port, "/openapi.json").1).unwrap();
     let mut told = String::new();
@@ -144,9 +145,13 @@ async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Ve
         for operation in block.operations {
             told.extend([operation.payload.to_vec(), encode(&operation.answer)].concat());
             let client = client.clone();
+            // A receipt is had by a right guess of the bytes, and a name alone is none.
+            let (name, previous) = (GUEST.into(), outvote::Digest::ZERO);
+            let guess =
+                vec![ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous }.encode()];
             if !is_own {
                 // None comes of what is concealed.
-                let receipt = async move { client.receipt_at(sequence, operation.position).await };
+                let receipt = async move { client.receipt_of(sequence, operation.position, guess).await };
                 receipts.spawn(tokio::time::timeout(Duration::from_secs(1), receipt));
             }
         }
@@ -206,16 +211,62 @@ fn a_stranger_learns_no_name_room_or_line_at_any_port() {
     // The same search finds all that is kept, for who belongs.
     assert_eq!(found_in(of_all_routes(port, key, &by(&owner), 0).as_bytes()), WORDS[..11]);
 
+    reads_by_token(&stage, port, &hers, &eves);
+    runtime.block_on(loses_her_device(&file, &owner, &mut events));
+    let mut rest = String::new();
+    std::io::Read::read_to_string(&mut live, &mut rest).expect("the stream ends");
+    assert!(!rest.contains(&hex::encode("too late")), "{rest}");
+}
+
+/// She says something in a request that comes ahead of its turn, and another device strikes her
+/// first one off, and writes.
+async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut BufReader<TcpStream>) {
+    let (next, clients) =
+        (Arc::new(KeyPair::from_seed([4; 32])), Domain::clients(&file.committee.cluster_id()));
+    let send = async |nonce: u64, author: &KeyPair, operation: ChatOperation| {
+        let plain = Operation { author: None, query: false, payload: Blob::new(operation.encode()).unwrap() };
+        let author = Some(sign_author(author, &clients, &next.public_key(), Nonce(nonce), 0, &plain).into());
+        let links = Client::builder(file.clone()).connect().await.unwrap();
+        let session = links.open(next.clone(), Some(Nonce(nonce))).await.unwrap();
+        (session.start(vec![Operation { author, ..plain }]), session, links)
+    };
+    let post = |room: &str, text: &str| ChatOperation::Post { room: room.into(), text: text.into() };
+    let (_early, _session, links) = send(2, owner, post(CLOSED, "early")).await;
+    let mut blocks = links.follow(Sequence(1)).await.unwrap();
+    loop {
+        let block = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap();
+        if block.operations.iter().any(|operation| operation.leaf.kind == ResultKind::Held) {
+            break;
+        }
+    }
+    let _first = send(1, owner, ChatOperation::Join { room: OPEN.into() }).await;
+    // The block that executes it does not have its bytes.
+    hear(events, CLOSED);
+    let devices = BoundedVec::truncated(vec![Listed::again(next.public_key())]);
+    let previous = outvote::Digest(owner.public_key().0);
+    let list = DeviceList { number: 1, previous, devices, codes: BoundedVec::default() };
+    let _struck = send(3, owner, ChatOperation::SetDevices { list }).await;
+    let (late, _session, _links) = send(4, &next, post(OPEN, "too late")).await;
+    let finished = late.finished().await.unwrap();
+    assert!(!matches!(finished.outcome, outvote::Outcome::Rejected(_)), "{finished:?}");
+    let mut rest = String::new();
+    while events.read_line(&mut rest).unwrap() > 0 {
+        assert!(!rest.contains("too late") && rest.matches("event: alive").count() < 60, "{rest}");
+    }
+}
+
+/// The older routes, to a machine's own programs and to a person's.
+fn reads_by_token(stage: &Stage, port: u16, hers: &str, eves: &str) {
     let token = fs::read_to_string(stage.path("net/replica-0/keys/http.token")).unwrap();
     let reads = |room: &str, shown: &str| {
         let header = format!("Authorization: Bearer {}\r\n", shown.trim());
         answer(request(port, &format!("GET /api/v1/rooms/{room}/messages"), &header, ""))
     };
-    for shown in [&token, &hers] {
+    for shown in [&token, hers] {
         assert!(reads(OPEN, shown).1.contains(LAST));
         assert_eq!(reads(CLOSED, shown).0, 404);
     }
-    for shown in [&eves, &token[1..].to_string(), &hex::encode(ChatQuestion::Rules {}.encode())] {
+    for shown in [eves, &token[1..], &hex::encode(ChatQuestion::Rules {}.encode())] {
         assert!((400..=403).contains(&reads(OPEN, shown).0), "{shown}");
     }
     assert!(get(port, "/api/v1/rooms").1.contains("keys/http.token"), "a refusal says the way in");

@@ -13,7 +13,7 @@ fn claim(town: &mut Town, who: &KeyPair) -> Result<PublicKey, String> {
     }
 }
 
-/// Ben and then Eve came into Ada's attic. The fourth rules are the last whose answers name the heir.
+/// Ben and then Eve came into Ada's attic. Later rules do not name the heir in their answers.
 fn attic() -> (Town, KeyPair, KeyPair, KeyPair) {
     let mut town = Town::with_rules(4);
     let (ada, ben, eve) = (person(1), person(2), person(3));

@@ -227,9 +227,12 @@ fn what_no_link_can_be_is_refused() {
     assert_eq!(bad(&mut town, &|opens, _, _| *opens = room(&direct, 1)), "room-is-sealed");
     town.create_link(&ada, 0, 1).unwrap();
     assert_eq!(refused(town.create_link(&ada, 0, 1)), "bad-operation", "a key is for one link");
-    let sealed =
+    // Only the fifth rules take random bytes beside the name.
+    let mut town = Town::with_rules(4);
+    town.create_link(&ada, 0, 1).unwrap();
+    let salted =
         ChatOperation::RedeemTicket { name: "x".into(), encryption_key: [1; 32], previous: Digest::ZERO };
-    let answer = town.sandbox.apply_in(person(8).public_key(), link(0).public_key(), &sealed.encode());
+    let answer = town.sandbox.apply_in(person(8).public_key(), link(0).public_key(), &salted.encode());
     assert_eq!(refused(code(&answer)), "bad-operation");
 }
 
