@@ -9,6 +9,7 @@ use crate::growth::growth;
 use crate::nightly;
 use crate::peers::peers;
 use crate::results::Results;
+use crate::rooms;
 use crate::schedules;
 use crate::steps;
 use crate::torture::torture;
@@ -38,6 +39,7 @@ cargo xtask faults --open      those that have no test yet, or not for all of it
 cargo xtask faults --settle    empties the state of rows that are open and have a test by now
 cargo xtask faults --row F-N01 one of them, with what is expected
 cargo xtask schedules          the orders in which threads may take turns: [--count N] [--seed S] [--only TEST]
+cargo xtask rooms [SEEDS]      a search over sealed rooms with lying replicas, and once without each of their rules
 cargo xtask fuzz               every target under a fuzzer: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
@@ -60,6 +62,8 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["faults", "--settle"] => steps::faults::settle(&Tree::own()).map(|()| true),
         ["faults", "--row", number] => faults(&Tree::own(), &Shown::Row(with_prefix(number))),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
+        ["rooms"] => rooms::search(&Tree::own(), "1000"),
+        ["rooms", seeds] if seeds.parse::<u64>().is_ok() => rooms::search(&Tree::own(), seeds),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),
         other => match nightly::ALL.iter().find(|command| other.first() == Some(&command.name)) {

@@ -25,6 +25,7 @@ mod programs;
 mod quick;
 mod report;
 mod results;
+mod rooms;
 mod rule_book;
 mod rust_source;
 mod scenario_book;

@@ -5,9 +5,8 @@
 //! decided by the agreed order alone: an operation sees exactly the state that all operations
 //! before it left.
 //!
-//! Every replica can read everything. An invite-only or direct room keeps other *people* out, who
-//! would need a member's signature to read it, and not the operators of replicas: that takes
-//! end-to-end encryption.
+//! An invite-only or direct room keeps other *people* out, who would need a member's signature to
+//! read it. Once it is [`sealed`], it keeps out the operators of replicas too.
 //!
 //! Reading order: `operation`, `content`, `question`, `answer`, `refusal` are what is said; `keys`
 //! and `records` are what is kept; `rules` has one file for each thing that people do;

@@ -31,7 +31,7 @@ pub struct ReadMark {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 
-/// What only reads. Replicas can read everything; people read what is for members with a signature
+/// What only reads. People read what is for members with a signature
 /// of their own ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken
 /// at its word, since then it is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

@@ -142,6 +142,8 @@ fn keep(
         return Err(Refusal::Seal(SealRefusal::KeyOutdated));
     }
     let (signed, list) = (acting.signed()?.clone(), state.read().devices_of(&person)?.number);
+    // One that clients do not take would stop the room for good.
+    signed.verify().ok_or(Refusal::BadOperation("signed invitation"))?;
     if !planted::is_on("kept-admissions") {
         state.save(&rows::admission(room, head.admissions), &Admission { signed, person, list });
     }

@@ -8,8 +8,7 @@ use crate::operation::{Access, Role};
 use crate::planted;
 use crate::refusal::Refusal;
 use crate::sealed::{
-    MAX_READERS, Rotation, RotationHeader, SEALED_NOTE, SealRefusal, WRAPPED_KEY_BYTES, is_drawn_name,
-    readers_digest,
+    MAX_READERS, Rotation, RotationHeader, SEALED_NOTE, SealRefusal, WRAPPED_KEY_BYTES, readers_digest,
 };
 use crate::store::Writer;
 use outvote_ledger::Context;
@@ -85,10 +84,6 @@ fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Write
     }
     if next.readers.len() > MAX_READERS {
         return Err(TOO_MANY_KEYS);
-    }
-    // Clients take a second founder of such a room for a lie.
-    if is_drawn_name(&room.name) && next.roster.seats.len() > 1 {
-        return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
     }
     for seat in &next.roster.seats {
         sealing::seat(&room.name, &seat.person, seat.first_key, state)?;

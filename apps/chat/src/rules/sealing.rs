@@ -5,7 +5,7 @@ use crate::invitation_state::InvitationState;
 use crate::keys::{self, sealing as rows};
 use crate::planted;
 use crate::refusal::Refusal;
-use crate::sealed::{Admission, MAX_READERS, Roster, SealRefusal, Sealed, Seat};
+use crate::sealed::{Admission, MAX_READERS, Roster, SealRefusal, Sealed, Seat, is_drawn_name};
 use crate::store::{Records, Writer, record};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::Context;
@@ -109,6 +109,10 @@ impl Records<'_> {
         let found = self.0.prefix(&keys::behind_member(room, None), MAX_READERS + 1);
         if found.len() > MAX_READERS {
             return Err(TOO_MANY_KEYS);
+        }
+        // G46: clients would take a second founder of such a room for a lie.
+        if head.is_none() && is_drawn_name(room) && found.len() > 1 {
+            return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
         }
         let (mut seats, mut readers) = (Vec::new(), Vec::new());
         for (row, _) in found {

@@ -108,6 +108,10 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
         (name(), name()).prop_map(|(room, title)| {
             ChatOperation::RenameRoom { room, shown: Title { title, ..Title::default() } }
         }),
+        (name(), key()).prop_map(|(room, person)| {
+            ChatOperation::Admit { room, previous: Digest::ZERO, person, list: 0, first_key: 0 }
+        }),
+        name().prop_map(|room| ChatOperation::RequestKeys { room, first: 1, last: 1 }),
         // Too few approvals, by any of the members.
         (2..5u16, prop::collection::btree_set(0..4u16, 0..4)).prop_map(|(version, ids)| {
             let approvals = ids.into_iter().map(|id| approval_of(version, id, WallTime(1)));

@@ -3,10 +3,11 @@
 
 use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use super::forgeries::Forgery;
-use crate::rules::town::{DAY_US, Town, person, refused, text};
+use crate::rules::town::{DAY_US, Town, committee, person, refused, text};
 use outvote_chat::sealed::{FROM_NOW_ON, Lie, Look, RoomKey, Stop, room_digits};
 use outvote_chat::{Access, ChatOperation, Role};
-use outvote_types::{Blob, Digest};
+use outvote_ledger::Members;
+use outvote_types::{Blob, Committee, Digest};
 
 /// Ada and Ben have both written.
 fn pair() -> (Town, [Device; 3]) {
@@ -172,4 +173,26 @@ fn an_absence_a_backup_and_two_who_invite_at_once_warn_nobody() {
     assert_eq!(ada.read(&town).len(), 56);
     let seal = ada.seal(&town).unwrap();
     assert_eq!(away.checked.look(&seal, town.sandbox.context.time, &away.chains), Ok(Look::Write(seal.id)));
+}
+
+/// G48: the state keeps each admission with the cluster for which it was signed.
+#[test]
+fn a_room_goes_on_when_the_chat_has_moved_to_another_cluster() {
+    let (mut town, [mut ada, mut ben, mut eve]) = pair();
+    let link = ada.link(&town, &person(50), FROM_NOW_ON, 1).unwrap();
+    submit(&mut town, &link).unwrap();
+    town.committee = Committee { genesis_salt: [8; 32], ..committee() };
+    town.sandbox = town.sandbox.with_members(Members::of(&town.committee));
+    [&mut ada, &mut ben, &mut eve]
+        .into_iter()
+        .for_each(|device| device.cluster = town.committee.cluster_id());
+
+    // Replicas keep no signature that clients would not take.
+    let for_the_old_one =
+        Device { cluster: committee().cluster_id(), ..ada.clone() }.admission(&town, eve.person, 1);
+    assert_eq!(refusal(submit(&mut town, &for_the_old_one.unwrap())), "bad-operation");
+    ada.admit(&mut town, &eve, 1).unwrap();
+    ben.write(&mut town, "three").unwrap();
+    ada.share_with(&mut town, eve.key).unwrap();
+    assert_eq!(eve.read(&town), ["one", "two", "three"]);
 }

@@ -48,8 +48,16 @@ pub(super) fn drawn(what: &str, number: u64) -> [u8; 32] {
 
 /// An operation with its author's own signature.
 pub(super) fn sign(author: &KeyPair, session: PublicKey, operation: &ChatOperation) -> SignedOperation {
-    let (cluster, nonce) = (committee().cluster_id(), Nonce(1));
-    let payload = Blob::new(operation.encode()).unwrap();
+    sign_for(committee().cluster_id(), author, session, operation)
+}
+
+fn sign_for(
+    cluster: Digest,
+    author: &KeyPair,
+    session: PublicKey,
+    operation: &ChatOperation,
+) -> SignedOperation {
+    let (nonce, payload) = (Nonce(1), Blob::new(operation.encode()).unwrap());
     let plain = Operation { author: None, query: false, payload: payload.clone() };
     let signature =
         author.sign_bytes(&plain.author_signing_bytes(&Domain::clients(&cluster), &session, nonce, 0));
@@ -60,6 +68,15 @@ pub(super) fn submit(town: &mut Town, signed: &SignedOperation) -> Done<ChatAnsw
     let author = Some(Box::new(Author { key: signed.author, signature: signed.signature }));
     let operation = Operation { author, query: false, payload: signed.payload.clone() };
     Ok(code(&town.sandbox.apply_signed(signed.session, signed.nonce, &operation))?)
+}
+
+/// The list of a device that was struck off only waits for a second one.
+fn stands(answer: ChatAnswer) -> Done {
+    if matches!(answer, ChatAnswer::DevicesSet { waits: false, .. }) {
+        Ok(())
+    } else {
+        Err("revoked".to_string().into())
+    }
 }
 
 /// Ada, Ben and Eve are awake. Ada has sealed the room `den`, and is alone there.
@@ -79,6 +96,8 @@ pub(super) struct Device {
     pub(super) key: PublicKey,
     pub(super) person: PublicKey,
     pub(super) room: String,
+    /// The chat's, which is not the first one once it has moved.
+    pub(super) cluster: Digest,
     /// The newest is the last.
     pub(super) secrets: Vec<DecryptionKey>,
     pub(super) checked: Checked,
@@ -90,8 +109,18 @@ impl Device {
     /// That of a person's first key. It is asleep.
     pub(super) fn first(keys: &KeyPair, room: &str) -> Self {
         let (seed, key, checked) = (*keys.seed(), keys.public_key(), Checked::new(room));
-        let (chains, room_keys) = (Chains::new(), BTreeMap::new());
-        Self { seed, key, person: key, room: room.into(), secrets: Vec::new(), checked, chains, room_keys }
+        let (cluster, chains, room_keys) = (committee().cluster_id(), Chains::new(), BTreeMap::new());
+        Self {
+            seed,
+            key,
+            person: key,
+            room: room.into(),
+            cluster,
+            secrets: Vec::new(),
+            checked,
+            chains,
+            room_keys,
+        }
     }
 
     /// The same device in another room.
@@ -104,7 +133,7 @@ impl Device {
     }
 
     pub(super) fn sign(&self, operation: &ChatOperation) -> SignedOperation {
-        sign(&self.keys(), self.key, operation)
+        sign_for(self.cluster, &self.keys(), self.key, operation)
     }
 
     pub(super) fn act(&self, town: &mut Town, operation: &ChatOperation) -> Done<ChatAnswer> {
@@ -139,7 +168,7 @@ impl Device {
         self.fetch(town, &[self.person])?;
         let list = self.chains[&self.person].next(|_, known| known.struck.is_none(), devices, codes);
         let list = list.map_err(|_| "too-many".to_string())?;
-        submit(town, &sign(&self.keys(), new.key, &ChatOperation::SetDevices { list }))?;
+        stands(submit(town, &sign(&self.keys(), new.key, &ChatOperation::SetDevices { list }))?)?;
         Ok(new)
     }
 
@@ -147,7 +176,9 @@ impl Device {
         self.fetch(town, &[self.person])?;
         let chain = &self.chains[&self.person];
         let list = chain.next(|key, known| known.struck.is_none() && *key != lost, Vec::new(), Vec::new());
-        self.act(town, &ChatOperation::SetDevices { list: list.unwrap() })?;
+        // No device would be left, where this one is struck off itself.
+        let list = list.map_err(|_| "revoked".to_string())?;
+        stands(self.act(town, &ChatOperation::SetDevices { list })?)?;
         self.fetch(town, &[self.person])
     }
 
@@ -158,7 +189,11 @@ impl Device {
             panic!("lists are expected")
         };
         for told in people {
-            self.chains.get_mut(&told.person).unwrap().extend(&told, &[committee().cluster_id()]).unwrap();
+            self.chains
+                .get_mut(&told.person)
+                .unwrap()
+                .extend(&told, &[committee().cluster_id(), self.cluster])
+                .unwrap();
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
 //! Sealed rooms: the replicas' rules, and what clients check (`docs/encryption.md`).
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod client;
 mod forgeries;

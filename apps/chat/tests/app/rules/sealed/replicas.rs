@@ -50,7 +50,8 @@ fn an_owner_seals_an_existing_room_and_its_links_end() {
     town.create(&person(1), drawn, Access::InviteOnly).unwrap();
     let alone = ada.in_room(drawn).rotation(&town).unwrap();
     town.invite(&person(1), drawn, &person(2)).unwrap();
-    assert_eq!(refusal(ada.act(&mut town, &alone)), "roster-changed");
+    assert_eq!(refusal(ada.act(&mut town, &alone)), "too-many");
+    assert_eq!(refusal(ada.in_room(drawn).plan(&town)), "too-many", "and nobody is warned");
 }
 
 /// G46: a person with an older program is asleep, and gets the keys later.

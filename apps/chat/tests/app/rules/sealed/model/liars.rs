@@ -13,7 +13,7 @@ use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_types::{Blob, Digest, PublicKey};
 
 /// Lies that are tried on one state.
-const TRIES: usize = 24;
+const TRIES: usize = 12;
 
 /// What is true, as far as the victim can know it.
 struct Truth {

@@ -8,7 +8,7 @@ mod world;
 
 use world::World;
 
-const STEPS: usize = 160;
+const STEPS: usize = 200;
 
 /// SplitMix64.
 struct Dice(u64);
@@ -41,7 +41,7 @@ fn ensure(holds: bool, finding: &str) -> Result<(), Finding> {
 fn run(seed: u64) -> Result<World, Finding> {
     let mut world = World::new(seed);
     for step in 0..STEPS {
-        let outcome = if world.dice.one_in(5) { liars::lie(&mut world) } else { world.step() };
+        let outcome = if world.dice.one_in(8) { liars::lie(&mut world) } else { world.step() };
         outcome.map_err(|finding| format!("seed {seed}, step {step}: {finding}"))?;
     }
     Ok(world)
@@ -51,7 +51,7 @@ fn run(seed: u64) -> Result<World, Finding> {
 /// nothing later, and where replicas are honest nobody is warned.
 #[test]
 fn only_those_whom_members_let_in_can_open_a_line() {
-    let seeds = std::env::var("OUTVOTE_ROOM_SEEDS").map_or(12, |seeds| seeds.parse().unwrap());
+    let seeds = std::env::var("OUTVOTE_ROOM_SEEDS").map_or(6, |seeds| seeds.parse().unwrap());
     let mut counts = std::collections::BTreeMap::<&str, u64>::new();
     for seed in 0..seeds {
         for (what, count) in run(seed).unwrap().counts {
@@ -75,9 +75,11 @@ fn the_search_notices_each_rule_that_is_left_out() {
     let mut missed = Vec::new();
     for rule in of_replicas.split(' ').chain(of_clients.split(' ')) {
         outvote_chat::planted::plant(Some(rule));
-        match (0..200).find_map(|seed| run(seed).err()) {
-            Some(finding) => println!("without {rule}: {finding}"),
-            None => missed.push(rule),
+        let found = (0..60).find_map(|seed| Some((seed, run(seed).err()?)));
+        outvote_chat::planted::plant(None);
+        match found {
+            Some((seed, finding)) if run(seed).is_ok() => println!("without {rule}: {finding}"),
+            _ => missed.push(rule),
         }
     }
     assert!(missed.is_empty(), "nothing went wrong without {missed:?}");

@@ -5,7 +5,7 @@ use super::super::client::{Device, Done, Trouble, drawn, seals, submit};
 use super::{Dice, Finding, ensure};
 use crate::rules::town::{DAY_US, Town, person};
 use outvote_chat::sealed::{Checked, FROM_NOW_ON, Sealed};
-use outvote_chat::{Access, ChatOperation, Content, Opens, Restriction, Role, SignedOperation, direct_name};
+use outvote_chat::{Access, ChatOperation, Content, Restriction, Role, SignedOperation, direct_name};
 use outvote_crypto::KeyPair;
 use outvote_types::{PublicKey, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +32,7 @@ pub(super) struct World {
     pub(super) members: BTreeMap<PublicKey, u64>,
     /// Who was in it at any time since the newest rotation, with the oldest key they could have.
     pub(super) lately: BTreeMap<PublicKey, u64>,
-    /// Each link, with who made it, the history that it gives, and for how many it still is.
+    /// Each link, with who made it, the history that it gives, and for how many it is.
     pub(super) links: Vec<(KeyPair, PublicKey, u64, u16)>,
     /// All admissions that were ever signed.
     pub(super) overheard: Vec<(SignedOperation, PublicKey)>,
@@ -94,19 +94,24 @@ impl World {
 
     /// Somebody does something. Mostly it is a member.
     pub(super) fn step(&mut self) -> Result<(), Finding> {
+        // Most of what is late is overtaken by little, and some of it by much.
+        if self.dice.one_in(3)
+            && let Some(sent) = self.late.pop()
+        {
+            self.deliver(sent)?;
+        }
         let at = if self.dice.one_in(8) { self.dice.below(self.devices.len()) } else { self.member() };
         let sent = match self.dice.below(20) {
-            0..=3 => self.line(at),
-            4 => self.rotation(at).map(Some),
+            0..=4 => self.line(at),
             5..=10 => self.coming(at).map(Some),
             11..=13 => Ok(Some(self.going(at))),
             14..=16 => self.change_devices(at).map(|()| None),
             17 => return self.share_and_read(at),
-            18 => Ok((!self.late.is_empty()).then(|| self.late.swap_remove(0))),
+            18 => self.rotation(at).map(Some),
             _ => Ok(self.time_passes(at)),
         };
         match ordinary(sent)?.flatten() {
-            Some(sent) if self.dice.one_in(6) => {
+            Some(sent) if self.dice.one_in(3) => {
                 self.count("late");
                 self.late.push(sent);
                 Ok(())
@@ -189,8 +194,8 @@ impl World {
         let (key, person) = (self.devices[at].key, self.devices[at].person);
         let others = self.devices.iter().filter(|other| other.person == person && other.key != key);
         let other = self.dice.pick(others.map(|other| other.key).filter(|key| !self.struck.contains(key)));
-        match (self.dice.below(4), other) {
-            (0, _) => self.devices[at].wake(&mut self.town)?,
+        match (self.dice.below(5), other) {
+            (0 | 3, _) => self.devices[at].wake(&mut self.town)?,
             (1 | 2, Some(lost)) => {
                 self.devices[at].strike_off(&mut self.town, lost)?;
                 self.struck.insert(lost);
@@ -270,7 +275,7 @@ impl World {
                 let link = self.links.iter().find(|link| link.0.public_key() == sent.signed.author).unwrap();
                 self.come(sent.person, link.2, "by link");
             }
-            ChatOperation::CreateTicket { opens: Opens::Room { .. }, .. } => self.count("link"),
+            ChatOperation::CreateTicket { .. } => self.count("link"),
             ChatOperation::Invite { .. } => return Err("somebody came in without a signature".into()),
             ChatOperation::Leave { .. } => self.go(&sent.person),
             ChatOperation::Remove { member: person, .. } | ChatOperation::Restrict { person, .. } => {
