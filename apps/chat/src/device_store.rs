@@ -59,7 +59,6 @@ pub(crate) struct ListedKey {
     pub(crate) key: PublicKey,
     /// Zeros while it is asleep.
     pub(crate) encryption_key: [u8; 32],
-    pub(crate) is_code: bool,
     pub(crate) used: WallTime,
 }
 
@@ -79,7 +78,8 @@ impl Records<'_> {
 
     /// G38: no key is two things. Questions that it signs would be answered as to the wrong one.
     pub(crate) fn is_key_taken(&self, key: &PublicKey) -> Outcome<bool> {
-        Ok(self.device(key)?.is_some() || self.offer(key)?.is_some() || self.invitation(key)?.is_some())
+        let is_link = self.invitation(key)?.is_some() || self.seat(key)?.is_some();
+        Ok(is_link || self.device(key)?.is_some() || self.offer(key)?.is_some())
     }
 
     pub(crate) fn list_head(&self, person: &PublicKey) -> Outcome<Head> {
@@ -92,7 +92,7 @@ impl Records<'_> {
         let listed = |key: PublicKey| {
             let Device { known, used, .. } =
                 self.load(&keys::device(&key))?.unwrap_or_else(|| Device::first(key));
-            Ok(ListedKey { key, encryption_key: known.encryption_key, is_code: known.is_code, used })
+            Ok(ListedKey { key, encryption_key: known.encryption_key, used })
         };
         Ok(Listing {
             number: head.number,

@@ -4,6 +4,7 @@ use super::{
     DeviceList, DeviceRefusal, Known, Listed, Lists, ListsAfter, PersonDevices, SignedList, Step, Verdict,
 };
 use crate::operation::ChatOperation;
+use crate::planted;
 use crate::signed_operation::SignedOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
@@ -225,5 +226,8 @@ impl Chain {
 
 /// What was signed, if that was for this chat.
 fn said(signed: &SignedOperation, clusters: &[Digest]) -> Option<ChatOperation> {
-    clusters.contains(&signed.cluster).then(|| signed.verify())?
+    if planted::is_on("chain-signatures") {
+        return ChatOperation::decode(&signed.payload).ok();
+    }
+    (clusters.contains(&signed.cluster) || planted::is_on("chain-this-chat")).then(|| signed.verify())?
 }

@@ -4,7 +4,8 @@
 //! others, and votes undo that: a recovery code, or two devices that sign the same list. Of two
 //! votes the older wins, and a thief can only add keys that are younger than the owner's.
 
-use super::{DeviceList, DeviceRefusal, Listed, NO_KEY, Rule, keeps};
+use super::{DeviceList, DeviceRefusal, Listed, NO_KEY};
+use crate::planted;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
 use std::collections::BTreeMap;
@@ -121,7 +122,9 @@ impl Known {
     /// G40: a key that was listed for less than seven days has no vote.
     fn was_listed_long_enough(&self, now: WallTime) -> bool {
         let until = self.struck.map_or(now, |struck| struck.time);
-        self.votes_at_once || until.0.saturating_sub(self.since.0) >= VOTE_AFTER_US || !keeps(Rule::SevenDays)
+        self.votes_at_once
+            || until.0.saturating_sub(self.since.0) >= VOTE_AFTER_US
+            || planted::is_on("list-seven-days")
     }
 }
 
@@ -135,12 +138,13 @@ impl Head {
     /// every vote since, or a thief could put keys aside for later.
     fn is_undone(&self, known: &Known, age: u32, now: WallTime) -> bool {
         let Some(struck) = known.struck else { return true };
-        let is_in_time = now.0.saturating_sub(struck.time.0) < VOTE_KEPT_US || !keeps(Rule::NinetyDays);
+        let is_in_time =
+            now.0.saturating_sub(struck.time.0) < VOTE_KEPT_US || planted::is_on("list-ninety-days");
         let counts = |vote: &&Vote| {
-            vote.list == struck.list || vote.list > struck.list && keeps(Rule::LaterVotesCount)
+            vote.list == struck.list || vote.list > struck.list && !planted::is_on("list-later-votes-count")
         };
-        let loses = |vote: &Vote| age < vote.age || age == vote.age && !keeps(Rule::TiesLose);
-        is_in_time && (self.votes.iter().filter(counts).all(loses) || !keeps(Rule::OlderWins))
+        let loses = |vote: &Vote| age < vote.age || age == vote.age && planted::is_on("list-ties-lose");
+        is_in_time && (self.votes.iter().filter(counts).all(loses) || planted::is_on("list-older-wins"))
     }
 }
 
@@ -165,7 +169,7 @@ impl Lists {
         let is_enough = self.is_enough(signer, step.list);
         let vote = match step.second {
             Some(second) => Some(self.age_of_two(step, signer, &second)?),
-            None if signer.is_code && keeps(Rule::CodeVotes) => {
+            None if signer.is_code && !planted::is_on("list-code-votes") => {
                 signer.was_listed_long_enough(step.time).then_some(signer.age)
             }
             None if is_enough => None,
@@ -189,14 +193,14 @@ impl Lists {
         if !list.is_sound() {
             return Err(DeviceRefusal::BadList);
         }
-        let follows = list.previous == self.head.id || !keeps(Rule::Follows);
+        let follows = list.previous == self.head.id || planted::is_on("list-follows");
         if Some(list.number) != self.head.number.checked_add(1) || !follows {
             return Err(DeviceRefusal::ListChanged);
         }
         let is_same = |(listed, is_code): (&Listed, bool)| {
             self.keys.get(&listed.key).is_none_or(|known| {
-                (known.is_code == is_code || !keeps(Rule::KeepsKind))
-                    && (listed.encryption_key == NO_KEY || !keeps(Rule::KeepsEncryptionKey))
+                (known.is_code == is_code || planted::is_on("list-keeps-kind"))
+                    && (listed.encryption_key == NO_KEY || planted::is_on("list-keeps-encryption-key"))
             })
         };
         if list.keys().all(is_same) { Ok(()) } else { Err(DeviceRefusal::BadList) }
@@ -209,8 +213,8 @@ impl Lists {
         let brings_back = keys().flatten().any(|known| known.struck.is_some());
         let is_same =
             keys().count() == self.head.listed.len() && self.head.listed.iter().all(|key| list.has(key));
-        (signer.struck.is_none() || !keeps(Rule::StruckKeysWait))
-            && (!brings_back || !keeps(Rule::ReturnsByVote))
+        (signer.struck.is_none() || planted::is_on("list-struck-keys-wait"))
+            && (!brings_back || planted::is_on("list-returns-by-vote"))
             && !is_same
     }
 
@@ -231,15 +235,16 @@ impl Lists {
     /// G39: two devices are as old as the younger one. What one of them could have signed alone is
     /// no vote: a thief would add his phone's signature to the owner's next everyday list.
     fn age_of_two(&self, step: Step<'_>, signer: &Known, second: &PublicKey) -> Result<u32, DeviceRefusal> {
-        let is_other = *second != step.signer || !keeps(Rule::TwoDevices);
+        let is_other = *second != step.signer || planted::is_on("list-two-devices");
         let second = self.keys.get(second).filter(|_| is_other).ok_or(DeviceRefusal::NoVote)?;
         for device in [signer, second] {
             self.check_ballot(step, device)?;
-            if self.is_enough(device, step.list) && keeps(Rule::BothAsked) {
+            if self.is_enough(device, step.list) && !planted::is_on("list-both-asked") {
                 return Err(DeviceRefusal::NoVote);
             }
         }
-        Ok(if keeps(Rule::YoungerCounts) { signer.age.max(second.age) } else { signer.age.min(second.age) })
+        let (older, younger) = (signer.age.min(second.age), signer.age.max(second.age));
+        Ok(if planted::is_on("list-younger-counts") { older } else { younger })
     }
 
     /// G40: a vote of this age speaks for all who sign or are listed although they were struck off.
@@ -262,7 +267,7 @@ impl Lists {
             }
         }
         for (listed, is_code) in list.keys() {
-            let votes_at_once = is_code && is_only_device && keeps(Rule::OnlyDevice);
+            let votes_at_once = is_code && is_only_device && !planted::is_on("list-only-device");
             let new = || Known { is_code, votes_at_once, ..Known::new(listed, list.number, time, signer) };
             let known = self.keys.entry(listed.key).or_insert_with(new);
             // `check_form` saw to it that these differ for no key that was known.

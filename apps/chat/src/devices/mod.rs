@@ -9,7 +9,6 @@ mod codes;
 mod list;
 mod lists;
 mod refusal;
-mod rule;
 mod views;
 
 pub use chain::{Broken, Chain, CodeUse};
@@ -18,7 +17,6 @@ pub use list::{DeviceList, Listed, MAX_CODES, MAX_DEVICE_LABEL_BYTES, MAX_DEVICE
 pub(crate) use lists::{Head, Lists, Step, Verdict};
 pub use lists::{Known, Struck, VOTE_AFTER_US, VOTE_KEPT_US};
 pub use refusal::DeviceRefusal;
-use rule::{Rule, keeps};
 pub(crate) use views::as_hexes;
 pub use views::{
     KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal, Standing,

@@ -136,13 +136,10 @@ fn dispatch(
             mute_and_ban::apply(context, rules, &room, person, (what, until), state)
         }
         ChatOperation::ClaimRoom { room } => claim::apply(context, rules, &room, state),
-        ChatOperation::Admit { room, previous, person, list, first_key } => admit::apply(
-            context,
-            acting,
-            admit::Offer { room: &room, previous, first_key },
-            (person, list),
-            state,
-        ),
+        ChatOperation::Admit { room, previous, person, list, first_key } => {
+            let offer = admit::Offer { room: &room, previous, first_key };
+            admit::apply(context, acting, offer, (person, list), state)
+        }
         ChatOperation::RotateKey { room, previous, readers, roster, commitment, signature, wrapped } => {
             let header = RotationHeader { device: acting.device, room: &room, previous, roster, commitment };
             rotate::apply(context, &rotate::Offered { header, readers, signature, wrapped: &wrapped }, state)

@@ -6,6 +6,7 @@ use crate::answer::ChatAnswer;
 use crate::device_store::{Device, Offer};
 use crate::devices::{DeviceList, DeviceRefusal, Lists, SignedList, Step, Verdict};
 use crate::keys::{self, Counted, OfDevices};
+use crate::planted;
 use crate::refusal::Refusal;
 use crate::signed_operation::SignedOperation;
 use crate::store::{Records, Writer};
@@ -109,7 +110,7 @@ fn count(
     let is_older =
         known.get(signer).is_some_and(|device| device.known.since.0 / DAY_US < context.time.0 / DAY_US);
     match quota::count(context, (Counted::Lists, &context.author.0), (1, LISTS_A_DAY), state) {
-        Err(Refusal::QuotaUsedUp) if is_older => {
+        Err(Refusal::QuotaUsedUp) if is_older && !planted::is_on("list-one-more") => {
             quota::count(context, (Counted::LastList, &signer.0), (1, 1), state)
         }
         counted => counted,

@@ -70,7 +70,7 @@ impl Reader {
         self.keys.as_ref().map(|keys| keys.public_key())
     }
 
-    /// Whose the reader's key is; none for a key that is nobody's, and before the chat knows devices.
+    /// Whose the reader's key is; none if it is nobody's, and before the chat knows devices.
     pub(super) async fn own_devices(&self) -> Result<Option<OwnDevices>, Failure> {
         if self.keys.is_none() {
             return Ok(None);

@@ -81,7 +81,7 @@ impl Arrival {
     }
 }
 
-/// What has happened so far needs no notice at this device, whose name is the usual one from now on.
+/// What has happened so far needs no notice here, and this name is the usual one from now on.
 pub(super) fn settle(speaker: &Speaker, own: &mut Own) -> Result<(), Failure> {
     own.seen = (own.chain.number(), now_us());
     own.keep(speaker);

@@ -1,7 +1,7 @@
 //! `outvote chat devices` and `outvote chat recover`: one name on several devices.
 //!
 //! `own` reads and changes one's lists, `adding` is both ends of adding a device, `recovery` the
-//! code on paper, `arrival` the key of a new device, and `notices` what is said without being asked.
+//! code on paper, `arrival` the key of a new device, and `notices` what is said unasked.
 
 mod adding;
 mod arrival;

@@ -8,7 +8,7 @@ use crate::answers::not_yet;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
-use outvote_chat::devices::{Chain, Known, Listed, RecoveryCode};
+use outvote_chat::devices::{Chain, DeviceRefusal, Known, Listed, RecoveryCode};
 use outvote_chat::terminal::escape_name;
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
@@ -93,17 +93,10 @@ impl Recover {
         let here = Speaker::new(speaker.folder.clone(), Some(own.told.name.clone()));
         let fresh = self.new_code.then(RecoveryCode::generate);
         let codes = (&code, fresh.as_ref());
-        // A key that is here already stays as old as it is, if it may come back.
-        let done = match here.sender().map(|sender| sender.key()).ok().filter(|key| own.chain.ever_had(key)) {
-            Some(key) => Some(self.list(&here, &mut own, Listed::again(key), codes).await),
-            None => None,
-        };
-        let here = match done {
-            Some(Ok(())) => arrival::settle(&here, &mut own).map(|()| here)?,
-            Some(Err(failure)) if !failure.is_refusal("not-allowed") => {
-                return shown_anyway(codes.1, failure);
-            }
-            _ => {
+        let here = match self.list_old_key(&here, &mut own, codes).await {
+            Ok(true) => arrival::settle(&here, &mut own).map(|()| here)?,
+            Err(failure) => return shown_anyway(codes.1, failure),
+            Ok(false) => {
                 let arrival = Arrival::new(speaker, &own.told.name, &self.label)?;
                 match self.list(&arrival.speaker, &mut own, arrival.listed.clone(), codes).await {
                     Ok(()) => arrival.done(&mut own)?,
@@ -116,6 +109,30 @@ impl Recover {
             taken = taken.and(room_keys::share_with(&here, fresh.keys().public_key()).await);
         }
         Ok(Told { failure: taken.err(), ..welcome(&own, here.sender()?.key(), fresh.as_ref()) })
+    }
+
+    /// Says whether a key that is here already is listed now. It stays as old as it is.
+    async fn list_old_key(
+        &self,
+        here: &Speaker,
+        own: &mut Own,
+        codes: (&RecoveryCode, Option<&RecoveryCode>),
+    ) -> Result<bool, Failure> {
+        let Some(key) = here.sender().map(|sender| sender.key()).ok().filter(|key| own.chain.ever_had(key))
+        else {
+            return Ok(false);
+        };
+        let is_listed = |key: &PublicKey| own.chain.listed().any(|(listed, _)| listed == key);
+        let (was_listed, is_code_listed) = (is_listed(&key), is_listed(&codes.0.keys().public_key()));
+        let keeps_all = !self.alone || own.chain.listed().count() == 2;
+        // Somebody tries their code out.
+        if was_listed && is_code_listed && keeps_all && codes.1.is_none() {
+            return Ok(true);
+        }
+        match self.list(here, own, Listed::again(key), codes).await {
+            Err(failure) if !was_listed && failure.is_refusal(DeviceRefusal::Outvoted.code()) => Ok(false),
+            done => done.map(|()| true),
+        }
     }
 
     /// The code signs a list with this device, which sends it.

@@ -127,6 +127,11 @@ impl Vote {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
         let kept = find(&own.chain, &self.which, |_, _| true)?;
+        if !own.chain.has_vote(&me, WallTime(now_us())) {
+            return Err(Failure::rejected(
+                "this device has no vote: it was listed for less than seven days, or removed for good. `outvote chat recover` may help",
+            ));
+        }
         // No label of its own: both devices must sign the same bytes.
         let next = |chain: &Chain| {
             chain.next(|key, _| kept.contains(key), Vec::new(), Vec::new()).map_err(|_| no_list())

@@ -109,6 +109,8 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     friends.done(LAPTOP, &["send", "attic", "an old line"]);
     let code = friends.json(LAPTOP, &["devices", "code"])["code"].as_str().unwrap().to_string();
 
+    assert_eq!(friends.recover(LAPTOP, &code, &[]).out, "welcome back, ada\n");
+
     let (add, join) = friends.add_phone("123 45");
     assert!(
         add.code == 3 && join.code == 3 && join.err.contains("did not let this one in"),
@@ -144,7 +146,8 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     let young = friends.run(PHONE, &["devices", "vote", "Phone"]);
     assert!(young.code == 3 && young.err.contains("seven days"), "{young:?}");
 
-    // The phone has just removed the code, too.
+    let paper = friends.json(PHONE, &["devices"])["code_uses"][0]["code"].as_str().unwrap().to_string();
+    assert!(friends.done(PHONE, &["devices", "remove", &paper]).out.contains("still works for 90 days"));
     let back = friends.recover(LAPTOP, &code, &["--alone", "--new-code"]);
     assert!(back.code == 0 && back.out.contains("Keep this recovery code"), "{back:?}");
     assert!(friends.done(LAPTOP, &["history", "attic"]).out.contains("from the phone"));

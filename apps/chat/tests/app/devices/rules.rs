@@ -109,6 +109,8 @@ fn no_key_changes_its_person() {
     let ben = &person(2);
     assert_eq!(refused(home.list(&laptop, &[&laptop, ben], &[])), "key-taken");
     assert_eq!(refused(home.list(&laptop, &[&laptop], &[ben])), "key-taken");
+    let owners_link = &home.town.open_seat(3);
+    assert_eq!(refused(home.list(&laptop, &[&laptop], &[owners_link])), "key-taken");
     home.list(&laptop, &[&laptop], &[]).unwrap();
     let bens = list_of(&Chain::new(ben.public_key()), &[ben, &phone], &[]);
     assert_eq!(refused(home.send(&signed_for(cluster(), ben, phone.public_key(), &set(&bens)))), "key-taken");

@@ -112,6 +112,8 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
             ChatOperation::Admit { room, previous: Digest::ZERO, person, list: 0, first_key: 0 }
         }),
         name().prop_map(|room| ChatOperation::RequestKeys { room, first: 1, last: 1 }),
+        key().prop_map(|key| ChatOperation::OfferDevice { key, until: WallTime(u64::MAX) }),
+        name().prop_map(|label| ChatOperation::ProposeDevice { encryption_key: [1; 32], label }),
         // Too few approvals, by any of the members.
         (2..5u16, prop::collection::btree_set(0..4u16, 0..4)).prop_map(|(version, ids)| {
             let approvals = ids.into_iter().map(|id| approval_of(version, id, WallTime(1)));
