@@ -40,5 +40,5 @@ pub use measurements::{
     ThroughputReport, TimelineReport, failover, first_commit, idle, throughput, timeline,
 };
 pub use options::{Options, Signatures};
-pub use pages::{LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};
+pub use pages::{Guest, LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};
 pub use signing::{CostOf, SigningReport, SigningRun, signing};

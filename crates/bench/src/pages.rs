@@ -63,6 +63,8 @@ impl Reading {
     }
 }
 
+/// A session, its key, and the name that it is to have.
+pub type Guest = (Client, PublicKey, String);
 /// People on their way in.
 pub type LettingIn<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
 
@@ -71,7 +73,7 @@ pub type LettingIn<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send 
 pub struct Phrases {
     /// Brings these sessions into the lobby under their names, by the link of the replica with this
     /// home.
-    pub let_in: for<'a> fn(&'a Path, &'a [(Client, PublicKey, String)]) -> LettingIn<'a>,
+    pub let_in: for<'a> fn(&'a Path, &'a [Guest]) -> LettingIn<'a>,
     /// The question for the rooms of this person, who has read all of this room, as the page with
     /// this number asks it; in hexadecimal.
     pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,

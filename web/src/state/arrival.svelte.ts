@@ -3,6 +3,7 @@
  * that the page can be loaded anew meanwhile.
  */
 
+import { toHex } from '../lib/bytes.ts';
 import { claimsOf, isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
 import type { Look } from '../lib/chat/rooms.ts';
 import { whyOver } from '../lib/chat/issued-invitations.ts';
@@ -113,7 +114,8 @@ export class Arrival {
       let tries = 0;
       do {
         const sealed = await chat.sealed.redeeming(ticket, room ?? '', link);
-        this.sending = chat.sender.send({ kind: 'redeem-ticket', name, ...sealed }, null, ticket);
+        const salt = toHex(chat.isShut ? crypto.getRandomValues(new Uint8Array(32)) : new Uint8Array(32));
+        this.sending = chat.sender.send({ kind: 'redeem-ticket', name, salt, ...sealed }, null, ticket);
         end = await this.sending.end;
         tries += 1;
       } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MOST_TRIES);

@@ -83,7 +83,7 @@ impl Start {
             tracing::warn!("this cluster is for trials alone; {found}");
         }
         let link = match app {
-            App::Chat => outvote_chat::owner_link(&running.handle()).await,
+            App::Chat => outvote_chat::owner_link(running.handle()).await,
             App::Kv => None,
         };
         let link = link.map(|link| format!("http://{}/#{link}", to_open(http)));

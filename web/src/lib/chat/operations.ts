@@ -27,8 +27,8 @@ export type Operation =
       previous?: string;
       firstKey?: number;
     }
-  /** Written by the ticket; who has a name needs no other one. */
-  | { kind: 'redeem-ticket'; name: string; previous?: string }
+  /** Written by the ticket; who has a name needs no other one. `salt` hinders guessing it. */
+  | { kind: 'redeem-ticket'; name: string; salt?: string; previous?: string }
   | { kind: 'revoke'; key: Uint8Array }
   | { kind: 'set-encryption-key'; key: Uint8Array; version: number }
   | ({ kind: 'set-devices' } & DeviceList)
@@ -88,7 +88,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
     case 'redeem-ticket':
       return writer
         .string(operation.name)
-        .fixed(bytesOf(NONE + (operation.previous ?? NONE)), 64)
+        .fixed(bytesOf((operation.salt ?? NONE) + (operation.previous ?? NONE)), 64)
         .bytes();
     case 'revoke':
       return writer.fixed(operation.key, 32).bytes();

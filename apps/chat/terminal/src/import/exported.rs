@@ -85,7 +85,7 @@ impl Exported {
         };
         let is_taken = is_name(&nick) && (1..=MAX_TEXT_BYTES).contains(&text.len());
         let file = about.and_then(|about| kept(files, about)).map(Arc::new);
-        is_taken.then(|| Message { nick, text, time, line, file })
+        is_taken.then_some(Message { nick, text, time, line, file })
     }
 
     fn attachment(&self, file: &ExportedFile) -> Option<Attachment> {
