@@ -137,6 +137,10 @@ impl Vote {
             chain.next(|key, _| kept.contains(key), Vec::new(), Vec::new()).map_err(|_| no_list())
         };
         let is_listed = |key: &PublicKey| own.chain.key(key).is_some_and(|known| known.struck.is_none());
+        let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
+        let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
+        let left_out: Vec<_> =
+            codes.filter(|key| own.chain.has_vote(key, WallTime(now_us()))).copied().collect();
         // What this device may sign alone is no vote, so it does that first.
         if is_listed(&me)
             && kept.iter().all(is_listed)
@@ -145,11 +149,16 @@ impl Vote {
             own.change(speaker, None, next).await?;
         }
         let holds = own.change(speaker, None, next).await?;
-        let words = if holds {
+        let mut words = if holds {
             format!("two devices have voted: you have {}", called(&own.chain, &kept))
         } else {
             format!("this counts once a second device says {}", vote_command(kept.iter()))
         };
+        if !left_out.is_empty() {
+            let codes = called(&own.chain, &left_out);
+            words
+                .push_str(&format!("\nthis leaves out {codes}: `outvote chat devices code` makes a new one"));
+        }
         Ok(Told::new(json!({"waits": !holds, "list": own.chain.number()}), words))
     }
 }
