@@ -26,6 +26,7 @@ mod proof;
 mod quick;
 mod report;
 mod results;
+mod rooms;
 mod rule_book;
 mod rust_source;
 mod scenario_book;

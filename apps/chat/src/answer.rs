@@ -1,6 +1,7 @@
 //! What people are told.
 
-use crate::invitation_state::{InvitationStatus, InvitationView};
+use crate::devices::{OfferView, OwnDevices, PersonDevices, as_hexes};
+use crate::invitation_state::{InvitationStatus, InvitationView, SeatView};
 use crate::operation::{Access, Restriction, Role};
 use crate::title::RoomTitle;
 use crate::views::{BannedPerson, EntryView, MessageView, PersonInRoom, RoomSummary, hex_bytes, hex_key};
@@ -64,6 +65,8 @@ pub struct IdentityView {
 /// The answer to a [`crate::ChatOperation`] or a [`crate::ChatQuestion`].
 ///
 /// Answers to operations have the operation's number, answers to questions count from 128.
+/// Those to concealed operations leave out rooms and people: see
+/// [`crate::ChatOperation::completed`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -123,6 +126,11 @@ pub enum ChatAnswer {
         /// Which.
         version: u16,
     } = 7,
+    /// The device has that encryption key.
+    EncryptionKeySet {
+        /// Its version.
+        version: u32,
+    } = 8,
     /// The invitation link works.
     TicketCreated {
         /// The room that it opens.
@@ -141,6 +149,13 @@ pub enum ChatAnswer {
         /// Their name.
         name: String,
     } = 10,
+    /// The list of devices holds, or waits.
+    DevicesSet {
+        /// Its number.
+        number: u32,
+        /// Whether it counts only once a second device signs it.
+        waits: bool,
+    } = 11,
     /// The invitation link works no more.
     TicketRevoked {
         /// The room that it opened.
@@ -149,6 +164,24 @@ pub enum ChatAnswer {
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 12,
+    /// The person is a member of the sealed room.
+    Admitted {} = 13,
+    /// The room has the new key.
+    KeyRotated {
+        /// Its number, from 1.
+        number: u64,
+    } = 14,
+    /// The request stands.
+    KeysRequested {} = 15,
+    /// The keys wait for their reader.
+    KeysShared {} = 16,
+    /// The offer takes an answer.
+    DeviceOffered {
+        /// Until when, microseconds since the Unix epoch.
+        until_us: u64,
+    } = 17,
+    /// This is the offer's one answer.
+    DeviceProposed {} = 18,
     /// The room of two people is there.
     DirectOpened {
         /// What it is asked by.
@@ -219,6 +252,8 @@ pub enum ChatAnswer {
         /// The room.
         room: String,
     } = 27,
+    /// The link of a machine's owner is known.
+    SeatOpened {} = 28,
     /// Rooms by name.
     Rooms {
         /// The rooms.
@@ -326,6 +361,64 @@ pub enum ChatAnswer {
         /// Of the rooms that have a title and are open to the asker.
         titles: Vec<RoomTitle>,
     } = 143,
+    /// Whose the machines are.
+    Seats {
+        /// One for each member, by number.
+        seats: Vec<SeatView>,
+    } = 144,
+    /// Lists of devices.
+    Devices {
+        /// As they were asked for. Where the answer was full, those at the end are missing.
+        people: Vec<PersonDevices>,
+    } = 147,
+    /// Whose the asker's key is.
+    MyDevices {
+        /// The person, and how their list stands.
+        own: OwnDevices,
+    } = 148,
+    /// An offer to another device.
+    Offer {
+        /// `None` where it is over, or not the asker's.
+        offer: Option<OfferView>,
+    } = 149,
+    /// Whose keys are.
+    Whose {
+        /// For each key its person, if it has one.
+        #[serde(serialize_with = "as_hexes")]
+        people: Vec<Option<PublicKey>>,
+    } = 150,
+    /// How sealed rooms stand.
+    Seals {
+        /// Of the rooms that are sealed and open to the asker.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        seals: Vec<crate::sealed::Seal>,
+    } = 153,
+    /// What the next rotation has to name.
+    Roster {
+        /// The roster, and its encryption keys.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        next: crate::sealed::NextRoster,
+    } = 154,
+    /// Rotations, oldest first and without gaps.
+    Rotations {
+        /// The rotations.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        rotations: Vec<crate::sealed::Rotation>,
+        /// The number of the room's newest one.
+        newest: u64,
+    } = 155,
+    /// What was shared with one key.
+    SharedKeys {
+        /// The shares; none at the end.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        shares: Vec<crate::sealed::Share>,
+    } = 156,
+    /// Who waits for room keys.
+    KeyRequests {
+        /// One for each device.
+        #[serde(serialize_with = "crate::views::hex_encoded")]
+        requests: Vec<crate::sealed::KeyRequest>,
+    } = 157,
 }
 
 /// Why there is no [`ChatAnswer`].

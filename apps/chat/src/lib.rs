@@ -5,9 +5,8 @@
 //! decided by the agreed order alone: an operation sees exactly the state that all operations
 //! before it left.
 //!
-//! Every replica can read everything. An invite-only or direct room keeps other *people* out, who
-//! would need a member's signature to read it, and not the operators of replicas: that takes
-//! end-to-end encryption.
+//! An invite-only or direct room keeps other *people* out, who would need a member's signature to
+//! read it. Once it is [`sealed`], it keeps out the operators of replicas too.
 //!
 //! Reading order: `operation`, `content`, `question`, `answer`, `refusal` are what is said; `keys`
 //! and `records` are what is kept; `rules` has one file for each thing that people do;
@@ -17,6 +16,7 @@
 
 mod answer;
 mod content;
+mod discretion;
 mod invitation_state;
 mod names;
 mod operation;
@@ -26,6 +26,7 @@ mod signed_operation;
 mod title;
 mod views;
 
+mod device_store;
 mod keys;
 mod records;
 mod store;
@@ -35,9 +36,15 @@ mod rules;
 
 mod chat;
 
+pub mod devices;
 pub mod import;
 mod invitation;
 mod joiners;
+#[cfg(not(feature = "planted-bugs"))]
+mod planted;
+#[cfg(feature = "planted-bugs")]
+pub mod planted;
+pub mod sealed;
 pub mod terminal;
 pub mod view;
 
@@ -47,13 +54,15 @@ mod http;
 pub use answer::{ChatAnswer, ChatError, IdentityView, MemberView, RoomView};
 pub use chat::Chat;
 pub use content::{
-    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, MAX_EDITS, Reported, is_shown_as_picture,
+    Attachment, Change, Content, FIRST_NOTE, MAX_CONTENT_BYTES, MAX_EDITS, Nick, Reported,
+    is_shown_as_picture,
 };
 #[cfg(feature = "routes")]
-pub use http::routes;
+pub use http::{let_in, owner_link, routes};
 pub use invitation::Invitation;
 pub use invitation_state::{
     InvitationState, InvitationStatus, InvitationView, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
+    SeatView,
 };
 #[doc(hidden)]
 pub use invitation_state::{
@@ -66,7 +75,9 @@ pub use operation::{
 };
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
-pub use rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
+pub use rules::{
+    GivenApproval, LOBBY, NEWEST_RULES, Registration, rules_statement, seat_opening, seat_statement,
+};
 pub use signed_operation::SignedOperation;
 pub use title::{MAX_SIGN_BYTES, RoomTitle, Title};
 pub use views::{BannedPerson, EntryView, MessageView, PersonInRoom, PersonName, RoomSummary};

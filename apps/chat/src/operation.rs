@@ -1,6 +1,7 @@
 //! What people can do.
 
 use crate::content::MAX_CONTENT_BYTES;
+use crate::devices::DeviceList;
 use crate::invitation::Invitation;
 use crate::invitation_state::Opens;
 use crate::rules::{GivenApproval, Registration};
@@ -128,6 +129,14 @@ pub enum ChatOperation {
         /// The members who can follow, by rising number.
         approvals: BoundedVec<GivenApproval, MAX_REPLICAS>,
     } = 7,
+    /// A device says with which key things are encrypted for it from now on. It takes the author's
+    /// own signature.
+    SetEncryptionKey {
+        /// X25519; zeros put the device to sleep.
+        key: [u8; 32],
+        /// One more than the last time, from 1.
+        version: u32,
+    } = 8,
     // 8, 11 and 13 to 18 are for encrypted rooms.
     /// Makes an invitation link: who has the secret half of its key may come in.
     CreateTicket {
@@ -147,16 +156,94 @@ pub enum ChatOperation {
         /// The name that a new person takes; people who have one keep it.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
-        /// For encrypted rooms; zeros until there are any.
+        /// Random bytes since the fifth rules, or zeros: strangers see the digest of an operation,
+        /// and would find its name by guessing.
         encryption_key: [u8; 32],
-        /// As above.
+        /// Zeros, unless the room is sealed.
         previous: Digest,
     } = 10,
+    /// Replaces the list of a person's devices and recovery codes. It takes the author's own
+    /// signature.
+    SetDevices {
+        /// The next one.
+        list: DeviceList,
+    } = 11,
     /// Ends an invitation link.
     Revoke {
         /// The public half of its key.
         key: PublicKey,
     } = 12,
+    /// Lets somebody into a sealed room. It carries its author's own signature.
+    Admit {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The id of its newest rotation.
+        previous: Digest,
+        /// Whom.
+        person: PublicKey,
+        /// The newest of their lists of devices that the author knows.
+        list: u32,
+        /// The oldest room key that they may have, or [`crate::sealed::FROM_NOW_ON`].
+        first_key: u64,
+    } = 13,
+    /// Gives a room a new key. The first one seals it.
+    RotateKey {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The id of its newest rotation; zeros for the first.
+        previous: Digest,
+        /// See [`crate::sealed::readers_digest`].
+        readers: Digest,
+        /// See [`crate::sealed::Roster::digest`].
+        roster: Digest,
+        /// What tells the key from any other.
+        commitment: [u8; 32],
+        /// See [`crate::sealed::RotationHeader::signing_bytes`].
+        signature: outvote_types::Signature,
+        /// The key, wrapped for each reader who is awake.
+        wrapped: Blob<{ crate::sealed::MAX_READERS * crate::sealed::WRAPPED_KEY_BYTES }>,
+    } = 14,
+    /// Asks the members of a sealed room for keys that this device lacks.
+    RequestKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The number of the oldest.
+        first: u64,
+        /// That of the newest.
+        last: u64,
+    } = 15,
+    /// Leaves room keys for a member's device or recovery code.
+    ShareKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// For whom.
+        device: PublicKey,
+        /// The number of the oldest.
+        first: u64,
+        /// That of the newest.
+        last: u64,
+        /// The keys, encrypted.
+        sealed: Blob<{ crate::sealed::MAX_SHARE_BYTES }>,
+    } = 16,
+    /// Lets one new device ask to be listed.
+    OfferDevice {
+        /// The public half of the key that the offer's code gives.
+        key: PublicKey,
+        /// Until when, ten minutes at most. A time that is over withdraws the offer.
+        until: WallTime,
+    } = 17,
+    /// Asks to be listed. The author is the offer's key, and the new device is the session.
+    ProposeDevice {
+        /// Its first one.
+        encryption_key: [u8; 32],
+        /// See [`crate::devices::Listed::label`].
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        label: String,
+    } = 18,
     /// Opens the one room of two people, or one's own notebook.
     OpenDirect {
         /// With whom.
@@ -240,6 +327,13 @@ pub enum ChatOperation {
         /// How, from now on.
         shown: Title,
     } = 27,
+    /// Makes the link by which a machine's owner comes in. The author is the link's key.
+    OpenSeat {
+        /// The public half.
+        key: PublicKey,
+        /// The machine's, of [`crate::seat_statement`].
+        approval: GivenApproval,
+    } = 28,
 }
 
 impl ChatOperation {
@@ -249,14 +343,23 @@ impl ChatOperation {
         match self {
             Self::Register { .. }
             | Self::UseRules { .. }
+            | Self::OpenSeat { .. }
             | Self::RedeemTicket { .. }
             | Self::Revoke { .. }
+            | Self::SetEncryptionKey { .. }
+            | Self::SetDevices { .. }
+            | Self::OfferDevice { .. }
+            | Self::ProposeDevice { .. }
             | Self::OpenDirect { .. } => None,
             Self::CreateRoom { room, .. }
             | Self::CreateTicket { opens: Opens::Room { room, .. }, .. }
             | Self::Join { room }
             | Self::Leave { room }
             | Self::Invite { room, .. }
+            | Self::Admit { room, .. }
+            | Self::RotateKey { room, .. }
+            | Self::RequestKeys { room, .. }
+            | Self::ShareKeys { room, .. }
             | Self::Remove { room, .. }
             | Self::Post { room, .. }
             | Self::HideMessage { room, .. }
@@ -301,8 +404,17 @@ impl ChatOperation {
             | Self::SetRole { .. }
             | Self::Restrict { .. }
             | Self::ClaimRoom { .. } => 2,
+            Self::Admit { .. }
+            | Self::RotateKey { .. }
+            | Self::RequestKeys { .. }
+            | Self::ShareKeys { .. } => 5,
             Self::CreateTicket { .. } | Self::RedeemTicket { .. } | Self::Revoke { .. } => 3,
             Self::RenameRoom { .. } => 4,
+            Self::SetEncryptionKey { .. }
+            | Self::SetDevices { .. }
+            | Self::OfferDevice { .. }
+            | Self::ProposeDevice { .. } => 5,
+            Self::OpenSeat { .. } => 5,
         }
     }
 

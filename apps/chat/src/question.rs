@@ -1,5 +1,7 @@
 //! What people can ask.
 
+use crate::devices::{ListsAfter, MAX_PEOPLE_ASKED};
+use crate::rules::GivenApproval;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::Sign;
 use outvote_types::{
@@ -29,7 +31,7 @@ pub struct ReadMark {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 
-/// What only reads. Replicas can read everything; people read what is for members with a signature
+/// What only reads. People read what is for members with a signature
 /// of their own ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken
 /// at its word, since then it is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -204,9 +206,88 @@ pub enum ChatQuestion {
         /// Which rooms.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 18,
+    /// Who came in by which machine's own link. Answered by [`crate::ChatAnswer::Seats`].
+    Seats {} = 19,
+    /// People's lists of devices with their signatures. Answered by
+    /// [`crate::ChatAnswer::Devices`].
+    Devices {
+        /// Whose, and from where on.
+        people: BoundedVec<ListsAfter, MAX_PEOPLE_ASKED>,
+    } = 20,
+    /// Whose the key is that signed the question. Answered by [`crate::ChatAnswer::MyDevices`].
+    MyDevices {} = 21,
+    /// An offer to another device, for its own key and its person. Answered by
+    /// [`crate::ChatAnswer::Offer`].
+    Offer {
+        /// The public half of its key.
+        key: PublicKey,
+    } = 22,
+    /// Whose devices these are or were. Answered by [`crate::ChatAnswer::Whose`].
+    Whose {
+        /// The keys.
+        keys: BoundedVec<PublicKey, { MAX_PAGE as usize }>,
+    } = 23,
+    /// How those of these rooms stand that are sealed. Answered by [`crate::ChatAnswer::Seals`].
+    Seals {
+        /// Which rooms; none stands for all of the asker's.
+        rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
+    } = 24,
+    /// What the next rotation of a room has to name. Answered by [`crate::ChatAnswer::Roster`].
+    Roster {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+    } = 25,
+    /// A page of a room's rotations, oldest first. Answered by [`crate::ChatAnswer::Rotations`].
+    Rotations {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// Only those with a larger number.
+        after: u64,
+        /// Whose wrapped keys: a device or a recovery code of the asker.
+        reader: PublicKey,
+    } = 26,
+    /// A page of what was shared, oldest first. Answered by [`crate::ChatAnswer::SharedKeys`].
+    SharedKeys {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// Only shares with a larger number.
+        after: u64,
+        /// With whom: a device or a recovery code of the asker.
+        reader: PublicKey,
+    } = 27,
+    /// Which devices wait for room keys. Answered by [`crate::ChatAnswer::KeyRequests`].
+    KeyRequests {
+        /// Which room.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+    } = 28,
+    /// A question that a member's machine asks, for the people who listen there. Answered as the
+    /// question in it, with what is open to everybody in the chat.
+    Vouched {
+        /// Of [`ChatQuestion::statement`]. It is good for as long as a person's signature.
+        approval: GivenApproval,
+        /// The question.
+        question: Blob<MAX_SIGNED_BYTES>,
+    } = 30,
 }
 
 impl ChatQuestion {
+    /// What a member signs for [`ChatQuestion::Vouched`].
+    #[must_use]
+    pub fn statement(question: &[u8]) -> Digest {
+        Digest::of_parts(&[b"outvote chat question", question])
+    }
+
+    /// The question, asked by the member that `approve` signs for.
+    #[must_use]
+    pub fn vouched(&self, approve: impl FnOnce(Digest) -> Option<GivenApproval>) -> Option<Self> {
+        let question = Blob::new(self.encode())?;
+        Some(Self::Vouched { approval: approve(Self::statement(&question))?, question })
+    }
+
     /// What is signed for [`ChatQuestion::Signed`]: all of the question, who asks it and when, so
     /// that no other one can be asked with it.
     #[must_use]

@@ -1,8 +1,10 @@
 //! Why something is refused: all honest replicas give the same reason.
 
+use crate::devices::DeviceRefusal;
 use crate::invitation_state::InvitationState;
 use crate::names::{MAX_NAME_BYTES, quoted};
 use crate::operation::{MAX_FILE_BYTES, MAX_TEXT_BYTES, Role};
+use crate::sealed::SealRefusal;
 use outvote_types::{Answer, PublicKey, WallTime};
 use std::fmt;
 
@@ -19,6 +21,8 @@ pub enum Refusal {
     AlreadyRegistered(String),
     /// The author's key has no name.
     NotRegistered,
+    /// Only the invited get in, and are told anything.
+    InvitationNeeded,
     /// There is no person with this key.
     NoSuchKey(PublicKey),
     /// There is no person with this name.
@@ -71,6 +75,10 @@ pub enum Refusal {
     QuestionOutdated(WallTime),
     /// Replicas did not agree in time on an answer that is for its asker alone.
     AskAgain,
+    /// Something about devices.
+    Device(DeviceRefusal),
+    /// Something about a sealed room.
+    Seal(SealRefusal),
     /// The bytes are no operation, or no question.
     BadOperation(&'static str),
     /// A record that this replica wrote cannot be read: its state is damaged. Others outvote it,
@@ -100,7 +108,10 @@ impl Refusal {
             Self::NoSuchFile => "no-such-file",
             Self::FileTooLong(_) | Self::QuotaUsedUp | Self::TooMany(_) => "too-many",
             Self::TicketOver(_) => "revoked",
+            Self::InvitationNeeded => "invitation-needed",
             Self::SignatureMissing => "signature-missing",
+            Self::Device(refusal) => refusal.code(),
+            Self::Seal(refusal) => refusal.code(),
             Self::AskAgain => "ask-again",
             Self::QuestionOutdated(_) => "question-outdated",
             Self::TextTooLong(_) => "text-too-long",
@@ -159,12 +170,17 @@ impl Refusal {
             Self::TicketOver(state) => {
                 write!(f, "this invitation {}: ask whoever sent it for a new one", state.in_words())
             }
+            Self::InvitationNeeded => {
+                f.write_str("this chat is for the invited: ask somebody in it for a link, and open that")
+            }
             Self::NotShown(room) => write!(
                 f,
                 "no room {} is open to you: ask a member for an invitation, or see the list of rooms",
                 quoted(room)
             ),
             Self::SignatureMissing => f.write_str("your rooms are shown to you alone: sign the question"),
+            Self::Device(refusal) => write!(f, "{refusal}"),
+            Self::Seal(refusal) => write!(f, "{refusal}"),
             Self::AskAgain => f.write_str("the replicas were not equally far when they answered: ask again"),
             Self::QuestionOutdated(time) => {
                 write!(f, "the question was signed too long ago: sign it again for the time {}", time.0)

@@ -37,7 +37,7 @@ pub use process::{
     ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
 };
 pub use serving::{
-    ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedResult, Newcomer, NodeHandle, Proposal, Wish,
+    ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, Newcomer, NodeHandle, Proposal, Wish,
     clocks, newcomer_code,
 };
 pub use start::{

@@ -4,6 +4,7 @@ import { lookOf, meant } from '../lib/alike.ts';
 import { Asker } from '../lib/asker.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
+import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
 import { home, isLocal } from '../lib/home.ts';
@@ -11,22 +12,26 @@ import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
 import { namesOf, ownMachine } from '../lib/machine-names.ts';
 import { Notifications } from '../lib/notifications.ts';
-import { clusterBefore } from '../lib/handover.ts';
+import { clusterBefore, clustersOf } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
+import type { Signer } from '../lib/request.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Arrival } from './arrival.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
+import { CheckedLists } from './devices/lists.ts';
+import { OwnDevices } from './devices/own.svelte.ts';
 import { Live } from './live.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
+import { Sealed } from './sealed/sealed.svelte.ts';
 import { dropKeptTexts } from './searching.svelte.ts';
-import { Sender, type Sending } from './sending.svelte.ts';
+import { Sender, type Sending, type SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** People that a replica names for the beginning of a name. */
@@ -44,17 +49,22 @@ export class Chat {
   /** What the page's own replica said of the cluster at the start. */
   readonly description: Json;
   readonly key: OwnKey;
-  /** The visitor's key, in hexadecimal. */
+  /** The visitor's person, and the key of this device, in hexadecimal. */
   readonly me: string;
+  readonly device: string;
   readonly replicas: Replicas;
   readonly source: Source;
   readonly people: People;
+  readonly lists: CheckedLists;
+  readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: Sender;
+  readonly sealed: Sealed;
   readonly cluster = new Cluster();
   readonly arrival = new Arrival();
   readonly attachments = new Attachments(this);
-  readonly notifier = new Notifier(this, new Notifications(({ room, index }) => this.goTo(room, index)));
+  readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
+  readonly notifier = new Notifier(this, this.notifications);
   /** Whether the demonstration that this browser knew was begun again meanwhile. */
   readonly isAnew: boolean;
   /** Whether the visitor came just now, and is to write at once. */
@@ -81,16 +91,20 @@ export class Chat {
     this.committee = committee;
     this.key = key;
     this.isAnew = isAnew;
-    this.me = toHex(key.publicKey);
+    [this.me, this.device] = [key.person, toHex(key.publicKey)];
     this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
     const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const asker = new Asker(this.replicas, committee, this.#statements, onLie);
-    this.source = new Source(asker, key, committee.clientDomain);
+    this.source = new Source(asker, key, committee.clientDomain, committee.demo);
     const { replicas, source, me } = this;
     const receipts = new Receipts(replicas, committee, onLie);
     this.people = new People(source);
+    this.lists = new CheckedLists(source, clustersOf(description, committee.cluster));
+    this.devices = new OwnDevices(this);
     this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
+    this.sealed = source.opener = new Sealed(this);
+    this.rooms.looks.sealed = (room) => this.sealed.marks.of(room)?.title;
     this.sender = new Sender(
       key,
       committee,
@@ -98,6 +112,7 @@ export class Chat {
       cluster,
       (outcome, sending) => this.#agreed(outcome, sending),
       clusterBefore(clusterId),
+      this.sealed.sealing,
     );
     this.#live = new Live(this, this.#statements, asker);
   }
@@ -109,11 +124,12 @@ export class Chat {
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
     // Who is new takes a name with it.
     chat.arrival.read(committee.cluster);
+    chat.devices.begin();
     chat.#live.start();
     dropKeptTexts();
     // No room waits for what an earlier visit has sent: one silent replica would keep it closed.
     void chat.sender.resume().catch(() => undefined);
-    void chat.rooms.refresh().then(() => chat.follow());
+    void (chat.isOutside ? Promise.resolve() : chat.rooms.refresh()).then(() => chat.follow());
     return chat;
   }
 
@@ -124,6 +140,27 @@ export class Chat {
     const named = asked.then((name) => this.#named(name ?? this.name));
     if (this.name === null) {
       await Promise.race([named, new Promise((resolve) => setTimeout(resolve, NAME_MS))]);
+    }
+  }
+
+  /** Whether replicas tell this browser nothing: it has no name behind the door, or was removed. */
+  get isOutside(): boolean {
+    return this.devices.isStruckOff || (this.name === null && this.isShut);
+  }
+
+  /** Whether people come by invitation alone. */
+  get isShut(): boolean {
+    return this.version > 1 && this.source.isShut;
+  }
+
+  get hasDevices(): boolean {
+    return this.version > 1 && this.source.hasDevices;
+  }
+
+  /** Another tab may have taken a name, or become somebody's device: this one follows it. */
+  followOtherTabs(): void {
+    if (this.devices.isReplaced || (this.name === null && this.isShut && localStorage.getItem(this.#nameSlot) !== null)) {
+      location.reload();
     }
   }
 
@@ -149,6 +186,7 @@ export class Chat {
   #named(name: string | null): void {
     this.name = name;
     if (name !== null) {
+      this.source.guest = null;
       this.people.hear(this.me, name);
       try {
         localStorage.setItem(this.#nameSlot, name);
@@ -166,7 +204,7 @@ export class Chat {
   async welcome(name: string, room: string | null = null): Promise<void> {
     // The key is here alone: a browser that runs out of room would else throw it away.
     void navigator.storage?.persist().catch(() => false);
-    this.arrival.trouble = '';
+    [this.arrival.trouble, this.source.guest] = ['', null];
     await this.learnVersion();
     await this.rooms.refresh();
     if (room !== null) {
@@ -181,6 +219,11 @@ export class Chat {
     this.#named(name);
     this.open(room ?? namedRoom() ?? LOBBY);
     await this.rooms.refresh();
+  }
+
+  /** S1: hands in an operation with its author's own signature, and waits until it has an end. */
+  order(operation: Operation, author: Signer = this.key): Promise<SendingState> {
+    return this.sender.send(operation, null, author).end;
   }
 
   /** Leads to a room. The address names it, so that Back leads to the one before. */
@@ -200,11 +243,14 @@ export class Chat {
     view.target = { room, index };
   }
 
-  /** Follows the address: an invitation, or a room. */
+  /** Follows the address: another device's code, an invitation, or a room. */
   follow(): void {
+    if (this.devices.readAddress()) {
+      return;
+    }
     if (this.arrival.read(this.committee.cluster)) {
       void this.#arrive();
-    } else {
+    } else if (!this.isOutside) {
       this.#lead(namedRoom());
     }
   }
@@ -242,23 +288,27 @@ export class Chat {
     if (name === null || arrival.invitation === null) {
       return;
     }
-    const came = arrival.take(await arrival.redeem(this, arrival.invitation, name).end);
-    if (came === null) {
+    const { room } = await arrival.redeem(this, arrival.invitation, name);
+    if (room === null) {
       arrival.end(arrival.trouble);
       this.follow();
     } else {
-      await this.rooms.learn(came.room);
-      this.rooms.enter(came.room);
-      this.open(came.room);
+      await this.rooms.learn(room);
+      this.rooms.enter(room);
+      this.open(room);
     }
   }
 
+  /** Whatever is asked from now on shows what the visitor did. */
+  reached({ sequence }: { sequence: bigint }): void {
+    this.#statements.reached(Number(sequence));
+  }
+
   /** A proven agreement: a message shows at its place at once, proof included. */
-  #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): void {
+  async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): Promise<void> {
     const { rooms } = this;
-    // Whatever is asked from now on shows what the visitor did.
-    this.#statements.reached(Number(verdict.sequence));
-    const entry = provenEntry(verdict, this.name ?? '');
+    this.reached(verdict);
+    const entry = provenEntry(verdict, this.name ?? '', this.me);
     if (entry === null) {
       void rooms.refresh();
       return;
@@ -266,8 +316,12 @@ export class Chat {
     if (rooms.reading.next(entry.room) === entry.index) {
       rooms.reading.saw(entry.room, entry.index + 1);
     }
+    if (entry.room === this.sealed.notebook && sending.room === null && rooms.info(entry.room) === undefined) {
+      return;
+    }
     const room = rooms.room(entry.room);
-    room.addOwn(entry, { kind: 'checked', verdict, receipt });
+    const { entries } = await this.sealed.open(entry.room, { entries: [entry], nextIndex: entry.index + 1 });
+    entries.forEach((opened) => room.addOwn(opened, { kind: 'checked', verdict, receipt }));
     if (sending.room !== null) {
       const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
       // The proof names as many as decide. The others came a moment later, if they could.

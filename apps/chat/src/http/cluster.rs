@@ -31,6 +31,7 @@ pub(crate) fn about() -> Route {
         ("me", count()),
         ("members", list(member)),
         ("committee", hexadecimal()),
+        ("committee_file", text()),
         ("folder", maybe(text())),
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
         ("handovers", list(hexadecimal())),
@@ -46,12 +47,9 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     let (origin, handovers) =
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
     // The file itself: the committee's identity does not cover what people call its machines.
-    let names = match committee.epoch.0 {
-        0 => {
-            machine_names(&std::fs::read_to_string(Home::new(handle.home()).committee()).unwrap_or_default())
-        }
-        _ => handle.machine_names(),
-    };
+    let path = Home::new(handle.home()).committee();
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let names = if committee.epoch.0 == 0 { machine_names(&text) } else { handle.machine_names() };
     let members: Vec<Value> = committee
         .members
         .iter()
@@ -83,6 +81,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "me": handle.me().0,
         "members": members,
         "committee": hex::encode(encode(committee)),
+        // For a terminal that has nothing but a link. What was written into it by hand stays here.
+        "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),
         // A message up to there was agreed on by an earlier committee.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},

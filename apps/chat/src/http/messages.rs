@@ -1,13 +1,14 @@
 //! Messages as the page gets them: the fields that programs know since the first rules, and what
 //! the second ones add.
 
-use super::error::{ask, unexpected};
+use super::door::Inside;
+use super::error::unexpected;
 use crate::answer::ChatAnswer;
-use crate::content::Content;
+use crate::content::{Content, Nick};
 use crate::question::ChatQuestion;
 use crate::views::{EntryView, MessageView};
-use outvote_node::schema::{count, flag, hexadecimal, list, object, text};
-use outvote_node::{ApiError, NodeHandle};
+use outvote_node::ApiError;
+use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, text};
 use outvote_types::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
@@ -21,6 +22,8 @@ pub(crate) struct ShownMessage {
     room: String,
     author: String,
     key: String,
+    /// Who said it in the log that the author brought in.
+    nick: Option<Nick>,
     time_us: u64,
     /// For programs that know nothing but texts.
     text: String,
@@ -40,6 +43,7 @@ pub(super) fn schema() -> Value {
         ("room", text()),
         ("author", text()),
         ("key", hexadecimal()),
+        ("nick", maybe(text())),
         ("time_us", count()),
         ("text", text()),
         ("edited", flag()),
@@ -65,6 +69,7 @@ impl ShownMessage {
             room: room.into(),
             author: entry.author,
             key: entry.key.to_hex(),
+            nick: Nick::read(&entry.content),
             time_us: entry.time_us,
             text,
             edited: false,
@@ -84,6 +89,7 @@ impl ShownMessage {
             room: message.room,
             author: message.author,
             key: message.key.to_hex(),
+            nick: None,
             time_us: message.time_us,
             text: message.text,
             edited: message.edited,
@@ -95,17 +101,17 @@ impl ShownMessage {
     }
 }
 
-/// A page of messages, as far as they are for everybody, with `before` and `after` as in a
-/// [`ChatQuestion::History`], and the index that the next one will get.
+/// A page of messages, as far as they are open to all in the chat, with `before` and `after` as in
+/// a [`ChatQuestion::History`], and the index that the next one will get.
 pub(crate) async fn page(
-    handle: &NodeHandle,
+    inside: &Inside,
     room: &str,
     (before, after): (Option<u64>, Option<u64>),
     limit: u32,
     reader: Option<PublicKey>,
 ) -> Result<(Vec<ShownMessage>, u64), ApiError> {
     let question = ChatQuestion::Entries { room: room.into(), before, after, limit };
-    match ask(handle, &question).await {
+    match inside.ask(&question).await {
         Ok(ChatAnswer::Entries { entries, next_index }) => {
             let shown = entries.into_iter().map(|entry| ShownMessage::of_entry(room, entry));
             return Ok((shown.collect(), next_index));
@@ -116,7 +122,7 @@ pub(crate) async fn page(
         Err(error) => return Err(error),
     }
     let question = ChatQuestion::History { room: room.into(), before, after, limit, reader };
-    match ask(handle, &question).await? {
+    match inside.ask(&question).await? {
         ChatAnswer::History { messages, next_index } => {
             Ok((messages.into_iter().map(ShownMessage::of_message).collect(), next_index))
         }

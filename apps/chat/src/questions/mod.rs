@@ -2,6 +2,8 @@
 //! rules.
 
 mod asker;
+mod devices;
+mod door;
 mod entries;
 mod files;
 mod history;
@@ -10,6 +12,7 @@ mod invitations;
 mod members;
 mod people;
 mod rooms;
+mod sealing;
 mod summary;
 mod titles;
 

@@ -1,14 +1,14 @@
 //! Invitation links: making one, coming in by it, and withdrawing it.
 //!
-//! An invitation lets so many people into a closed room until a time. The log knows the public half
+//! An invitation lets so many people into a room until a time. The log knows the public half
 //! of its key, which the wire format calls a ticket. The secret half stands in the link.
 
-use super::{Outcome, Result, presence, register};
+use super::{Acting, Outcome, Result, admit, presence, register, seats};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::invitation_state::{InvitationState, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens};
 use crate::keys;
-use crate::operation::Role;
+use crate::operation::{Access, Role};
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
 use crate::store::Writer;
@@ -18,6 +18,7 @@ use outvote_types::{Digest, PublicKey, WallTime};
 /// G21: a person who may invite makes a link.
 pub(super) fn create(
     context: &Context,
+    acting: &Acting,
     key: PublicKey,
     opens: Opens,
     (until, label): (WallTime, String),
@@ -25,16 +26,21 @@ pub(super) fn create(
 ) -> Result {
     let Opens::Room { room: typed, previous, first_key, uses } = opens;
     let is_sound = (1..=MAX_GUESTS).contains(&uses) && label.len() <= MAX_LABEL_BYTES;
-    // No room has keys of its own yet.
-    let is_known = previous == Digest::ZERO && first_key == 0;
+    let is_known = (previous == Digest::ZERO && first_key == 0) || state.read().rules()?.seals_rooms();
     if !is_sound || !is_known || state.read().invitation(&key)?.is_some() {
         return Err(Refusal::BadOperation("invitation"));
     }
     let room = state.read().load_room(&typed)?;
-    room.check_inviter(context)?;
+    if room.record.access == Access::Public && state.read().rules()?.has_door() {
+        room.check_role(context, Role::Moderator)?;
+    } else {
+        room.check_inviter(context)?;
+    }
     if until <= context.time {
         return Err(Refusal::TicketOver(InvitationState::Expired));
     }
+    let offer = admit::Offer { room: &typed, previous, first_key };
+    admit::link(context, acting, &room, (&key, offer, &label), state)?;
     make_room(&room.name, context.time, state)?;
     let invitation = StoredInvitation {
         by: context.author,
@@ -61,6 +67,9 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
         .min_by_key(|(key, invitation)| (invitation.created, *key))
         .ok_or(Refusal::TooMany("open invitations to this room: withdraw one first"))?;
     state.0.delete(&keys::invitation(oldest));
+    if state.read().rules()?.has_devices() {
+        state.0.delete(&keys::of_devices(keys::OfDevices::LinkMaker, oldest));
+    }
     state.0.delete(&keys::invitation_of(room, oldest));
     Ok(())
 }
@@ -68,15 +77,21 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
 /// G22: the link's key is the author. Its signature is bound to the session of the guest.
 pub(super) fn redeem(
     context: &Context,
+    acting: &Acting,
     name: &str,
-    for_encryption: ([u8; 32], Digest),
+    (salt, previous): ([u8; 32], Digest),
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    if for_encryption != ([0; 32], Digest::ZERO) {
+    let rules = state.read().rules()?;
+    // G35: random bytes keep a name from being guessed by the operation's digest.
+    if (salt != [0; 32] && !rules.has_door()) || (previous != Digest::ZERO && !rules.seals_rooms()) {
         return Err(Refusal::BadOperation("operation"));
     }
     let (key, person) = (context.author, context.session);
     let context = &Context { author: person, ..*context };
+    if let Some(seat) = state.read().seat(&key)? {
+        return seats::take(context, (key, seat), name, state);
+    }
     let mut invitation =
         state.read().invitation(&key)?.ok_or(Refusal::TicketOver(InvitationState::Unknown))?;
     let Opens::Room { room: opened, .. } = &invitation.opens;
@@ -89,11 +104,15 @@ pub(super) fn redeem(
         }
         room.check_not_banned(context, &person, state.read())?;
         if state.read().identity(&person)?.is_none() {
-            register::apply(context, name, state)?;
+            register::take_name(context, name, state)?;
         }
         presence::check_in(context, state)?;
+        admit::guest(context, acting, &invitation.opens, (name, previous), state)?;
         room.let_in(context, &person, state);
-        room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+        // Who comes and goes in a public room is no news.
+        if room.record.access == Access::InviteOnly {
+            room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+        }
         // It is for so many people: who left and comes back takes nobody's place.
         if invitation.came.iter().all(|(guest, _)| *guest != person) {
             invitation.came.push((person, context.time));

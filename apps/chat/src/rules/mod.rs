@@ -5,28 +5,37 @@
 //! [`Rules::has_links`]. Only the rules of 0.1.0 stand apart, frozen, in `first`.
 
 // What the rules share.
+mod acting;
 mod presence;
 mod quota;
 mod rights;
 mod room;
+mod sealing;
 
 // What people do.
+mod admit;
 mod claim;
 mod create_room;
 mod delete;
 mod direct;
 mod edit;
+mod encryption_key;
 mod files;
 mod invitations;
 mod invite;
 mod join;
 mod leave;
 mod mute_and_ban;
+mod offers;
 mod post;
 mod register;
 mod remove;
 mod rename;
 mod roles;
+mod rotate;
+mod seats;
+mod set_devices;
+mod share;
 
 // Which rules hold.
 mod beginning;
@@ -38,16 +47,19 @@ pub(crate) mod upgrade;
 pub use generation::NEWEST_RULES;
 pub(crate) use generation::Rules;
 pub(crate) use room::LoadedRoom;
+pub use seats::{seat_opening, seat_statement};
 pub use upgrade::{GivenApproval, Registration, rules_statement};
 
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::refusal::Refusal;
+use crate::sealed::RotationHeader;
 use crate::store::Writer;
+use acting::Acting;
 use outvote_ledger::Context;
 
 /// The room that always exists.
-pub(crate) const LOBBY: &str = "lobby";
+pub const LOBBY: &str = "lobby";
 /// Microseconds of a day.
 const DAY_US: u64 = 24 * 3600 * 1_000_000;
 
@@ -69,13 +81,28 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
     if rules.are_first() {
         return first::apply(context, operation, state);
     }
-    if !matches!(operation, ChatOperation::Register { .. } | ChatOperation::RedeemTicket { .. }) {
+    if let ChatOperation::OpenSeat { key, approval } = operation {
+        return seats::open(context, key, &approval, state);
+    }
+    let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
+    if !matches!(
+        operation,
+        ChatOperation::Register { .. }
+            | ChatOperation::RedeemTicket { .. }
+            | ChatOperation::ProposeDevice { .. }
+    ) {
         presence::check_in(context, state)?;
     }
-    dispatch(context, rules, operation, state)
+    dispatch(context, acting, rules, operation, state)
 }
 
-fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+fn dispatch(
+    context: &Context,
+    acting: &Acting,
+    rules: Rules,
+    operation: ChatOperation,
+    state: &mut Writer<'_, '_>,
+) -> Result {
     match operation {
         ChatOperation::Register { name } => register::apply(context, &name, state),
         ChatOperation::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
@@ -94,10 +121,11 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
         ChatOperation::DropFile { room, author, file } => files::drop(context, &room, author, file, state),
         ChatOperation::Invite { room, member } => invite::apply(context, &room, member, state),
         ChatOperation::CreateTicket { key, opens, until, label } => {
-            invitations::create(context, key, opens, (until, label), state)
+            acting.makes_link(&key, state)?;
+            invitations::create(context, acting, key, opens, (until, label), state)
         }
         ChatOperation::RedeemTicket { name, encryption_key, previous } => {
-            invitations::redeem(context, &name, (encryption_key, previous), state)
+            invitations::redeem(context, acting, &name, (encryption_key, previous), state)
         }
         ChatOperation::Revoke { key } => invitations::revoke(context, key, state),
         ChatOperation::SetRole { room, person, role } => {
@@ -108,7 +136,31 @@ fn dispatch(context: &Context, rules: Rules, operation: ChatOperation, state: &m
             mute_and_ban::apply(context, rules, &room, person, (what, until), state)
         }
         ChatOperation::ClaimRoom { room } => claim::apply(context, rules, &room, state),
-        // Members submit this one, not people.
-        ChatOperation::UseRules { .. } => Err(Refusal::BadOperation("operation")),
+        ChatOperation::Admit { room, previous, person, list, first_key } => {
+            let offer = admit::Offer { room: &room, previous, first_key };
+            admit::apply(context, acting, offer, (person, list), state)
+        }
+        ChatOperation::RotateKey { room, previous, readers, roster, commitment, signature, wrapped } => {
+            let header = RotationHeader { device: acting.device, room: &room, previous, roster, commitment };
+            rotate::apply(context, &rotate::Offered { header, readers, signature, wrapped: &wrapped }, state)
+        }
+        ChatOperation::RequestKeys { room, first, last } => {
+            share::request(context, acting.device, &room, (first, last), state)
+        }
+        ChatOperation::ShareKeys { room, device, first, last, sealed } => {
+            share::share(context, &room, (device, first, last), &sealed, state)
+        }
+        ChatOperation::SetEncryptionKey { key, version } => {
+            encryption_key::apply(context, acting, (key, version), state)
+        }
+        ChatOperation::SetDevices { list } => set_devices::apply(context, acting, &list, state),
+        ChatOperation::OfferDevice { key, until } => offers::offer(context, acting, (key, until), state),
+        ChatOperation::ProposeDevice { encryption_key, label } => {
+            offers::propose(context, encryption_key, label, state)
+        }
+        // Members submit these, not people.
+        ChatOperation::UseRules { .. } | ChatOperation::OpenSeat { .. } => {
+            Err(Refusal::BadOperation("operation"))
+        }
     }
 }

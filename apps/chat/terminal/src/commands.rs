@@ -3,13 +3,14 @@
 use crate::speaker::{Speaker, Who};
 use crate::told::Told;
 use crate::{
-    export, fetch, history, import, invitations, members, notify, register, rename, report, roles, rooms,
-    say, send, show, tail, tui,
+    devices, export, fetch, history, import, invitations, members, notify, register, rename, report, roles,
+    rooms, say, send, show, tail, tui,
 };
 use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
+use std::path::PathBuf;
 use std::pin::Pin;
 
 /// The group chat from a terminal.
@@ -25,6 +26,8 @@ pub struct Chat {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Register(register::Register),
+    Devices(devices::Devices),
+    Recover(devices::Recover),
     Rooms(rooms::Rooms),
     Create(rooms::Create),
     Rename(rename::Rename),
@@ -61,16 +64,30 @@ pub(crate) enum Command {
 type Telling<'a> = Pin<Box<dyn Future<Output = Result<Told, Failure>> + std::marker::Send + 'a>>;
 
 impl Chat {
+    /// `outvote chat join LINK` in this home, under this name.
+    #[must_use]
+    pub const fn join(link: String, home: PathBuf, name: Option<String>) -> Self {
+        Self { who: Who { home: Some(home), name }, command: Command::Join(rooms::Join { room: link }) }
+    }
+
     /// Runs the command that was typed.
     pub fn run(self, output: Output) -> Result<(), Failure> {
         let speaker = Speaker::from(self.who);
         let runtime = runtime()?;
         match self.command {
-            Command::History(command) => runtime.block_on(command.run(&speaker, output)),
-            Command::Tail(command) => runtime.block_on(command.run(&speaker, output)),
+            Command::History(command) => {
+                let outcome = runtime.block_on(command.run(&speaker, output));
+                runtime.block_on(devices::tell_after(&speaker, outcome))
+            }
+            Command::Tail(command) => {
+                runtime.block_on(devices::tell_during(&speaker, command.run(&speaker, output)))
+            }
             Command::Import(command) => command.run(speaker, output),
             Command::Tui(command) => runtime.block_on(command.run(speaker)),
-            command => runtime.block_on(command.tell(&speaker))?.print(output),
+            command => {
+                let outcome = runtime.block_on(command.tell(&speaker)).and_then(|told| told.print(output));
+                runtime.block_on(devices::tell_after(&speaker, outcome))
+            }
         }
     }
 }
@@ -80,6 +97,8 @@ impl Command {
     pub(crate) fn tell(self, speaker: &Speaker) -> Telling<'_> {
         match self {
             Self::Register(command) => Box::pin(command.run(speaker)),
+            Self::Devices(command) => Box::pin(command.run(speaker)),
+            Self::Recover(command) => Box::pin(command.run(speaker)),
             Self::Rooms(command) => Box::pin(command.run(speaker)),
             Self::Create(command) => Box::pin(command.run(speaker)),
             Self::Rename(command) => Box::pin(command.run(speaker)),

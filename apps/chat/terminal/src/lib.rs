@@ -6,6 +6,8 @@
 
 mod answers;
 mod commands;
+mod devices;
+mod door;
 mod export;
 mod fetch;
 mod file;

@@ -1,11 +1,16 @@
 //! Reads the chat under somebody's name: what is for members takes a member's signature.
 
-use crate::answers::{ask, misfit, parse};
+use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
+use crate::door::machines;
 use outvote::{Answered, Client, KeyPair};
-use outvote_chat::{ChatAnswer, ChatError, ChatQuestion, Content, EntryView, MessageView};
+use outvote_chat::devices::OwnDevices;
+use outvote_chat::{
+    ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
+};
 use outvote_command::failure::Failure;
 use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
-use std::sync::Arc;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// How often a question is asked whose answer replicas could not agree on at once.
@@ -18,6 +23,10 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Reader {
     pub(super) client: Client,
     keys: Option<Arc<KeyPair>>,
+    /// Without those, the consensus key of this machine: it reads what is open to all in the chat.
+    machine: Option<Arc<KeyPair>>,
+    /// Whose they are, once that was asked.
+    person: Arc<OnceLock<PublicKey>>,
     clients: Domain,
     origin: Origin,
 }
@@ -25,7 +34,30 @@ pub(super) struct Reader {
 impl Reader {
     pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
         let clients = Domain::clients(&client.committee().committee.cluster_id());
-        Self { client, keys, clients, origin }
+        Self { client, keys, machine: None, person: Arc::default(), clients, origin }
+    }
+
+    /// Where the reader has no name and the chat takes one, a machine in this folder asks.
+    pub(super) async fn or_machine(self, folder: &Path) -> Result<Self, Failure> {
+        if self.keys.is_some() || !self.is_by_invitation().await? {
+            return Ok(self);
+        }
+        let machine = machines(folder, self.client.committee().committee.members.len()).next();
+        Ok(Self { machine: machine.map(Arc::new), ..self })
+    }
+
+    /// The question with a signature of this time, if there is anybody to sign it.
+    fn signed(&self, question: &ChatQuestion, asked: WallTime) -> Option<ChatQuestion> {
+        if let Some(keys) = &self.keys {
+            return Some(question.signed(&**keys, &self.clients, asked));
+        }
+        let (committee, machine) = (&self.client.committee().committee, self.machine.as_ref()?);
+        question.vouched(|statement| GivenApproval::by(committee, machine, asked, statement))
+    }
+
+    /// The same links, for questions that another key signs.
+    pub(super) fn with(&self, keys: &KeyPair) -> Self {
+        Self::new(self.client.clone(), Some(Arc::new(KeyPair::from_seed(*keys.seed()))), self.origin)
     }
 
     /// The block of this committee to which an entry's number belongs; none if an earlier committee
@@ -38,12 +70,33 @@ impl Reader {
         self.keys.as_ref().map(|keys| keys.public_key())
     }
 
+    /// Whose the reader's key is; none if it is nobody's, and before the chat knows devices.
+    pub(super) async fn own_devices(&self) -> Result<Option<OwnDevices>, Failure> {
+        if self.keys.is_none() {
+            return Ok(None);
+        }
+        match self.ask(&ChatQuestion::MyDevices {}).await {
+            Ok((ChatAnswer::MyDevices { own }, _)) => Ok(Some(own)),
+            Ok(_) => Err(misfit()),
+            Err(failure) if failure.is_rejection() => Ok(None),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// Whose device reads: the key by which members and authors are known.
+    pub(super) async fn person(&self) -> Result<Option<PublicKey>, Failure> {
+        if let Some(person) = self.person.get() {
+            return Ok(Some(*person));
+        }
+        let own = self.own_devices().await?;
+        Ok(own.map(|own| *self.person.get_or_init(|| own.person)).or(self.key()))
+    }
+
     /// Asks a question; `f + 1` replicas gave the answer alike.
     pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Failure> {
-        let Some(keys) = &self.keys else { return ask(&self.client, question).await };
         let mut asked = wall();
         for _ in 0..TRIES {
-            let signed = question.signed(&**keys, &self.clients, asked);
+            let Some(signed) = self.signed(question, asked) else { return ask(&self.client, question).await };
             let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,
@@ -54,9 +107,15 @@ impl Reader {
                 // This machine's clock is behind: the chat's own time does.
                 "question-outdated" => asked = self.time().await?,
                 // The first rules take a reader at their word.
-                "bad-operation" => break,
+                "bad-operation" if self.rules().await? == 1 => return ask(&self.client, question).await,
+                "bad-operation" => return Err(not_yet()),
+                INVITATION_NEEDED => return Err(not_invited()),
                 _ => return Ok((parse(&answer)?, sequence)),
             }
+        }
+        // Replicas that never stand at the same block order the question, where it is for all.
+        if self.is_by_invitation().await? {
+            return Err(Failure::failed("the replicas are too busy to give the same answer: try again"));
         }
         ask(&self.client, question).await
     }
@@ -76,6 +135,12 @@ impl Reader {
             Ok(ChatAnswer::Rules { version, .. }) => version,
             _ => 1,
         })
+    }
+
+    /// Whether only the invited get in, and read.
+    pub(super) async fn is_by_invitation(&self) -> Result<bool, Failure> {
+        let committee = &self.client.committee().committee;
+        Ok(!committee.demo && Registration::of(self.rules().await?, committee) == Registration::ByTicket)
     }
 
     pub(super) async fn has_second_rules(&self) -> Result<bool, Failure> {

@@ -10,6 +10,7 @@ mod closed;
 mod cluster;
 mod common;
 mod damage;
+mod devices;
 mod imported;
 #[cfg(feature = "routes")]
 mod openapi;
@@ -20,6 +21,7 @@ mod page_routes;
 mod reports;
 mod room_lists;
 mod rules;
+mod sealed_formats;
 mod secrecy;
 #[cfg(feature = "routes")]
 mod served;

@@ -19,7 +19,7 @@ mod statement;
 pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Standing, Teller, keep_telling};
 pub use changes::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
 pub(crate) use executed_blocks::ExecutedSender;
-pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedResult};
+pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
 pub(crate) use gateway::{
     ClientPorts, ConnectionContext, GatewayJob, GatewaySender, Listening, LookupJob, QueueLatency, accept,
     answerers,

@@ -1,7 +1,7 @@
 /** What the chat is asked, by number; the mirror of `ChatQuestion`. */
 
 import { Writer } from '../borsh.ts';
-import { fromHex } from '../bytes.ts';
+import { areEqual, fromHex } from '../bytes.ts';
 
 export type Range = { before?: number; after?: number; limit: number };
 export type Question =
@@ -20,7 +20,13 @@ export type Question =
   | { kind: 'summary'; room: string; next: number }
   | { kind: 'tickets'; room: string }
   | { kind: 'ticket'; key: Uint8Array }
-  | { kind: 'titles'; rooms: readonly string[] };
+  | { kind: 'devices'; people: readonly { person: string; after: number }[] }
+  | { kind: 'my-devices' }
+  | { kind: 'offer'; key: Uint8Array }
+  | { kind: 'titles' | 'seals'; rooms: readonly string[] }
+  | { kind: 'seats' }
+  | { kind: 'roster' | 'key-requests'; room: string }
+  | { kind: 'rotations' | 'shared-keys'; room: string; after: number; reader: string };
 
 /** Stands for the place before the first entry. */
 const BEFORE_ALL = 2n ** 64n - 1n;
@@ -88,12 +94,43 @@ export function encodeQuestion(question: Question): Uint8Array {
       return new Writer().u8(16).string(question.room).bytes();
     case 'ticket':
       return new Writer().u8(17).fixed(question.key, 32).bytes();
-    case 'titles':
+    case 'devices':
       return new Writer()
-        .u8(18)
+        .u8(20)
+        .list(question.people, (list, one) => person(list, key(one.person)).u32(one.after))
+        .bytes();
+    case 'my-devices':
+      return Uint8Array.of(21);
+    case 'offer':
+      return new Writer().u8(22).fixed(question.key, 32).bytes();
+    case 'titles':
+    case 'seals':
+      return new Writer()
+        .u8(question.kind === 'titles' ? 18 : 24)
         .list(question.rooms, (list, room) => list.string(room))
         .bytes();
+    case 'seats':
+      return Uint8Array.of(19);
+    case 'roster':
+    case 'key-requests':
+      return new Writer()
+        .u8(question.kind === 'roster' ? 25 : 28)
+        .string(question.room)
+        .bytes();
+    case 'rotations':
+    case 'shared-keys': {
+      const writer = new Writer().u8(question.kind === 'rotations' ? 26 : 27).string(question.room);
+      return person(place(writer, question.after), key(question.reader)).bytes();
+    }
   }
+}
+
+/** The number of `Vouched`, and its bytes before the question: a member, a time and a signature. */
+const [VOUCHED, VOUCHING_BYTES] = [30, 2 + 8 + 64];
+
+/** Whether a machine asked this very question in its own name. */
+export function isVouched(asked: Uint8Array, question: Uint8Array): boolean {
+  return asked[0] === VOUCHED && areEqual(asked.subarray(1 + VOUCHING_BYTES), new Writer().blob(question).bytes());
 }
 
 /** The body under a reader's signature. */

@@ -39,7 +39,9 @@ impl Program {
     }
 
     fn knows_question(&self, question: &[u8]) -> bool {
-        question.first().is_none_or(|number| *number <= [7, 15, 17, u8::MAX][usize::from(self.newest) - 1])
+        question
+            .first()
+            .is_none_or(|number| *number <= [7, 15, 17, 18, u8::MAX][usize::from(self.newest) - 1])
     }
 }
 
@@ -106,6 +108,12 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
         (name(), name()).prop_map(|(room, title)| {
             ChatOperation::RenameRoom { room, shown: Title { title, ..Title::default() } }
         }),
+        (name(), key()).prop_map(|(room, person)| {
+            ChatOperation::Admit { room, previous: Digest::ZERO, person, list: 0, first_key: 0 }
+        }),
+        name().prop_map(|room| ChatOperation::RequestKeys { room, first: 1, last: 1 }),
+        key().prop_map(|key| ChatOperation::OfferDevice { key, until: WallTime(u64::MAX) }),
+        name().prop_map(|label| ChatOperation::ProposeDevice { encryption_key: [1; 32], label }),
         // Too few approvals, by any of the members.
         (2..5u16, prop::collection::btree_set(0..4u16, 0..4)).prop_map(|(version, ids)| {
             let approvals = ids.into_iter().map(|id| approval_of(version, id, WallTime(1)));
