@@ -142,7 +142,10 @@ impl Driver {
     }
 
     fn is_waiting(&self) -> bool {
-        !(self.finishing.is_empty() && self.opening.is_empty() && self.answering.is_empty() && self.receipts.is_empty())
+        !(self.finishing.is_empty()
+            && self.opening.is_empty()
+            && self.answering.is_empty()
+            && self.receipts.is_empty())
     }
 
     fn now(&self) -> Instant {
@@ -289,10 +292,11 @@ impl Driver {
         if !self.followers.is_empty() {
             return respond(answer, Err(ClientError::AlreadyFollowing));
         }
-        let mut follower = match Follower::new(&self.scout.files.latest().committee, Arc::new(Verifier::default()), from) {
-            Ok(follower) => follower,
-            Err(error) => return respond(answer, Err(error.into())),
-        };
+        let mut follower =
+            match Follower::new(&self.scout.files.latest().committee, Arc::new(Verifier::default()), from) {
+                Ok(follower) => follower,
+                Err(error) => return respond(answer, Err(error.into())),
+            };
         for (slot, id) in self.links.iter().zip((0..).map(ReplicaId)) {
             if slot.queue.is_some() {
                 follower.on_link(now, id, true);

@@ -108,7 +108,12 @@ async fn search(
 
 impl Driver {
     /// Goes on with what was found. New links take the place of all old ones, if any differs.
-    pub(crate) fn on_latest(&mut self, now: Instant, latest: LatestCommittee, events: &mut mpsc::Receiver<LinkEvent>) {
+    pub(crate) fn on_latest(
+        &mut self,
+        now: Instant,
+        latest: LatestCommittee,
+        events: &mut mpsc::Receiver<LinkEvent>,
+    ) {
         let LatestCommittee { file, lineage, .. } = latest;
         if file == *self.scout.files.latest() {
             return self.pool.know_lineage(lineage);

@@ -1,7 +1,7 @@
 //! Finds a cluster's present committee, from one that is known (H22).
 
 use crate::error::ClientError;
-use outvote_crypto::{Check, Lineage, Verifier, Verify as _};
+use outvote_crypto::{Check, Lineage, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::{is_address, is_machine_name};
@@ -69,7 +69,8 @@ impl LatestCommittee {
             let mut firsts = firsts.filter(|first| first.config_digest() == known.committee.cluster_id());
             let lineage = proven.or_else(|| Lineage::new(firsts.next()?.clone()).ok());
             let mut lineage = lineage.ok_or(ClientError::NoProofs)?;
-            let passed = lineage.follow(&verifier, news().flat_map(|news| news.tidings.borders.iter().cloned()))?;
+            let passed =
+                lineage.follow(&verifier, news().flat_map(|news| news.tidings.borders.iter().cloned()))?;
             match lineage.committee(known.committee.epoch()) {
                 Some(proven) if *proven != known.committee => {
                     let epoch = Epoch(proven.epoch.0.saturating_sub(1));

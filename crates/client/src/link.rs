@@ -43,13 +43,15 @@ pub(crate) enum LinkEvent {
 /// Keeps a link to each member up, for as long as somebody listens.
 pub(crate) fn serve_all(file: &CommitteeFile) -> mpsc::Receiver<LinkEvent> {
     let (events, happened) = mpsc::channel(MAX_QUEUED_EVENTS);
-    for (id, (member, address)) in (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses)) {
+    for (id, (member, address)) in
+        (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses))
+    {
         tokio::spawn(serve(id, address.clone(), member.link_key, Limits::default(), events.clone()));
     }
     happened
 }
 
-async fn serve(
+pub(crate) async fn serve(
     replica: ReplicaId,
     address: String,
     key: PublicKey,

@@ -155,7 +155,7 @@ pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
     // It names the usual mistakes with such a file.
     load_committee(committee)?;
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    let text = files::read(path, borders::MAX_CHARACTERS)?;
+    let text = files::read(path, borders::MAX_CHARACTERS as u64)?;
     borders::lineage_in(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
 }
 

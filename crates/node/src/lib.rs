@@ -37,8 +37,8 @@ pub use process::{
     ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
 };
 pub use serving::{
-    ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, Newcomer, NodeHandle, Proposal, Wish,
-    clocks, newcomer_code,
+    ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, Newcomer, NodeHandle,
+    Proposal, Wish, clocks, newcomer_code,
 };
 pub use start::{
     BatchConfig, FoundingError, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig, LogFormat,

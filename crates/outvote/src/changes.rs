@@ -1,5 +1,6 @@
 //! What a program needs to change the members of its cluster.
 
+pub use outvote_client::LatestCommittee;
 pub use outvote_crypto::Lineage;
 pub use outvote_node::{
     ChangeRefusal, ChangeReport, ForkReport, Newcomer, NewcomerReport, Operator, Proposal, Wish,
@@ -7,4 +8,3 @@ pub use outvote_node::{
 };
 pub use outvote_types::news::OpenChange;
 pub use outvote_types::{Change, ChangeError, Epoch};
-pub use outvote_client::LatestCommittee;

@@ -106,7 +106,12 @@ impl Follower {
     pub fn enter(&mut self, committee: &Committee, verify: SharedVerify) -> Result<(), QuorumError> {
         let mut outputs = self.drain();
         outputs.retain(|output| !matches!(output, FollowerOutput::Send { .. }));
-        *self = Self { taken: self.taken, parent: self.parent, outputs, ..Self::new(committee, verify, self.next)? };
+        *self = Self {
+            taken: self.taken,
+            parent: self.parent,
+            outputs,
+            ..Self::new(committee, verify, self.next)?
+        };
         Ok(())
     }
 

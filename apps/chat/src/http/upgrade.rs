@@ -52,13 +52,13 @@ pub(crate) fn start(handle: &NodeHandle) {
                     let mut blocks = handle.executed();
                     while blocks.next().await.is_some() {}
                 }
+                super::owner::open_seat(&handle).await;
             };
             tokio::select! {
                 () = gathering => return,
                 () = handle.until_after(epoch) => {}
             }
         }
-        super::owner::open_seat(&handle).await;
     });
 }
 

@@ -8,8 +8,8 @@ use outvote_crypto::{
 use outvote_types::client::MAX_PROOF_HEADERS;
 use outvote_types::merkle::MAX_DEPTH;
 use outvote_types::{
-    Answer, BorderError, BoundedVec, Certificate, Committee, Digest, Header, Mode, Nonce, PayloadLeaf, Phase, PublicKey, Reply,
-    ResultKind, ResultLeaf, Sequence, Signed, WallTime,
+    Answer, BorderError, BoundedVec, Certificate, Committee, Digest, Header, Mode, Nonce, PayloadLeaf, Phase,
+    PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime,
 };
 
 /// Why a receipt proves nothing.
@@ -19,7 +19,9 @@ pub enum ReceiptError {
     #[error("this is no receipt: {0}")]
     NotAReceipt(String),
     /// Another version.
-    #[error("the receipt has format {0:?} and this program reads {FORMAT:?} and {LATER_FORMAT:?}; use a newer program")]
+    #[error(
+        "the receipt has format {0:?} and this program reads {FORMAT:?} and {LATER_FORMAT:?}; use a newer program"
+    )]
     OtherFormat(String),
     /// The committee itself is unsound.
     #[error("the committee cannot be used: {0}")]
@@ -155,7 +157,11 @@ impl Receipt {
     }
 
     /// The committees up to the one that signed the replies.
-    fn own_lineage<V: Verify + ?Sized>(&self, known: &Committee, verify: &V) -> Result<Lineage, ReceiptError> {
+    fn own_lineage<V: Verify + ?Sized>(
+        &self,
+        known: &Committee,
+        verify: &V,
+    ) -> Result<Lineage, ReceiptError> {
         self.check_format()?;
         let cluster = known.cluster_id();
         if self.cluster != Hex(cluster.0) {
@@ -252,7 +258,11 @@ impl Receipt {
 
 impl BlockProof {
     /// The first header, once the chain and the certificate of its last one hold.
-    fn check<V: Verify + ?Sized>(&self, (own, longest): (&Lineage, &Lineage), verify: &V) -> Result<Header, ReceiptError> {
+    fn check<V: Verify + ?Sized>(
+        &self,
+        (own, longest): (&Lineage, &Lineage),
+        verify: &V,
+    ) -> Result<Header, ReceiptError> {
         if self.headers.is_empty() || self.headers.len() > MAX_PROOF_HEADERS {
             return Err(ReceiptError::Malformed("a proof has between 1 and 256 headers"));
         }

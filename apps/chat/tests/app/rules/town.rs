@@ -9,8 +9,8 @@ use outvote_chat::{
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
 use outvote_types::{
-    Answer, Approval, Blob, BoundedVec, Committee, Digest, Member, Mode, Parameters, PublicKey, ReplicaId, Term,
-    WallTime,
+    Answer, Approval, Blob, BoundedVec, Committee, Digest, Member, Mode, Parameters, PublicKey, ReplicaId,
+    Term, WallTime,
 };
 
 pub const DAY_US: u64 = 24 * 3600 * 1_000_000;

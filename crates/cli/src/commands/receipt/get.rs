@@ -2,12 +2,12 @@
 //! receipt of it.
 
 use super::verify;
-use crate::home_folder::lineage_at;
 use crate::cluster_report;
 use crate::connection::connect;
 use crate::failure::Failure;
 use crate::files;
 use crate::home_folder::HomeFolder;
+use crate::home_folder::lineage_at;
 use crate::output::{Output, line};
 use clap::{Args, value_parser};
 use outvote::{Client, ClientError, Receipt, Sequence, Ticket};

@@ -9,7 +9,8 @@ use std::sync::Arc;
 async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     let first = fleet.cluster.committee().clone();
-    let connect = || Client::builder(first.clone()).identity(Arc::new(KeyPair::generate().unwrap())).connect();
+    let connect =
+        || Client::builder(first.clone()).identity(Arc::new(KeyPair::generate().unwrap())).connect();
     let client = connect().await.unwrap();
     let stays = Client::builder(first.clone()).follow_changes(false).connect().await.unwrap();
     let mut stream = client.follow(Sequence(1)).await.unwrap();

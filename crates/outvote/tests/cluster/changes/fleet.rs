@@ -2,9 +2,8 @@
 
 use crate::support::{PATIENCE, until};
 use outvote::{
-    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest,
-    KeyPair, Mode, Newcomer, NodeHandle, Nonce, Outcome, ReplicaId, Report,
-    StateReader, StateWriter, Wish,
+    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest, KeyPair, Mode,
+    Newcomer, NodeHandle, Nonce, Outcome, ReplicaId, Report, StateReader, StateWriter, Wish,
 };
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -222,7 +221,11 @@ fn field(answer: &Answer, index: usize) -> u64 {
 
 /// Submits one operation after the other, through one client that follows the changes by itself
 /// (H22).
-async fn write(committee: CommitteeFile, goes_on: Arc<AtomicBool>, written: Arc<AtomicU64>) -> (Vec<Told>, Duration) {
+async fn write(
+    committee: CommitteeFile,
+    goes_on: Arc<AtomicBool>,
+    written: Arc<AtomicU64>,
+) -> (Vec<Told>, Duration) {
     let key = Arc::new(KeyPair::generate().unwrap());
     let builder = Client::builder(committee).identity_at(key.clone(), Nonce(1)).patience(Duration::MAX);
     let (client, mut told, mut longest) = (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);

@@ -11,8 +11,8 @@ use outvote_session::receipt::{
     ResultPart, SignaturePart, Step,
 };
 use outvote_types::{
-    Committee, Digest, Domain, Epoch, Member, Nonce, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, ResultKind,
-    ResultLeaf, Sequence, Signable as _, View, Vote,
+    Committee, Digest, Domain, Epoch, Member, Nonce, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply,
+    ResultKind, ResultLeaf, Sequence, Signable as _, View, Vote,
 };
 use sha2::{Digest as _, Sha512};
 use std::fmt::Write as _;

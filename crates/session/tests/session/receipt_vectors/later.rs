@@ -3,12 +3,14 @@
 use super::cases::Case;
 use super::forge::{Draft, Forge, chain, digest, key, pair_of};
 use outvote_crypto::{Lineage, Verifier};
-use outvote_session::borders::with_lineage;
-use outvote_session::receipt::{BlockProof, HeaderPart, Hex, HexBytes, LATER_FORMAT, LineagePart, Receipt, SignaturePart};
 use outvote_session::CommitteeFile;
+use outvote_session::borders::with_lineage;
+use outvote_session::receipt::{
+    BlockProof, HeaderPart, Hex, HexBytes, LATER_FORMAT, LineagePart, Receipt, SignaturePart,
+};
 use outvote_types::{
-    BorderProof, BoundedVec, Certificate, Change, Committee, Control, Digest, Header, Member, Mode, Phase, ReplicaId,
-    Sequence, Signable as _, Signature, View, WallTime, encode,
+    BorderProof, BoundedVec, Certificate, Change, Committee, Control, Digest, Header, Member, Mode, Phase,
+    ReplicaId, Sequence, Signable as _, Signature, View, WallTime, encode,
 };
 
 /// A cluster's past, sound or not.
@@ -19,12 +21,20 @@ struct Past {
 }
 
 fn member(number: usize) -> Member {
-    Member { consensus_key: key(&format!("consensus {number}")).public_key(), link_key: key(&format!("link {number}")).public_key() }
+    Member {
+        consensus_key: key(&format!("consensus {number}")).public_key(),
+        link_key: key(&format!("link {number}")).public_key(),
+    }
 }
 
 fn change(mode: Mode, leave: &[u16], come: &[usize]) -> Change {
     let leave = BoundedVec::truncated(leave.iter().copied().map(ReplicaId).collect());
-    Change { mode, expires: WallTime(u64::MAX), leave, come: BoundedVec::truncated(come.iter().copied().map(member).collect()) }
+    Change {
+        mode,
+        expires: WallTime(u64::MAX),
+        leave,
+        come: BoundedVec::truncated(come.iter().copied().map(member).collect()),
+    }
 }
 
 impl Past {
@@ -38,10 +48,18 @@ impl Past {
         let forge = Forge::of(old);
         let approve = |id: ReplicaId| {
             let body = change.approval_of(id);
-            (id, pair_of(&old.member(id).unwrap().consensus_key).sign_bytes(&old.domain().signing_bytes(body.kind(), &body.digest())))
+            (
+                id,
+                pair_of(&old.member(id).unwrap().consensus_key)
+                    .sign_bytes(&old.domain().signing_bytes(body.kind(), &body.digest())),
+            )
         };
-        let approvals = BoundedVec::truncated(old.quorum().unwrap().members().take(forge.quorum()).map(approve).collect());
-        let consent = |one: &Member| pair_of(&one.consensus_key).sign_bytes(&change.consent_bytes(&old.domain(), &one.consensus_key));
+        let approvals = BoundedVec::truncated(
+            old.quorum().unwrap().members().take(forge.quorum()).map(approve).collect(),
+        );
+        let consent = |one: &Member| {
+            pair_of(&one.consensus_key).sign_bytes(&change.consent_bytes(&old.domain(), &one.consensus_key))
+        };
         let consents = BoundedVec::truncated(change.come.iter().map(consent).collect());
         let mut control = Control { change, approvals, consents };
         spoil(&mut control);
@@ -62,7 +80,13 @@ impl Past {
         let proof = forge.proof(vec![part]);
         let pair = |vote: &SignaturePart| (ReplicaId(vote.replica), Signature(vote.signature.0));
         let votes = BoundedVec::truncated(proof.commits.iter().map(pair).collect());
-        let certificate = Certificate { phase: Phase::Commit, view: View(0), sequence: header.sequence, id: header.id(), votes };
+        let certificate = Certificate {
+            phase: Phase::Commit,
+            view: View(0),
+            sequence: header.sequence,
+            id: header.id(),
+            votes,
+        };
         past.committees.push(old.after(&header).unwrap_or_else(|_| old.clone()));
         past.borders.push((proof, BorderProof { headers: BoundedVec::truncated(vec![header]), certificate }));
         past
@@ -87,7 +111,8 @@ impl Past {
 
     fn answered(&self, mut receipt: Receipt) -> Receipt {
         let last = Forge::of(self.committees.last().unwrap());
-        receipt.replies = (0..u16::try_from(last.weak()).unwrap()).map(|id| last.reply(&receipt, id)).collect();
+        receipt.replies =
+            (0..u16::try_from(last.weak()).unwrap()).map(|id| last.reply(&receipt, id)).collect();
         if !self.borders.is_empty() {
             let borders = self.borders.iter().map(|(proof, _)| proof.clone()).collect();
             receipt.lineage = Some(LineagePart { first: HexBytes(encode(&self.committees[0])), borders });
@@ -102,7 +127,12 @@ fn of_epoch(epoch: u64, sequence: u64) -> Vec<HeaderPart> {
 }
 
 fn case(about: &str, holds: bool, file: &Past, receipt: &Receipt) -> Case {
-    Case { about: about.into(), committee: file.toml(), receipt: serde_json::to_string(receipt).unwrap(), holds }
+    Case {
+        about: about.into(),
+        committee: file.toml(),
+        receipt: serde_json::to_string(receipt).unwrap(),
+        holds,
+    }
 }
 
 pub fn all() -> Vec<Case> {
@@ -135,9 +165,13 @@ pub fn all() -> Vec<Case> {
     let replace = || change(Mode::Byzantine, &[3], &[4]);
     let forged = BoundedVec::truncated(vec![Signature([1; 64])]);
     spoiled("a forged consent", first.then(20, replace(), |control| control.consents = forged));
-    let fewer = |control: &mut Control| control.approvals = BoundedVec::truncated(control.approvals[1..].to_vec());
+    let fewer =
+        |control: &mut Control| control.approvals = BoundedVec::truncated(control.approvals[1..].to_vec());
     spoiled("one approval less", first.then(20, replace(), fewer));
-    spoiled("approvals of another change", first.then(20, replace(), |control| control.change.expires.0 -= 1));
+    spoiled(
+        "approvals of another change",
+        first.then(20, replace(), |control| control.change.expires.0 -= 1),
+    );
     spoiled("a change that had lapsed", first.then(20, Change { expires: WallTime(1), ..replace() }, |_| {}));
     spoiled("two of four leave at once", first.then(20, change(Mode::Byzantine, &[2, 3], &[4, 5]), |_| {}));
     spoiled("a former member comes back", second.then(30, change(Mode::Byzantine, &[0], &[3]), |_| {}));
@@ -163,7 +197,9 @@ fn altered(first: &Past, second: &Past) -> Vec<Case> {
         alter("a border that the new committee signed", &|_, lineage| {
             lineage.borders[0] = new.proof(lineage.borders[0].headers.clone());
         }),
-        alter("replies of the committee before", &|receipt, _| receipt.replies = first.receipt(0, 12).replies),
+        alter("replies of the committee before", &|receipt, _| {
+            receipt.replies = first.receipt(0, 12).replies
+        }),
         alter("another first committee", &|_, lineage| lineage.first.0[0] ^= 1),
         alter("a lineage without a border", &|receipt, lineage| {
             (receipt.replies, lineage.borders) = (first.receipt(0, 12).replies, Vec::new());
