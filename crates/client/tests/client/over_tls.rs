@@ -178,7 +178,11 @@ async fn many_sessions_share_the_links() {
     for submission in started {
         assert_eq!(answer_of(&submission.finished().await.unwrap().outcome), answer("X"));
     }
-    assert_eq!(replicas.state.lock().unwrap().connections.len(), 4);
+    let links = || replicas.state.lock().unwrap().connections.iter().filter(|one| one.is_link).count();
+    while links() < 4 {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    assert_eq!(links(), 4);
 }
 
 #[tokio::test]

@@ -29,6 +29,8 @@ pub(crate) struct Connection {
     replica: u16,
     frames: mpsc::UnboundedSender<Vec<u8>>,
     follows: bool,
+    /// Whether it is a link of the client, and no search for a later committee.
+    pub(crate) is_link: bool,
 }
 
 /// What all replicas agree on; how they agree is other crates' affair.
@@ -90,7 +92,10 @@ impl State {
     }
 
     fn on_message(&mut self, at: usize, message: ToReplica) {
-        let replica = self.connections[at].replica;
+        // All may have fallen silent meanwhile.
+        let Some(connection) = self.connections.get_mut(at) else { return };
+        connection.is_link |= !matches!(message, ToReplica::AskNews { .. });
+        let replica = connection.replica;
         let mut replies = Vec::new();
         match message {
             ToReplica::Submit(requests) => {
@@ -169,7 +174,7 @@ fn accept(state: &Arc<Mutex<State>>, replica: u16, connection: ClientConnection)
     }
     let at = {
         let mut state = state.lock().unwrap();
-        state.connections.push(Connection { replica, frames, follows: false });
+        state.connections.push(Connection { replica, frames, follows: false, is_link: false });
         state.connections.len() - 1
     };
     tokio::spawn(read(state.clone(), at, reader));
