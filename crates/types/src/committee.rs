@@ -149,8 +149,8 @@ impl Parameters {
 /// change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committee {
-    /// Random bytes drawn at genesis, so that two clusters of the same keys differ. In a later epoch
-    /// a digest of all that led to it.
+    /// Random bytes drawn at genesis, so that two clusters of the same keys differ. In a later
+    /// epoch a digest of all that led to it.
     pub genesis_salt: [u8; 32],
     /// The committee's term.
     pub epoch: Term,

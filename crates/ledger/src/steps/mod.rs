@@ -164,8 +164,9 @@ impl<T> Ledger<T> {
         Ok(std::mem::take(&mut self.out))
     }
 
-    /// A new run of ordering begins on this ledger, for another committee: as [`start`](Self::start)
-    /// does in a new process. `me` may be no member's place, where a state is only copied.
+    /// A new run of ordering begins on this ledger, for another committee: as
+    /// [`start`](Self::start) does in a new process. `me` may be no member's place, where a state
+    /// is only copied.
     ///
     /// # Errors
     /// As [`step`](Self::step).

@@ -229,7 +229,8 @@ impl Replica {
             self.disk.durable_lease = lease;
         }
         if self.chain.committed > sequence {
-            // N13: its state was copied from those who went ahead, so it goes on from a certificate.
+            // N13: its state was copied from those who went ahead, so it goes on from a
+            // certificate.
             return;
         }
         self.current.mode = Mode::Normal;

@@ -221,7 +221,8 @@ impl Epochs {
             if !self.reaches(home, other) || !source.was_correct_before(epoch) {
                 return None;
             }
-            // It has taken all proofs first (H20), so it copies nothing from beyond the next border.
+            // It has taken all proofs first (H20), so it copies nothing from beyond the next
+            // border.
             let is_ahead = source.lineage.proofs().len() > epoch;
             let store = match self.machine(other) {
                 Some(machine) if machine.executor()?.restarts_at() >= base => Store::of(machine).copy(),

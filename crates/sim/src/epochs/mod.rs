@@ -143,8 +143,8 @@ impl Epochs {
         self.worlds.get(epoch).is_some_and(|world| world.correct().all(|index| world.status(index).is_some()))
     }
 
-    /// Waits until this epoch is entered, mends it, and has all work done. Says what went wrong: the
-    /// name of a checker or "stall", and more.
+    /// Waits until this epoch is entered, mends it, and has all work done. Says what went wrong:
+    /// the name of a checker or "stall", and more.
     pub fn settle(&mut self, epoch: usize) -> Option<String> {
         let stall = if self.run_until(PATIENCE_US, |epochs| epochs.has_entered(epoch)) {
             mend(self.present())
