@@ -33,12 +33,12 @@ pub enum Entry {
         /// All that the log holds; without one the replica follows as an observer.
         promise: Option<Promise>,
     },
-    /// The state behind the border is to be made durable, or copied first. Then ask again. Until
-    /// somebody has that state the replica of the newest log runs on, if its own border is not
-    /// executed yet: logs may hold the only copies of the last blocks.
+    /// The state behind the border is to be made durable, or copied first. Then ask again. The
+    /// blocks up to the newest log's own border are to be executed from that log, if they are not
+    /// yet: it may hold their only copies.
     Copy,
-    /// This key is not one of the present committee. A former member's replica runs on as with
-    /// [`Copy`](Self::Copy).
+    /// This key is not one of the present committee. A former member executes its last blocks as
+    /// with [`Copy`](Self::Copy).
     Outside,
     /// The log is of a later epoch than the proofs lead to: no replica may run.
     LacksProofs,

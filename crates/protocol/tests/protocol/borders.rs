@@ -1,4 +1,5 @@
 //! A change of the members ends an epoch, and the next one begins on its border.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::cluster::{Cluster, EPOCH_US, block, promises, propose, request};
 use outvote_crypto::{Check, Verify, check_control};
