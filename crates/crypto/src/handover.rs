@@ -53,8 +53,8 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
 }
 
 /// What is wrong with the line of committees up to this one, if anything: each one's salt covers
-/// the record of the one before. A committee that has changed has another salt (H11). Before it only
-/// the numbering is proven, which its members have signed.
+/// the record of the one before. A committee that has changed has another salt (H11). Before it
+/// only the numbering is proven, which its members have signed.
 fn fault_of_line(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
     let mut successor = committee;
     for Handover { record, .. } in handovers {

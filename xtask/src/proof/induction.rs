@@ -4,7 +4,8 @@ use super::model::{Claim, Model};
 use super::script::Script;
 use super::z3::Z3;
 
-/// A clause, where it is asked for, and what Z3 said of its opposite: `unsat` proves the clause, and
+/// A clause, where it is asked for, and what Z3 said of its opposite: `unsat` proves the clause,
+/// and
 /// `sat` refutes it.
 pub(crate) type Verdict = (String, String);
 

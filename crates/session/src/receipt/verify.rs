@@ -105,8 +105,8 @@ impl Receipt {
     /// proofs of later committees along.
     ///
     /// # Errors
-    /// The first thing that does not hold. A receipt that was saved before the members first changed
-    /// needs the first committee, or [`Receipt::verify_in`].
+    /// The first thing that does not hold. A receipt that was saved before the members first
+    /// changed needs the first committee, or [`Receipt::verify_in`].
     pub fn verify(&self, committee: &Committee) -> Result<ProvenOperation, ReceiptError> {
         check_committee(committee)?;
         self.verify_with(&Keyring::new(committee.clone()), &Verifier::default())

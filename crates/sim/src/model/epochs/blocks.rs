@@ -85,7 +85,8 @@ impl Tree {
         self.blocks[block].chain & self.changes != 0
     }
 
-    /// H8: what a correct member votes for on this parent. Two equal loads are two different blocks.
+    /// H8: what a correct member votes for on this parent. Two equal loads are two different
+    /// blocks.
     pub(super) fn allowed(&self, parent: usize, is_first_of_view: bool) -> &'static [Load] {
         use Load::{Change, ForgedChange, LateRequests, Nothing, Requests};
         let is_over =

@@ -85,7 +85,8 @@ impl World {
         let is_member = |committee: &Committee| committee.members.contains(&number);
         let is_told = (machine.is_there() && is_member(&self.committees[epoch]))
             || state.machines.iter().any(|other| other.is_there() && other.epoch > machine.epoch);
-        // To enter late and take no step in the views so far is like entering early and being silent.
+        // To enter late and take no step in the views so far is like entering early and being
+        // silent.
         let is_in_time = epoch < self.last() && state.records[epoch + 1].view == 0;
         let is_wanted = self.committees[epoch..].iter().any(is_member);
         if !((machine.is_there() || is_revived) && is_told && is_in_time && is_wanted)
