@@ -10,12 +10,16 @@ use outvote_crypto::{Lineage, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_types::Instant;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// A doubt leads to a search at most so often, and work waits so long before it is one.
 const DOUBT_US: u64 = 1_000_000;
 /// A liar gives reason to doubt for ever, so the pauses between searches double up to 16 s.
 const MOST_DOUBLINGS: u32 = 4;
+
+/// A new address renews all links, and a liar could announce one after the other.
+const MOVES_APART: Duration = Duration::from_secs(60);
 
 /// A client's committees, from the one that it was made with. Each stays, since callers borrow it.
 #[derive(Debug)]
@@ -90,6 +94,7 @@ async fn search(
     found: mpsc::Sender<LatestCommittee>,
 ) {
     let mut proven = Lineage::new(file.committee.clone()).ok();
+    let mut moved_at: Option<tokio::time::Instant> = None;
     while let Some(is_hasty) = wished.recv().await {
         if !follows && proven.is_some() {
             continue;
@@ -98,6 +103,12 @@ async fn search(
             Ok(latest) if !follows && latest.file.committee != file.committee => {}
             Ok(latest) if latest.file == file && proven.is_some() => {}
             Ok(latest) => {
+                if latest.file.committee == file.committee && proven.is_some() {
+                    if moved_at.is_some_and(|at| at.elapsed() < MOVES_APART) {
+                        continue;
+                    }
+                    moved_at = Some(tokio::time::Instant::now());
+                }
                 (file, proven) = (latest.file.clone(), Some(latest.lineage.clone()));
                 let _ = found.send(latest).await;
             }

@@ -7,7 +7,7 @@ use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::{is_address, is_machine_name};
 use outvote_transport::{Limits, connect_anybody};
 use outvote_types::news::{Address, News, SignedAddress};
-use outvote_types::{BorderError, Domain, Epoch, Member, PublicKey, ToClient, ToReplica, decode, encode};
+use outvote_types::{Committee, Domain, Epoch, Member, PublicKey, ToClient, ToReplica, decode, encode};
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -17,8 +17,8 @@ use tokio::time::{Instant, timeout_at};
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The same from the first proof on, for a client that was connected until the border.
 const HASTE: Duration = Duration::from_millis(50);
-/// Messages with proofs that one machine may send at once. The search goes on from there.
-const MOST_PAGES: usize = 8;
+/// Messages with proofs that one machine may send in one search: 1,024 changes.
+const MOST_PAGES: usize = 64;
 /// Stands for the address of a member that has told none.
 const NOWHERE: &str = "0.0.0.0:0";
 
@@ -60,36 +60,25 @@ impl LatestCommittee {
         is_hasty: bool,
     ) -> Result<Self, ClientError> {
         let (mut file, mut said, verifier) = (known.clone(), Vec::new(), Verifier::default());
+        proven = proven.or_else(|| Lineage::new(known.committee.clone()).ok());
         loop {
             let from = proven.as_ref().map_or(Epoch(0), Lineage::epoch);
             let heard = ask_all(file.addresses.iter().chain(also), from, is_hasty).await;
-            let news = || heard.iter().flat_map(|(_, pages)| pages);
-            // H12: the first committee is known by the cluster's name.
-            let firsts = news().filter_map(|news| news.first.as_ref()).chain([&known.committee]);
-            let mut firsts = firsts.filter(|first| first.config_digest() == known.committee.cluster_id());
-            let lineage = proven.or_else(|| Lineage::new(firsts.next()?.clone()).ok());
+            let lineage =
+                proven.or_else(|| heard.iter().find_map(|(_, pages)| way_to(&known.committee, pages)));
             let mut lineage = lineage.ok_or(ClientError::NoProofs)?;
-            let passed =
-                lineage.follow(&verifier, news().flat_map(|news| news.tidings.borders.iter().cloned()))?;
-            match lineage.committee(known.committee.epoch()) {
-                Some(proven) if *proven != known.committee => {
-                    let epoch = Epoch(proven.epoch.0.saturating_sub(1));
-                    return Err(BorderError::TwoBorders { epoch, signers: Vec::new() }.into());
-                }
-                None if passed == 0 => return Err(ClientError::NoProofs),
-                None => {}
-                Some(_) => {
-                    said.extend(news().flat_map(|news| news.tidings.addresses.iter().cloned()));
-                    let latest = Self::placed(lineage.clone(), &file, &said, &heard);
-                    // The next members may know of a further change. A hasty client hears of that
-                    // when they hang up.
-                    if is_hasty || latest.file.committee == file.committee {
-                        return Ok(latest);
-                    }
-                    file = latest.file;
-                }
+            // What former keys say of epochs that are over must not hold this client up.
+            let (now, news) = (lineage.epoch(), heard.iter().flat_map(|(_, pages)| pages));
+            let proofs = news.clone().flat_map(|news| news.tidings.borders.iter());
+            lineage.follow(&verifier, proofs.filter(|proof| proof.epoch() >= Some(now)).cloned())?;
+            said.extend(news.flat_map(|news| news.tidings.addresses.iter().cloned()));
+            let latest = Self::placed(lineage, &file, &said, &heard);
+            // The next members may know of a further change. A hasty client hears of that when they
+            // hang up.
+            if is_hasty || latest.file.committee == file.committee {
+                return Ok(latest);
             }
-            proven = Some(lineage);
+            (file, proven) = (latest.file, Some(latest.lineage));
         }
     }
 
@@ -116,6 +105,14 @@ impl LatestCommittee {
         }
         Self { file, names, lineage }
     }
+}
+
+/// H12: the proofs of one machine, if they lead from the first committee to this one.
+fn way_to(known: &Committee, pages: &[News]) -> Option<Lineage> {
+    let proofs = pages.iter().flat_map(|news| news.tidings.borders.iter().cloned());
+    let proofs = proofs.take(usize::try_from(known.epoch.0).ok()?);
+    let lineage = Lineage::of(&Verifier::default(), pages.first()?.first.clone()?, proofs).ok()?;
+    (lineage.present() == known).then_some(lineage)
 }
 
 fn newest<'a>(member: &Member, said: &'a [SignedAddress], clients: &Domain) -> Option<&'a Address> {

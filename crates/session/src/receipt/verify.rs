@@ -105,8 +105,8 @@ impl Receipt {
     /// proofs of later committees along.
     ///
     /// # Errors
-    /// The first thing that does not hold. A receipt that was saved before the members first
-    /// changed needs the first committee, or [`Receipt::verify_in`].
+    /// The first thing that does not hold. A receipt from before this committee needs
+    /// [`Receipt::verify_in`].
     pub fn verify(&self, committee: &Committee) -> Result<ProvenOperation, ReceiptError> {
         check_committee(committee)?;
         self.verify_with(&Keyring::new(committee.clone()), &Verifier::default())
@@ -137,8 +137,11 @@ impl Receipt {
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
         let own = self.own_lineage(keyring.committee(), verify)?;
-        if own.committee(keyring.epoch()).is_some_and(|proven| proven != keyring.committee()) {
-            return Err(ReceiptError::Malformed("its changes of the members do not lead to this committee"));
+        // Former keys could make up a past that ends before this committee.
+        if own.committee(keyring.epoch()) != Some(keyring.committee()) {
+            return Err(ReceiptError::Malformed(
+                "its changes of the members do not lead to this committee: check an earlier receipt against the whole lineage",
+            ));
         }
         self.check(&own, &own, verify)
     }

@@ -21,6 +21,8 @@ fn verdict(case: &Case) -> Option<ProvenOperation> {
     let verdict = receipt.verify_in(&known).ok();
     // A first committee knows as much as its file.
     assert!(!known.proofs().is_empty() || receipt.verify(known.first()).ok() == verdict, "{}", case.about);
+    // A later one alone believes nothing that its file would not.
+    assert!(verdict.is_some() || receipt.verify(known.present()).is_err(), "{}", case.about);
     verdict
 }
 

@@ -47,6 +47,6 @@ async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() 
     // H12: a committee under the cluster's name is not believed for that.
     let mut forged = latest.file.clone();
     forged.committee.genesis_salt[31] ^= 1;
-    assert!(matches!(LatestCommittee::find(&forged, &[]).await, Err(ClientError::Border(_))));
+    assert!(matches!(LatestCommittee::find(&forged, &[]).await, Err(ClientError::NoProofs)));
     fleet.cluster.stop().await;
 }

@@ -157,6 +157,7 @@ pub fn all() -> Vec<Case> {
         case("the same, with the border in the receipt", false, &first, &second.receipt(0, 25)),
         case("the second committee signs below its border", false, &first, &second.receipt(1, 12)),
         case("another past, to a reader who knows none", true, &first, &other.receipt(1, 25)),
+        case("another past, which ends before the reader's committee", false, &third, &other.receipt(1, 25)),
         case("another past than the reader's", false, &second, &other.receipt(1, 25)),
     ];
     let mut spoiled = |about: &str, past: Past| {
