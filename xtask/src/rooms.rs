@@ -6,7 +6,7 @@ use crate::tree::Tree;
 use std::io;
 use std::process::Command;
 
-/// Answers whether so many seeds found nothing, and each rule that was left out was missed.
+/// Answers whether so many seeds found nothing, and each rule that was left out was noticed.
 ///
 /// # Errors
 /// When cargo cannot be started.

@@ -1,4 +1,4 @@
-//! Rules that a test can leave out, one at a time, to prove that a search would miss them.
+//! Rules that a test can leave out, one at a time, to prove that a search notices it.
 //!
 //! Without the feature `planted-bugs` nothing of this is left in the program. No release is built
 //! with it.

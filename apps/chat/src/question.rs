@@ -31,9 +31,9 @@ pub struct ReadMark {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 
-/// What only reads. People read what is for members with a signature
-/// of their own ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken
-/// at its word, since then it is ignored.
+/// What only reads. People read what is for members with a signature of their own
+/// ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken at its word,
+/// since then it is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]

@@ -133,7 +133,7 @@ impl<'a> Sealed<'a> {
         Some(Self { kind: *kind, rotation: Digest(*rotation), salt: *salt, tag, encrypted })
     }
 
-    /// What it says; `None` if the secret is another line's, or anything is not as sealing makes it.
+    /// What it says; `None` if the secret is another line's, or the line is not as sealing made it.
     #[must_use]
     pub fn open(&self, secret: &Secret) -> Option<Opened> {
         let (key, tag) = secret.key_and_tag(&self.rotation);
