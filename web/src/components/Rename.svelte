@@ -44,7 +44,7 @@
 
   async function save(event: SubmitEvent) {
     event.preventDefault();
-    const isSealed = chat.sealed.isSealed(room);
+    const isSealed = chat.sealed.mustBeSealed(room);
     const look = { title: title === plain && !isSealed ? '' : title, sign, hue };
     const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;

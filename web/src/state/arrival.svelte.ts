@@ -8,6 +8,7 @@ import { claimsOf, isInvitation, readInvitation, type Secret, ticketOf } from '.
 import type { Look } from '../lib/chat/rooms.ts';
 import { whyOver } from '../lib/chat/issued-invitations.ts';
 import { keeps } from '../lib/handover.ts';
+import { keep, readKept } from '../lib/kept.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
@@ -109,7 +110,10 @@ export class Arrival {
     try {
       // The answer names no room.
       const opens = await chat.source.invitation(ticket);
-      room = opens.by === null ? null : opens.room;
+      // A link that is over names none either, and still leads there whoever came by it.
+      const place = `outvote.came-by.${toHex(chat.committee.cluster)}.${toHex(ticket.publicKey)}`;
+      room = opens.by === null ? (readKept(place) as string | null) : opens.room;
+      keep(place, room);
       const link = { ...this.#claims, maker: opens.by?.key ?? '' };
       let tries = 0;
       do {

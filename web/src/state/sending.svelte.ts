@@ -135,7 +135,7 @@ export class Sender {
     this.#letters = new Letters(this.#outbox, sealer, {
       begun: () => this.#begun,
       waiting: () => this.waiting,
-      adopt: ({ id, payload }) => this.#show(Object.assign(new Sending(payload), { letter: id })),
+      adopt: ({ id, payload }) => this.#show(new Sending(payload), id),
       takeUp: (nonce) => this.#takeUp(nonce, nonce + 1),
       finish: (sending, state) => this.#finish(sending, state),
     });
@@ -191,15 +191,18 @@ export class Sender {
       // Another call may have taken it up meanwhile.
       const known = this.waiting.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
-        const sending = known ?? this.#show(new Sending(letter?.payload ?? payload));
-        [sending.nonce, sending.request, sending.letter] = [nonce, request, letter?.id ?? null];
+        const sending = known ?? this.#show(new Sending(letter?.payload ?? payload), letter?.id);
+        [sending.nonce, sending.request] = [nonce, request];
         void this.#handIn(sending);
       }
     }
   }
 
-  #show(sending: Sending): Sending {
-    this.waiting = [...this.waiting, sending];
+  /** A letter of another tab stands where it will leave. */
+  #show(sending: Sending, letter: number | null = null): Sending {
+    const at = this.waiting.findIndex((other) => (other.letter ?? -Infinity) > (letter ?? Infinity));
+    sending.letter = letter;
+    this.waiting = at < 0 ? [...this.waiting, sending] : [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
     return sending;
   }
 

@@ -143,13 +143,14 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   const guest = await person(2, 'guest');
   await createRoom(owner, 'attic', 'invite-only');
   await post(owner, 'only us');
-  for (const room of ['cellar', 'attic']) {
+  for (const room of ['cellar', new URL(owner.url()).hash.slice(1)]) {
     await openRoom(guest, room);
     await expect(guest.locator('main')).toContainText(`No room “${room}” is open to you`);
   }
   await expect(composer(guest)).toHaveCount(0);
   await owner.getByRole('button', { name: 'Invite', exact: true }).click();
   await owner.getByRole('button', { name: 'Change' }).click();
+  await owner.getByText('Everything').click();
   await owner.getByLabel('Or let somebody in by name').fill('Guest');
   await owner.keyboard.press('Enter');
   await expect(owner.getByRole('dialog')).toContainText('guest can read and write here now.');
@@ -165,20 +166,37 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await owner.getByRole('button', { name: 'Put guest out of the room' }).click();
   await owner.getByRole('dialog', { name: 'Put guest out of the room?' }).getByRole('button', { name: 'Put guest out' }).click();
   await expect(owner.locator('.people .face')).toHaveCount(1);
-  await write(guest, 'one more thing');
-  const refused = guest.locator('li[data-state=rejected]');
-  await expect(refused).toContainText('Not sent: you are no longer in this room.');
-  await guest.getByRole('button', { name: 'Edit' }).click();
-  await expect(refused).toHaveCount(0);
-  await expect(composer(guest)).toHaveValue('one more thing');
-  // Nothing that was refused is lost when the page is loaded anew, until it is dismissed.
-  await composer(guest).press('Enter');
-  await expect(refused).toContainText('Not sent');
+  await write(guest, 'for the sealed room');
+  await expect(guest.locator('li[data-state=pending]')).toBeVisible();
   await guest.unroute(messages);
+  await expect(guest.locator('li[data-state=unsent]')).toContainText('Not sent: you are no longer in this room.');
   await guest.reload();
-  await expect(refused).toContainText('one more thing');
+  await expect(guest.locator('li[data-state=unsent]')).toContainText('for the sealed room');
   await guest.getByRole('button', { name: 'Remove' }).click();
   await expectAnswers(guest);
+
+  // In an open room the line leaves without a look, and the replicas refuse it.
+  await createRoom(owner, 'porch');
+  await openRoom(guest, 'porch');
+  await expect(title(guest)).toHaveText('porch');
+  await post(guest, 'good evening');
+  await guest.route(/submit/, (route) => route.abort());
+  await write(guest, 'one more thing');
+  await owner.locator('.by').getByRole('button', { name: 'guest' }).click();
+  await owner.getByRole('button', { name: 'Stop guest from writing' }).click();
+  await owner.getByRole('button', { name: 'Stop guest', exact: true }).click();
+  await expect(guest.locator('.silenced')).toBeVisible();
+  await guest.unroute(/submit/);
+  const refused = guest.locator('li[data-state=rejected]');
+  await expect(refused).toContainText('Not sent: you may not write here for now.');
+  // Nothing that was refused is lost when the page is loaded anew, until it is dismissed.
+  await guest.reload();
+  await expect(refused).toContainText('one more thing');
+  await refused.getByRole('button', { name: 'Edit' }).click();
+  await expectAnswers(guest);
+  await owner.locator('.by').getByRole('button', { name: 'guest' }).click();
+  await owner.getByRole('button', { name: 'Let guest write again' }).click();
+  await expect(composer(guest)).toHaveValue('one more thing');
 });
 
 test('a long history comes by itself', async ({ person }) => {

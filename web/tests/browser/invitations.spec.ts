@@ -24,7 +24,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   const dialog = host.getByRole('dialog');
   await expect(dialog).toContainText('For up to 5 people, until ');
   const field = dialog.getByRole('textbox', { name: 'Link' });
-  await expect(field).toHaveValue(/#[0-9a-z]{154}$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
   const first = await field.inputValue();
   await dialog.getByRole('button', { name: 'Change' }).click();
   expect(await complaints(host)).toEqual([]);
@@ -46,7 +46,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await expect(composer(ola)).toBeFocused();
   await post(ola, 'I am');
   await expect(lines(host, 'I am')).toBeVisible();
-  expect(ola.url()).toMatch(/#Thursday%20climbing$/);
+  expect(ola.url()).toMatch(/#[0-9a-f]{32}$/);
 
   const kim = await person(0, 'Kim');
   const question = kim.getByRole('dialog', { name: `Join ${ROOM}?` });
@@ -80,7 +80,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   const stranger = await (await browser.newContext()).newPage();
   await openPage(stranger, first);
   await expect(stranger.locator('.invited')).toHaveText('This invitation was withdrawn: ask whoever sent it for a new one.');
-  await openPage(stranger, link.slice(0, -9));
+  await openPage(stranger, link.slice(0, link.lastIndexOf('-') - 9));
   await expect(stranger.locator('.invited')).toHaveText('This invitation is not whole: ask whoever sent it for the whole link.');
 
   await host.getByRole('button', { name: 'Invite', exact: true }).click();
@@ -123,13 +123,17 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await open();
   const dialog = host.getByRole('dialog');
   const field = dialog.getByRole('textbox', { name: 'Link' });
-  await expect(field).toHaveValue(/#[0-9a-z]{154}$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
   const link = await field.inputValue();
   await expect(dialog.getByRole('button', { name: 'Change' })).toBeVisible();
   await dialog.getByRole('button', { name: 'Copy link' }).click();
   const stranger = await (await browser.newContext()).newPage();
   await openPage(stranger, await inTheNameOf(host, 'Tove', link));
   await expect(stranger.getByRole('heading')).toContainText('Jonas invites you');
+  // K3: in a sealed room, the link's word on who invites is what proves the readers.
+  await stranger.getByRole('textbox', { name: 'Your name' }).fill('Finn');
+  await stranger.keyboard.press('Enter');
+  await expect(stranger.locator('body')).toContainText(/this invitation was changed on its way/i);
   // From now on it is in use, also beside another one.
   await expect(dialog.getByRole('button', { name: /^Withdraw/ })).toBeVisible();
   await expect(dialog.getByRole('button', { name: 'Make another link' })).toBeVisible();
@@ -139,7 +143,7 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await expect(field).toHaveValue(link);
   await expect(dialog.getByRole('listitem')).toContainText('0 of 5 people came, until ');
   await dialog.getByRole('button', { name: /^Withdraw/ }).click();
-  await expect(field).toHaveValue(/#[0-9a-z]{154}$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
   await expect(field).not.toHaveValue(link);
   await expect(dialog.getByRole('listitem')).toHaveCount(0);
   // Where phones can follow its code, somebody may have scanned it.

@@ -83,7 +83,7 @@ test('people report, block, stop and leave, each after a question that says who 
   await expect(lines(noor, 'Kim made Noor an owner')).toBeVisible();
 });
 
-test('a guest on a phone reads who invites to the renamed room, pulls to answer, and sees who put a sign', async ({
+test('a guest on a phone reads who invites, and the room’s new name, pulls to answer, and sees who put a sign', async ({
   browser,
   person,
 }) => {
@@ -103,17 +103,19 @@ test('a guest on a phone reads who invites to the renamed room, pulls to answer,
   await expectDialog(host, 'Name and picture');
   await press(host, 'Save');
   await expect(host.locator('.room-row', { hasText: 'Thursday climbing' }).locator('.face')).toHaveText('🧗');
-  await post(host, 'Who has the rope?');
+  await expect(lines(host, 'Mira named the room “Thursday climbing”')).toBeVisible();
 
   const guest = await (await browser.newContext(PHONE)).newPage();
   await openPage(guest, link);
-  await expect(guest.getByRole('heading')).toHaveText('Mira invites you to Thursday climbing');
+  await expect(guest.getByRole('heading')).toHaveText('Mira invites you to attic');
   await guest.getByRole('textbox', { name: 'Your name' }).fill('Mira');
   await guest.getByRole('button', { name: 'Join' }).click();
   await expect(guest.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
   expect(await complaints(guest)).toEqual([]);
   await register(guest, 'Sam');
-  await expect(lines(guest, 'Mira named the room “Thursday climbing”')).toBeVisible();
+  // The link has the title of its day. The first line that the guest can read brings today's.
+  await post(host, 'Who has the rope?');
+  await expect(title(guest)).toHaveText('Thursday climbing');
 
   const line = lines(guest, 'Who has the rope?').first();
   const devtools = await guest.context().newCDPSession(guest);

@@ -10,6 +10,8 @@ import { composer, createRoom, lines, openPage, openRoom, post, register, title 
 import { Busy, type Passing, type Proxies } from '../support/proxy.ts';
 
 const SEED = process.env['OUTVOTE_SEED'] ?? '1';
+/** Asked only when a sealed room changes, so not in each round. */
+const SELDOM = ['roster', 'rotations', 'shared keys', 'key requests'];
 const QUESTIONS = [
   'rules',
   'name',
@@ -24,6 +26,10 @@ const QUESTIONS = [
   'invitations',
   'invitation',
   'titles',
+  'devices',
+  'my devices',
+  'seals',
+  ...SELDOM,
 ];
 const ROUTES = [...QUESTIONS, 'statements', 'live statements', 'live entries', 'receipts', 'submit'];
 /** The pinned committee, and the Stage's recording, which proves nothing. */
@@ -118,7 +124,7 @@ async function tour(page: Page, friend: Page, link: string, round: number): Prom
   await expect(page.locator('.people')).toContainText('true friend');
   await openRoom(page, 'nowhere');
   await expect(page.locator('main')).toContainText('No room “nowhere” is open to you');
-  await openRoom(page, 'true cellar');
+  await page.locator('.room-row', { hasText: 'true cellar' }).click();
   await page.getByRole('button', { name: 'Invite', exact: true }).first().click();
   await expect(dialog.getByRole('textbox', { name: 'Link' })).toHaveValue(/#/);
   await dialog.getByRole('button', { name: 'Change' }).click();
@@ -160,7 +166,7 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
     await test.step(`seed ${SEED}: ${ROUTES.map((route) => `${route} ${liar.kindOn(route)}`).join(', ')}`, async () => {
       await page.goto(`${proxies.url(0)}/#true room`);
       await tour(page, friend, link, round);
-      await expect.poll(() => ROUTES.filter((route) => !liar.told.has(route))).toEqual([]);
+      await expect.poll(() => ROUTES.filter((route) => !liar.told.has(route) && !SELDOM.includes(route))).toEqual([]);
       await expectCaught(page, 0);
       expectNothingFalse();
     });

@@ -2,6 +2,7 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { bytesOf, toHex, utf8 } from '../../src/lib/bytes.ts';
+import { readInvitation, ticketOf } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { type Signer, signRequest } from '../../src/lib/request.ts';
 import { type Committee, decodeCommittee } from '../../src/lib/verify/committee.ts';
@@ -25,10 +26,11 @@ export class Client {
     [this.#url, this.#domain] = [url, domain];
   }
 
-  /** Takes this name in a demonstration. */
-  static async register(url: string, name: string): Promise<Client> {
+  /** Takes this name: in a demonstration, or by a link into an open room. */
+  static async register(url: string, name: string, link = ''): Promise<Client> {
     const client = new Client(url, (await committeeAt(url)).clientDomain, name);
-    await client.act({ kind: 'register', name });
+    const seed = readInvitation(link)?.seed;
+    await (seed ? client.act({ kind: 'redeem-ticket', name }, ticketOf(seed)) : client.act({ kind: 'register', name }));
     return client;
   }
 

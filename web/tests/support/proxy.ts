@@ -24,6 +24,13 @@ const QUESTIONS: Record<number, string> = {
   16: 'invitations',
   17: 'invitation',
   18: 'titles',
+  20: 'devices',
+  21: 'my devices',
+  24: 'seals',
+  25: 'roster',
+  26: 'rotations',
+  27: 'shared keys',
+  28: 'key requests',
 };
 /** Digits of a signed question before the question in it: its number, who, when, and a length. */
 const SIGNED_HEAD = 2 * (1 + 32 + 8 + 4);

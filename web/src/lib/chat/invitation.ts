@@ -114,7 +114,7 @@ const behindSign = (text: string) => plain(text).split('#').at(-1)?.trim() ?? ''
 /** The room or the invitation to which a link leads; `null` if the text is no link. */
 export function placeIn(text: string): string | null {
   if (readInvitation(text) !== null) {
-    return lettersIn(text);
+    return withTitle(lettersIn(text), claimsOf(text).title);
   }
   return (/^\s*https?:\/\/.*#/i.test(text) && behindSign(text)) || null;
 }

@@ -36,7 +36,7 @@ export class Hosts {
     const owner = this.#owners?.get(machine);
     const name = owner?.name ?? String((Array.isArray(members) && field(members[machine], 'name')) || '');
     const isOwner = (one: Named) => (owner ? one.key === owner.key : one.name.toLowerCase() === name.toLowerCase());
-    const isInside = machine === ownMachine || owner?.key === me || people.some(isOwner);
+    const isInside = (owner ? owner.key === me : machine === ownMachine) || people.some(isOwner);
     return isInside ? null : escapeName(name) || `the owner of machine ${machine}`;
   }
 

@@ -3,7 +3,7 @@
 import { Refused } from '../../lib/asker.ts';
 import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
 import type { Operation } from '../../lib/chat/operations.ts';
-import type { Look } from '../../lib/chat/rooms.ts';
+import { isDirect, type Look } from '../../lib/chat/rooms.ts';
 import { plainTitle } from '../../lib/chat/titles.ts';
 import { random } from '../../lib/sealed/hpke.ts';
 import { MOST_TITLE_BYTES, MOST_TITLE_NUMBER } from '../../lib/sealed/title.ts';
@@ -133,7 +133,7 @@ export async function goOnInNewRoom(chat: Chat, name: string): Promise<string> {
   const look = { sign: '', hue: null, ...rooms.looks.of(name) };
   const { room, trouble } = await createSealed(chat, {
     ...look,
-    title: look.title || rooms.info(name)?.direct?.name || plainTitle(name),
+    title: look.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
   });
   if (trouble !== '') {
     return trouble;

@@ -3,6 +3,7 @@
 import { bytesOf, toHex } from '../../lib/bytes.ts';
 import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../../lib/chat/content.ts';
 import type { Entry } from '../../lib/chat/entries.ts';
+import { isDrawn } from '../../lib/chat/rooms.ts';
 import { open, readSealed, secretOf } from '../../lib/sealed/message.ts';
 import { listIn } from '../../lib/sealed/roster.ts';
 import { readTitle, shownOf } from '../../lib/sealed/title.ts';
@@ -54,7 +55,7 @@ async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: n
   }
   if (entry.isHidden || !isSealedLine(entry)) {
     // Replicas take no plain line in a sealed room, so no member has written one.
-    const isForged = !entry.isHidden && entry.index >= (room.checked.rotations[0]?.index ?? Infinity);
+    const isForged = !entry.isHidden && (isDrawn(room.name) || entry.index >= (room.checked.rotations[0]?.index ?? Infinity));
     return isForged || entry.index < room.floor ? ignored(entry) : entry;
   }
   const line = readSealed(bytesOf(entry.content));

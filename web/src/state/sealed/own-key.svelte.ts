@@ -9,6 +9,7 @@ import type { Chat } from '../chat.svelte.ts';
 const WEEK_MS = 7 * 24 * 3_600_000;
 /** A page may be open for weeks. */
 const LOOK_MS = 3_600_000;
+const MOST_FORMER = 60;
 
 /** The chat has a key for this device that is not here: first that is asked about, then told. */
 type Doubt = 'asked' | 'copied' | null;
@@ -50,7 +51,8 @@ export class OwnKey {
       secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
     ];
     const isUnknown = encryptionKey !== null && told === undefined;
-    if (isUnknown) {
+    // Another tab may have replaced it just now, or the chat goes on from an earlier snapshot.
+    if (isUnknown && !this.#former.includes(toHex(encryptionKey))) {
       this.answer('asked');
     }
     // A copy of this device has all the secrets that are here.
@@ -70,10 +72,17 @@ export class OwnKey {
     }
   }
 
+  /** The public halves of the secrets that were deleted here. */
+  get #former(): string[] {
+    return (readKept(`outvote.former-keys.${this.#chat.device}`) as string[] | null) ?? [];
+  }
+
   /** Nothing is wrapped for an older key any more. Its secret goes once all of that is open. */
   async #dropOlder(own: Secret): Promise<void> {
     const { rooms, isWhole } = await this.#chat.sealed.follow();
     if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {
+      const all = (await secretsOf(this.#chat.key.publicKey)).map(({ publicKey }) => toHex(publicKey));
+      keep(`outvote.former-keys.${this.#chat.device}`, [...new Set([...this.#former, ...all])].slice(-MOST_FORMER));
       await dropSecretsBefore(this.#chat.key.publicKey, own.publicKey);
     }
   }

@@ -127,7 +127,7 @@ export class SealedRoom {
   }
 
   async #secrets(): Promise<Pair[]> {
-    return (await secretsOf(this.#chat.key.publicKey)).toReversed();
+    return (await secretsOf(this.#chat.key.publicKey)).slice().reverse();
   }
 
   async #rotations(after: number, reader: string): Promise<Rotation[]> {

@@ -27,6 +27,7 @@ export const SEALING_RULES = 5;
 const [TITLE_ROTATIONS, TITLE_WITHIN] = [8, 20];
 /** Entries of the notebook that a device reads which knows nothing. */
 const FIRST_NOTES = 1_000;
+const ROOMS_AT_ONCE = 8;
 
 export class Sealed implements Opener {
   readonly marks: Marks;
@@ -117,7 +118,7 @@ export class Sealed implements Opener {
 
   /** From now on room keys are wrapped for this device. What fails is tried with the next list. */
   wake(): void {
-    if (this.isPossible && this.#chat.name !== null) {
+    if (this.isPossible && this.#chat.name !== null && !this.#chat.isOutside) {
       this.ownKey.publish().catch(() => undefined);
     }
   }
@@ -220,20 +221,24 @@ export class Sealed implements Opener {
     return { previous: guestMark(seal.id, me, name === null ? 0 : await this.devices.newest(me)) };
   }
 
-  /** Gives all room keys to a device or recovery code that was listed just now. */
+  /** Gives all room keys to a device or recovery code that was listed just now. Throws if not. */
   async shareWith(device: string): Promise<void> {
-    for (const room of (await this.follow()).rooms) {
-      await this.sharing.give(room, this.#chat.me, [device], room.firstKey);
-    }
+    await this.#forAll((room) => this.sharing.give(room, this.#chat.me, [device], room.firstKey));
   }
 
   /** Takes all that was wrapped for a recovery code. Throws if not all could be had. */
   async takeFromCode(code: string, pair: Pair): Promise<void> {
-    const { rooms, isWhole } = await this.follow();
-    await Promise.all(rooms.map((room) => room.takeFrom(code, pair)));
+    await this.#forAll((room) => room.takeFrom(code, pair));
     await this.#chat.rooms.refresh();
+  }
+
+  async #forAll(work: (room: SealedRoom) => Promise<void>): Promise<void> {
+    const { rooms, isWhole } = await this.follow();
+    for (let at = 0; at < rooms.length; at += ROOMS_AT_ONCE) {
+      await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));
+    }
     if (!isWhole) {
-      throw new Error('the machines did not show all rooms');
+      throw new Error('the machines did not show all rooms. Try again');
     }
   }
 

@@ -4,7 +4,7 @@ import { Refused } from '../../lib/asker.ts';
 import { areEqual, bytesOf, concat, toHex } from '../../lib/bytes.ts';
 import { TITLE } from '../../lib/chat/content.ts';
 import type { Written } from '../../lib/chat/operations.ts';
-import { isClosedFor } from '../../lib/chat/source.ts';
+import { isLostFor } from '../../lib/chat/source.ts';
 import type { Seal } from '../../lib/sealed/answers.ts';
 import { rosterDigest, rotationBytes, rotationId } from '../../lib/sealed/digests.ts';
 import { random } from '../../lib/sealed/hpke.ts';
@@ -90,7 +90,7 @@ export class Sealing implements Sealer {
       } catch (error) {
         if (error instanceof Lie || error instanceof Refused) {
           throw new Unsendable(
-            error instanceof Lie ? HALTED : isClosedFor(error) ? 'you are no longer in this room' : error.message,
+            error instanceof Lie ? HALTED : isLostFor(error) ? 'you are no longer in this room' : error.message,
           );
         } else if (!(error instanceof Behind) || tries === MOST_TRIES) {
           throw error;

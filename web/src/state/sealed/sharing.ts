@@ -112,8 +112,9 @@ export class Sharing {
       for (let at = 0; at < keys.length; at += MOST_SHARED) {
         const some = keys.slice(at, at + MOST_SHARED);
         const [first = 0, last = 0, bytes] = [some[0]?.number, some.at(-1)?.number, await share(encryptionKey, some)];
-        if (bytes !== null) {
-          await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end;
+        const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
+        if (end !== null && end.kind !== 'agreed') {
+          throw new Error('the machines did not take all that is needed to read. Try again');
         }
       }
     }
