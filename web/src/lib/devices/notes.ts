@@ -1,0 +1,72 @@
+/** What one's devices tell each other in the notebook; the mirror of `Note`. */
+
+import { BorshError, Reader, Writer } from '../borsh.ts';
+import { concat } from '../bytes.ts';
+
+/** A wish's `level` is 0 for as usual, 1 for always, 2 for mentions, and 3 for never. */
+export type Note = { room: string } & (
+  { kind: 'read'; next: number } | { kind: 'wish'; level: number } | { kind: 'draft'; text: string; reply: number | null }
+);
+
+const NOTEBOOK = 7;
+/** Of the notes in one line. A longer draft stays where it was written. */
+const MOST_BYTES = 16 * 1024;
+
+function encode(note: Note): Uint8Array {
+  const writer = new Writer().u8(['read', 'wish', 'draft'].indexOf(note.kind)).string(note.room);
+  switch (note.kind) {
+    case 'read':
+      return writer.u64(BigInt(note.next)).bytes();
+    case 'wish':
+      return writer.u8(note.level).bytes();
+    case 'draft':
+      return writer
+        .string(note.text)
+        .option(note.reply, (to, reply) => to.u64(BigInt(reply)))
+        .bytes();
+  }
+}
+
+/** The contents of as few lines as hold these notes. */
+export function linesOf(notes: readonly Note[]): Uint8Array[] {
+  const lines: Uint8Array[][] = [];
+  let free = 0;
+  for (const bytes of notes.map(encode).filter(({ length }) => length <= MOST_BYTES)) {
+    if (bytes.length > free) {
+      lines.push([]);
+      free = MOST_BYTES;
+    }
+    lines.at(-1)?.push(bytes);
+    free -= bytes.length;
+  }
+  return lines.map((parts) => concat(new Writer().u8(NOTEBOOK).u32(parts.length).bytes(), ...parts));
+}
+
+function read(reader: Reader): Note {
+  const [kind, room] = [reader.u8(), reader.string(MOST_BYTES)];
+  switch (kind) {
+    case 0:
+      return { kind: 'read', room, next: Number(reader.u64()) };
+    case 1:
+      return { kind: 'wish', room, level: reader.u8() };
+    case 2:
+      return { kind: 'draft', room, text: reader.string(2 * MOST_BYTES), reply: reader.option(() => Number(reader.u64())) };
+    default:
+      throw new BorshError('this note needs a newer version of the page');
+  }
+}
+
+/** The notes in a content, up to the first that takes a newer page. */
+export function notesIn(content: Uint8Array): Note[] {
+  const [reader, notes] = [new Reader(content), [] as Note[]];
+  try {
+    for (let left = reader.u8() === NOTEBOOK ? reader.u32() : 0; left > 0; left -= 1) {
+      notes.push(read(reader));
+    }
+  } catch (error) {
+    if (!(error instanceof BorshError)) {
+      throw error;
+    }
+  }
+  return notes;
+}

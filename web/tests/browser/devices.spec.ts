@@ -1,0 +1,252 @@
+/** The door, devices and the recovery code, among real replicas that are no demonstration. */
+
+import { devices, expect, type Page } from '@playwright/test';
+import { complaints } from '../support/axe.ts';
+import { composer, createRoom, lines, openPage, post, register, title } from '../support/page.ts';
+import { test } from '../support/private.ts';
+
+const ROOM = 'Thursday climbing';
+const PHONE = { viewport: { width: 390, height: 844 }, userAgent: devices['iPhone 15'].userAgent };
+const TABLET = { userAgent: devices['iPad Pro 11'].userAgent };
+/** A folder for a picture of each state. */
+const PICTURES = process.env['OUTVOTE_PICTURES'];
+
+const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
+const dialog = (page: Page, name: string) => page.getByRole('dialog', { name });
+const heading = (page: Page) => page.getByRole('heading', { level: 1 });
+const row = (page: Page, room = ROOM) => page.locator('.room-row', { hasText: room });
+const rowsOfDevices = (page: Page) => page.getByRole('list', { name: 'Devices' }).getByRole('listitem');
+
+async function look(page: Page, state: string): Promise<void> {
+  await page.evaluate(() => Promise.allSettled(document.getAnimations().map(({ finished }) => finished)));
+  expect(await complaints(page), state).toEqual([]);
+  if (PICTURES !== undefined) {
+    await page.screenshot({ path: `${PICTURES}/${state}.png` });
+  }
+}
+
+async function signsOn(page: Page, count: number): Promise<string> {
+  await expect(page.locator('.signs')).toHaveText(new RegExp(`^[0-9a-z]{${count}}$`));
+  return (await page.locator('.signs').textContent()) ?? '';
+}
+
+async function linkOf(page: Page): Promise<string> {
+  await press(page, 'Invite');
+  const field = page.getByRole('textbox', { name: 'Link' });
+  await expect(field).toHaveValue(/#/);
+  const link = await field.inputValue();
+  await page.keyboard.press('Escape');
+  return link;
+}
+
+async function offer(page: Page): Promise<string> {
+  if (!(await dialog(page, 'Your profile').isVisible())) {
+    await press(page, /^Your profile/);
+  }
+  await press(page, 'Add a device');
+  return signsOn(page, 12);
+}
+
+/** The old device says yes to the number that the new one shows. */
+async function confirm(old: Page, added: Page): Promise<void> {
+  expect(await signsOn(old, 6)).toBe(await signsOn(added, 6));
+  await press(old, 'Yes, the same number');
+  await expect(added.locator('.told')).toContainText('You are Mira on this');
+  await expect(dialog(old, 'Your profile')).toBeVisible();
+}
+
+async function recover(page: Page, code: string): Promise<void> {
+  await page.getByRole('textbox', { name: 'Recovery code' }).fill(code);
+  await press(page, 'Get my name back');
+}
+
+test('a stranger stays outside, a machine lets its owner in once, and a friend comes by a link', async ({ cluster, visit }) => {
+  const [seat = ''] = cluster.links;
+  const mira = await visit(seat);
+  await expect(heading(mira)).toHaveText('Your machine lets you in');
+  await look(mira, 'owner');
+  await register(mira, 'Mira');
+  await expect(title(mira)).toHaveText('Lobby');
+  await post(mira, 'anybody here?');
+
+  const stranger = await visit(`${cluster.url(1)}/#lobby`, PHONE);
+  await expect(heading(stranger)).toHaveText('This chat is by invitation');
+  await expect(stranger.getByRole('textbox')).toHaveCount(0);
+  await look(stranger, 'door-phone');
+  await stranger.goto(`${cluster.url(1)}/${new URL(seat).hash}`);
+  await expect(stranger.getByRole('status')).toContainText('This invitation is used up');
+  await expect(stranger.getByRole('textbox')).toHaveCount(0);
+
+  const link = await linkOf(mira);
+  const ola = await visit(link, PHONE);
+  const otherTab = await ola.context().newPage();
+  await openPage(otherTab, cluster.url(0));
+  await expect(heading(ola)).toHaveText('Mira invites you to Lobby');
+  await expect(ola.locator('.hint')).toContainText('Safari forgets your name');
+  await look(ola, 'guest-phone');
+  await ola.getByRole('textbox', { name: 'Your name' }).fill('Mira');
+  await ola.keyboard.press('Enter');
+  await expect(ola.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
+  await look(ola, 'taken-phone');
+  await press(ola, 'Yes, that is me');
+  await expect(heading(ola)).toHaveText('Bring your name to this device');
+  await press(ola, 'Back');
+  await register(ola, 'Ola');
+  await expect(lines(ola, 'anybody here?')).toBeVisible();
+  // Safari forgets, so the code is offered before the first message.
+  await expect(ola.locator('.slot')).toContainText('If this device is lost, so is your name.');
+  await look(ola, 'keep-code-phone');
+  await expect(otherTab.getByRole('button', { name: 'Your profile, Ola' })).toBeVisible();
+
+  // With no answer to its own questions, a page still gets the stream's proven lines.
+  await post(ola, 'I am');
+  await expect(lines(mira, 'I am')).toBeVisible();
+  await mira.route('**/api/v1/answers?*', (route) => route.abort());
+  await post(ola, 'by the stream');
+  await expect(lines(mira, 'by the stream')).toBeVisible();
+  await mira.unrouteAll();
+  await lines(mira, 'I am').click();
+  await mira.keyboard.press('p');
+  await expect(mira.getByRole('dialog')).toContainText('Three machines signed');
+  await press(ola, 'Invite');
+  await expect(ola.getByRole('dialog')).toContainText('can invite new people: ask Mira.');
+});
+
+test('a second device joins by a code, and a lost one is struck off', async ({ cluster, visit }) => {
+  const laptop = await visit(cluster.links[0] ?? '');
+  await register(laptop, 'Mira');
+  await createRoom(laptop, ROOM, 'invite-only');
+  await post(laptop, 'before the phone');
+  const kim = await visit(await linkOf(laptop), TABLET);
+  await register(kim, 'Kim');
+  // NOTEBOOK
+
+  // The owner says no to the first who answers.
+  const phone = await visit(cluster.url(1), PHONE);
+  await press(phone, 'I have another device');
+  const field = phone.getByRole('textbox', { name: 'Code from your other device' });
+  await field.fill('k7qm 2xwd 9htv');
+  await press(phone, 'Go on');
+  await expect(phone.getByRole('status')).toContainText('This code is not good');
+  await look(phone, 'use-name-phone');
+  const refused = await offer(laptop);
+  await look(laptop, 'add-device');
+  await field.fill(refused.toUpperCase());
+  await press(phone, 'Go on');
+  await expect(dialog(laptop, 'Is this your new phone?')).toContainText('Safari on an iPhone wants to be Mira, too.');
+  await look(laptop, 'old-digits');
+  await press(laptop, 'No');
+  await expect(phone.getByRole('status')).toContainText('Your other device did not say yes.');
+
+  // As the QR code leads there. The number outlives a reload.
+  await phone.goto(`${cluster.url(1)}/#device=${await offer(laptop)}`);
+  await signsOn(phone, 6);
+  await look(phone, 'new-digits-phone');
+  await phone.reload();
+  await confirm(laptop, phone);
+  await expect(row(phone)).toBeVisible();
+  await look(phone, 'device-done-phone');
+  await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Add a device']);
+  await look(laptop, 'profile');
+  await laptop.keyboard.press('Escape');
+  // NOTEBOOK 2
+  await row(phone).click();
+  await expect(lines(phone, 'before the phone').locator('.mine')).toBeVisible();
+  await post(phone, 'from the phone');
+  await expect(lines(laptop, 'from the phone').locator('.mine')).toBeVisible();
+  await lines(kim, 'from the phone').click();
+  await kim.keyboard.press('p');
+  await expect(kim.getByRole('dialog')).toContainText('Mira, as at least two machines say');
+  await kim.keyboard.press('Escape');
+
+  // The phone lets in a browser that has a name, in two tabs.
+  const otherTab = await kim.context().newPage();
+  await openPage(otherTab, cluster.url(0));
+  await phone.goBack();
+  await kim.goto(`${cluster.url(0)}/#device=${await offer(phone)}`);
+  await expect(heading(kim)).toHaveText('Be Mira here, instead of Kim?');
+  await look(kim, 'other-name');
+  await press(kim, 'I am Mira');
+  await confirm(phone, kim);
+  await expect(otherTab.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
+  await otherTab.close();
+
+  await press(laptop, /^Your profile/);
+  await expect(rowsOfDevices(laptop)).toHaveCount(4);
+  await press(laptop, 'Remove Safari on an iPhone');
+  await expect(dialog(laptop, 'Lost your phone?').getByRole('checkbox', { name: /Safari on an iPad/ })).toBeChecked();
+  await look(laptop, 'remove-device');
+  await press(laptop, 'Remove phone');
+  await expect(rowsOfDevices(laptop)).toHaveCount(2);
+  for (const lost of [phone, kim]) {
+    await expect(heading(lost)).toHaveText('This device was removed');
+    await expect(lost.locator('.lead')).toContainText(/^Chrome on Linux removed it/);
+  }
+  await look(phone, 'struck-off-phone');
+  await phone.reload();
+  await expect(heading(phone)).toHaveText('This device was removed');
+  // What it wrote stays its person's.
+  await laptop.reload();
+  await expect(lines(laptop, 'from the phone').locator('.mine')).toBeVisible();
+  await post(laptop, 'after the loss');
+});
+
+test('the recovery code brings all back, also on other machines, and is never used unseen', async ({ cluster, visit }) => {
+  const phone = await visit(cluster.links[0] ?? '', { ...PHONE, viewport: { width: 1_280, height: 720 } });
+  await register(phone, 'Mira');
+  await createRoom(phone, ROOM, 'invite-only');
+  await post(phone, 'a year ago');
+  await phone.setViewportSize(PHONE.viewport);
+  await phone.reload();
+  await press(phone, 'Keep a code');
+  const code = await signsOn(phone, 28);
+  await look(phone, 'recovery-phone');
+  await press(phone, 'I have written it down');
+  await expect(phone.getByRole('dialog')).toBeHidden();
+  await expect(phone.locator('.slot')).not.toContainText('If this device is lost');
+  expect(await phone.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(code);
+  const [context, address] = [phone.context(), phone.url()];
+  await phone.close();
+
+  const laptop = await visit(cluster.url(2));
+  await press(laptop, 'I lost everything');
+  await recover(laptop, code.slice(1));
+  await expect(laptop.getByRole('status')).toHaveText('That is not your code. Compare it with your paper.');
+  await look(laptop, 'lost');
+  await recover(laptop, code.toUpperCase().replace(/.{4}/g, '$& '));
+  await expect(laptop.locator('.told')).toContainText('Welcome back, Mira. Is your old phone lost?');
+  await expect(title(laptop)).toHaveText(/./);
+  await row(laptop).click();
+  await expect(lines(laptop, 'a year ago')).toBeVisible();
+  await look(laptop, 'recovered');
+
+  // The phone turns up again.
+  const found = await context.newPage();
+  await openPage(found, address);
+  await expect(dialog(found, 'Your recovery code was used')).toContainText('With it, Chrome on Linux became Mira, today at');
+  await look(found, 'code-used-phone');
+  await press(found, 'It was me');
+  await expect(composer(found)).toBeVisible();
+  await found.close();
+
+  // Keys, lists and the code hold under a new committee.
+  await cluster.move();
+  await laptop.reload();
+  await post(laptop, 'on other machines');
+  await expect(lines(laptop, 'a year ago')).toBeVisible();
+  const finder = await visit(cluster.url(3), TABLET);
+  await press(finder, 'I lost everything');
+  await recover(finder, code);
+  await expect(dialog(laptop, 'Your recovery code was used')).toContainText('Safari on an iPad became Mira');
+  await press(laptop, 'Not me, remove it');
+  await expect(dialog(laptop, 'Safari on an iPad is removed')).toContainText('But the code works until');
+  await look(laptop, 'code-stop');
+  await expect(heading(finder)).toHaveText('This device was removed');
+  await laptop.keyboard.press('Escape');
+  await laptop.reload();
+  await press(laptop, /^Your profile/);
+  await expect(dialog(laptop, 'Your profile')).toContainText('None yet');
+
+  // Ninety days later by this browser's clock, the phone has slept.
+  // SLEEP
+});

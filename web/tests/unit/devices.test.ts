@@ -1,0 +1,151 @@
+/** Lists of devices and their codes. The replicas and the terminal are held to the same vectors. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+import { Reader } from '../../src/lib/borsh.ts';
+import { toHex } from '../../src/lib/bytes.ts';
+import { encodeOperation } from '../../src/lib/chat/operations.ts';
+import { encodeQuestion, isVouched } from '../../src/lib/chat/questions.ts';
+import { type PersonDevices, readDevices, readMyDevices, readOffer, readPersonDevices } from '../../src/lib/devices/answers.ts';
+import * as codes from '../../src/lib/devices/codes.ts';
+import { labelOf } from '../../src/lib/devices/labels.ts';
+import { bytesOf, NO_KEY } from '../../src/lib/devices/list.ts';
+import { type Known, Lists, ListsBroken } from '../../src/lib/devices/lists.ts';
+import { asBefore, letInBy, nextList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
+import { DAY_US } from '../../src/lib/devices/votes.ts';
+import { pairOf } from '../../src/lib/sealed/hpke.ts';
+import { CheckedLists } from '../../src/state/devices/lists.ts';
+
+type Chain = { name: string; answers: string[]; outcome: string; number: number; keys: object[]; code_uses: object[] };
+type Vectors = {
+  cluster: string;
+  person: string;
+  chains: Chain[];
+  exchanges: { name: string; bytes: string; answer: string }[];
+  offer: { code: string; key: string; digits: string; view: { person: string; by: string; answer: Record<string, string> } };
+  recovery: Record<'code' | 'key' | 'encryption_secret' | 'encryption_key', string>;
+};
+
+const vectors = JSON.parse(readFileSync('../apps/chat/vectors/devices.json', 'utf8')) as Vectors;
+const { cluster, person } = vectors;
+const CODES = { OtherPerson: 'other-person', Older: 'older', Unsigned: 'unsigned', Refused: 'refused', FalseKey: 'false-key' };
+
+const told = (hex: string): PersonDevices => readPersonDevices(new Reader(bytesOf(hex)));
+const exchange = (name: string) => vectors.exchanges.find((one) => one.name === name) ?? assert.fail(name);
+const chain = (name: string) => vectors.chains.find((one) => one.name === name) ?? assert.fail(name);
+const listsOf = (name: string) => new Lists(person).extend(told(chain(name).answers.at(-1) ?? ''), [cluster]);
+const labels = (keys: readonly Known[]) => keys.map(({ label }) => label.replace('Gerät ', '') || 'first').sort();
+const keyOf = (lists: Lists, number: number) =>
+  [...lists.ever.values()].find(({ label }) => label === `Gerät ${number}`) ?? assert.fail();
+
+test('K2, K6: the page believes the same lists and encryption keys as the terminal', async () => {
+  assert.ok(vectors.chains.length > 40);
+  for (const { name, answers, outcome, number, keys, code_uses } of vectors.chains) {
+    let [lists, code] = [new Lists(person), 'ok'];
+    for (const answer of answers) {
+      try {
+        lists = await lists.extend(told(answer), [cluster]);
+      } catch (error) {
+        code = error instanceof ListsBroken ? error.code : assert.fail(String(error));
+      }
+    }
+    assert.equal(code, CODES[outcome.replace(/\(.*/, '') as keyof typeof CODES] ?? 'ok', name);
+    const known = [...lists.ever.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+    const shown = known.map(({ key, isCode, label, age, encryptionKey, version, struck }) => ({
+      ...{ key, is_code: isCode, label, age, version },
+      ...{ encryption_key: toHex(encryptionKey ?? NO_KEY), struck_by: struck?.by ?? null },
+    }));
+    const uses = lists.codeUses.map(({ list, brought }) => ({ list, brought }));
+    assert.deepEqual([lists.number, shown, uses], [number, keys, code_uses], name);
+  }
+});
+
+test('a device is added with the bytes that replicas take, and their answers are read', async () => {
+  const key = bytesOf(vectors.offer.key);
+  const offer = readOffer(bytesOf(exchange('Offer').answer)) ?? assert.fail();
+  const { device, ...proposal } = offer.answer ?? assert.fail();
+  const first = new Lists(person);
+  const made = {
+    SetEncryptionKey: encodeOperation({ kind: 'set-encryption-key', key: new Uint8Array(32).fill(5), version: 1 }),
+    OfferDevice: encodeOperation({ kind: 'offer-device', key, isOpen: true }),
+    ProposeDevice: encodeOperation({ kind: 'propose-device', ...proposal }),
+    SetDevices: encodeOperation({
+      kind: 'set-devices',
+      ...nextList(first, first.keys, { devices: [{ key: device, ...proposal }] }),
+    }),
+    Offer: encodeQuestion({ kind: 'offer', key }),
+    Devices: encodeQuestion({ kind: 'devices', people: [{ person, after: 0 }] }),
+    MyDevices: encodeQuestion({ kind: 'my-devices' }),
+  };
+  Object.entries(made).forEach(([name, bytes]) => assert.equal(toHex(bytes), exchange(name).bytes, name));
+  const lists = await first.extend(readDevices(bytesOf(exchange('Devices').answer))[0] ?? assert.fail(), [cluster]);
+  assert.deepEqual(
+    lists.keys.map(({ encryptionKey }) => encryptionKey),
+    [new Uint8Array(32).fill(5), proposal.encryptionKey],
+  );
+  const mine = readMyDevices(bytesOf(exchange('MyDevices').answer));
+  assert.deepEqual([mine.person, mine.standing, mine.number, mine.usedUs.has(person)], [person, 'device', 1, true]);
+});
+
+test('codes give the same keys and digits, however they are typed, and a slip is noticed', async () => {
+  const { offer, recovery } = vectors;
+  const { publicKey } = codes.offerKey(codes.readOfferCode(` ${offer.code.toUpperCase().replace(' ', '-')}\n`) ?? assert.fail());
+  assert.equal(toHex(publicKey), offer.key);
+  const answer = { device: offer.view.answer['device'] ?? '', encryptionKey: bytesOf(offer.view.answer['encryption_key'] ?? '') };
+  assert.equal(codes.digitsOf(publicKey, offer.view, answer), offer.digits.replace(' ', ''));
+  const { signer, secret } = codes.recoveryKeys(codes.readRecoveryCode(recovery.code.replaceAll('0', 'O')) ?? assert.fail());
+  const keys = [signer.publicKey, secret, (await pairOf(secret)).publicKey].map(toHex);
+  assert.deepEqual(keys, [recovery.key, recovery.encryption_secret, recovery.encryption_key]);
+  for (const wrong of ['', recovery.code.slice(1), recovery.code.replace('f3', '3f'), `${recovery.code}0`]) {
+    assert.equal(codes.readRecoveryCode(wrong), null, wrong);
+  }
+  assert.equal(codes.readOfferCode('k7qm 2xwd 9htu'), null);
+  const made = codes.newRecoveryCode();
+  assert.equal(codes.readRecoveryCode(made), made);
+});
+
+test('who removes a device or a used code is shown what came by it', async () => {
+  // The first device let in 11 and 12 on day 100, and 11 made the code 13.
+  const begun = await new Lists(person).extend(told(chain('an older list again').answers[1] ?? ''), [cluster]);
+  assert.deepEqual(labels(letInBy(begun, person)), ['11', '12', '13']);
+  assert.deepEqual(labels(suspects(begun, person, keyOf(begun, 12).key, 106 * DAY_US)), ['11', '13']);
+  assert.deepEqual(labels(suspects(begun, person, keyOf(begun, 12).key, 107 * DAY_US)), []);
+  const regained = await listsOf('the code outvotes a thief');
+  assert.deepEqual(labels(asBefore(regained, keyOf(regained, 12))), ['12', '13', 'first']);
+  const found = await listsOf('a lost paper on day 89');
+  assert.deepEqual(labels(withoutUse(found, found.codeUses[0] ?? assert.fail())), []);
+  const hidden = await listsOf('a use of the code that a later list hides');
+  assert.deepEqual(labels(withoutUse(hidden, hidden.codeUses[0] ?? assert.fail())), ['11', '12', 'first']);
+});
+
+test('lists that are wanted together share a question, and one broken person breaks no other', async () => {
+  const stranger = '07'.repeat(32);
+  const { answers } = chain('three lists, and a fourth that strikes off');
+  const asked: unknown[] = [];
+  // The second person is shown the first one's lists.
+  const answer = bytesOf(`9302000000${answers[1]}${answers[1]}`);
+  const lists = new CheckedLists({ ask: (question) => (asked.push(question), Promise.resolve(answer)) }, [cluster]);
+  const [own, other, again] = await Promise.allSettled([lists.of(person), lists.fresh(stranger), lists.fresh(person)]);
+  assert.deepEqual([own.status, other.status, again.status, asked.length], ['fulfilled', 'rejected', 'fulfilled', 1]);
+  assert.equal((await lists.of(person, 4)).number, 4);
+  assert.ok(await lists.vouches(person, keyOf(await lists.of(person), 11).key));
+  assert.equal(asked.length, 1);
+  assert.ok(!(await lists.vouches(person, stranger)));
+});
+
+test('a machine’s question counts only if it is the one that the event names', () => {
+  const question = encodeQuestion({ kind: 'entries', room: 'lobby', after: 3, before: 5, limit: 1 });
+  const vouched = (inner: Uint8Array, number = 30) =>
+    Uint8Array.of(number, ...new Uint8Array(74), inner.length, 0, 0, 0, ...inner);
+  assert.ok(isVouched(vouched(question), question));
+  assert.ok(!isVouched(vouched(question, 9), question));
+  assert.ok(!isVouched(vouched(encodeQuestion({ kind: 'entries', room: 'attic', after: 3, before: 5, limit: 1 })), question));
+});
+
+test('a device is called by its browser and its system', () => {
+  const called = (userAgent: string, maxTouchPoints = 0) => labelOf({ userAgent, maxTouchPoints });
+  const mac = 'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 Version/18.0 Safari/605.1.15';
+  assert.deepEqual([called(mac), called(mac, 5), called('')], ['Safari on a Mac', 'Safari on an iPad', 'A browser']);
+  assert.equal(called('Mozilla/5.0 (Linux; Android 10; K) Chrome/140.0.0.0 Mobile Safari/537.36'), 'Chrome on an Android phone');
+});
