@@ -43,14 +43,17 @@
     const isNewDay = before === undefined ? !room.hasEarlier : dayOf(before.timeUs) !== dayOf(item.timeUs);
     return { isNewDay, isJoined: !isFirstNew && !isNewDay && belongs(before, item), hasMore: belongs(item, after) };
   });
-  let isOwn = $derived(item.key === chat.me);
+  /** What was brought in from elsewhere stands under the nick that it had there. */
+  let nick = $derived(item.kind === 'message' ? item.nick : undefined);
+  let isOwn = $derived(item.key === chat.me && nick === undefined);
   let isRevealed = $state(false);
   let isBlocked = $derived(blocked.has(item.key) && !isRevealed);
   let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
   let shown = $derived(chat.people.shown(item.key, item.author) || 'Somebody');
 
   function belongs(earlier: Item | undefined, later: Item | undefined): boolean {
-    const isSameAuthor = earlier?.kind === 'message' && later?.kind === 'message' && earlier.key === later.key;
+    const isSameAuthor =
+      earlier?.kind === 'message' && later?.kind === 'message' && earlier.key === later.key && earlier.nick === later.nick;
     const [from, to] = [earlier, later].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [
       number,
       number,
@@ -63,7 +66,7 @@
   const called = (key: string, said: string) => chat.people.shown(key, said);
   const meet = () => (view.dialog = { kind: 'person', room: room.name, key: item.key });
   const said = (message: MessageItem) => message.text || message.file?.name || '';
-  const spoken = () => `${shown}, ${clock(item.timeUs)}:`;
+  const spoken = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
 
   /** Nothing but words, as most are: these are made with less work. */
   function isBare({ text, reply, file, reported, isDeleted, isUnknown, isEdited }: MessageItem): boolean {
@@ -165,12 +168,13 @@
     {:else if place.isJoined}
       <div class="body"><span class="sr">{spoken()}</span>{@render body(item)}{@render marks(item)}</div>
     {:else}
-      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Face {name} /></button>
+      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Face name={nick ?? name} /></button>
       <div class="body">
         <div class="by">
-          <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}><b><bdi>{shown}</bdi></b></button><time
-            datetime={machineTime(item.timeUs)}
-          >
+          <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}>
+            {#if nick === undefined}<b><bdi>{shown}</bdi></b>{:else}<bdi>{escapeName(nick)}</bdi>
+              <span class="t12 dim">brought in by <b><bdi>{shown}</bdi></b></span>{/if}
+          </button><time datetime={machineTime(item.timeUs)}>
             {item.saidUs === null ? clock(item.timeUs) : saidTime(item.saidUs)}
           </time>
         </div>

@@ -103,7 +103,7 @@
 
 <Hello>
   {#if isGuest && isSeat}
-    <h1 class="invitation" aria-live="polite">Your machine lets you in</h1>
+    <h1 aria-live="polite">Your machine lets you in</h1>
   {:else if isGuest}
     <div class="pair">
       {#if inviter !== ''}<Face name={chat.people.nameOf(chat.arrival.inviter)} size="l" />{/if}

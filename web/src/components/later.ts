@@ -8,3 +8,6 @@ export { default as Halt } from './sealed/Halt.svelte';
 export { default as Offer } from './sealed/Offer.svelte';
 export { Links } from '../state/links.svelte.ts';
 export { default as Machines } from './Machines.svelte';
+export { supplyCode } from '../state/devices/changes.ts';
+export { finishJoining } from '../state/devices/joining.svelte.ts';
+export { Notebook } from '../state/devices/notebook.ts';

@@ -77,9 +77,19 @@ export class Notices {
     keep(DECLINED, true);
   }
 
-  async set(room: string, level: Level): Promise<void> {
-    this.#levels = new Map(this.#levels).set(room, level);
+  /** What the visitor chose for a room; `undefined` where it is as usual. */
+  wish(room: string): Level | undefined {
+    return this.#levels.get(room);
+  }
+
+  keepWish(room: string, level: Level | undefined): void {
+    const others = [...this.#levels].filter(([name]) => name !== room);
+    this.#levels = new Map(level === undefined ? others : [...others, [room, level]]);
     keep(PLACE, Object.fromEntries(this.#levels));
+  }
+
+  async set(room: string, level: Level): Promise<void> {
+    this.keepWish(room, level);
     if (level !== 'never' && this.permission === 'default') {
       await this.allow();
     }

@@ -90,6 +90,12 @@ export class Writing {
     this.#keep();
   }
 
+  /** The draft as another device of the visitor has it. */
+  takeDraft({ text, reply }: Written): void {
+    [this.#draft, this.#reply] = [text, reply];
+    this.#keep();
+  }
+
   /** Keeps this for a reload, beside the draft. */
   hold(written: Written): void {
     this.#held = [...this.#held, written];

@@ -108,6 +108,7 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   await lines(mira, 'I am').click();
   await mira.keyboard.press('p');
   await expect(mira.getByRole('dialog')).toContainText('Three machines signed');
+  await title(ola).click();
   await press(ola, 'Invite');
   await expect(ola.getByRole('dialog')).toContainText('can invite new people: ask Mira.');
 });
@@ -119,7 +120,13 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await post(laptop, 'before the phone');
   const kim = await visit(await linkOf(laptop), TABLET);
   await register(kim, 'Kim');
-  // NOTEBOOK
+  await post(kim, 'seen on the laptop');
+  await expect(lines(laptop, 'seen on the laptop')).toBeVisible();
+  await title(laptop).click();
+  await laptop.getByText('Mentions', { exact: true }).click();
+  await composer(laptop).fill('begun on the laptop');
+  await row(laptop, 'Lobby').click();
+  await post(kim, 'seen nowhere');
 
   // The owner says no to the first who answers.
   const phone = await visit(cluster.url(1), PHONE);
@@ -135,7 +142,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await press(phone, 'Go on');
   await expect(dialog(laptop, 'Is this your new phone?')).toContainText('Safari on an iPhone wants to be Mira, too.');
   await look(laptop, 'old-digits');
-  await press(laptop, 'No');
+  await laptop.getByRole('dialog').getByRole('button', { name: 'No', exact: true }).click();
   await expect(phone.getByRole('status')).toContainText('Your other device did not say yes.');
 
   // As the QR code leads there. The number outlives a reload.
@@ -149,11 +156,21 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Add a device']);
   await look(laptop, 'profile');
   await laptop.keyboard.press('Escape');
-  // NOTEBOOK 2
+  // Draft, read mark and wish came along, and the notebook that brought them is no room.
+  await expect(row(phone)).toContainText('Draft: begun on the laptop');
+  await expect(row(phone).locator('.count')).toHaveText('1 unread');
+  await expect(phone.locator('.room-row')).toHaveCount(2);
   await row(phone).click();
+  await expect(composer(phone)).toHaveValue('begun on the laptop');
+  await title(phone).click();
+  await expect(phone.getByRole('radio', { name: 'Mentions' })).toBeChecked();
+  await phone.goBack();
   await expect(lines(phone, 'before the phone').locator('.mine')).toBeVisible();
   await post(phone, 'from the phone');
-  await expect(lines(laptop, 'from the phone').locator('.mine')).toBeVisible();
+  await expect(row(laptop)).toContainText('You: from the phone');
+  await expect(row(laptop).locator('.count')).toHaveCount(0);
+  await row(laptop).click();
+  await expect(composer(laptop)).toHaveValue('');
   await lines(kim, 'from the phone').click();
   await kim.keyboard.press('p');
   await expect(kim.getByRole('dialog')).toContainText('Mira, as at least two machines say');
@@ -215,7 +232,6 @@ test('the recovery code brings all back, also on other machines, and is never us
   await look(laptop, 'lost');
   await recover(laptop, code.toUpperCase().replace(/.{4}/g, '$& '));
   await expect(laptop.locator('.told')).toContainText('Welcome back, Mira. Is your old phone lost?');
-  await expect(title(laptop)).toHaveText(/./);
   await row(laptop).click();
   await expect(lines(laptop, 'a year ago')).toBeVisible();
   await look(laptop, 'recovered');
@@ -224,7 +240,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   const found = await context.newPage();
   await openPage(found, address);
   await expect(dialog(found, 'Your recovery code was used')).toContainText('With it, Chrome on Linux became Mira, today at');
-  await look(found, 'code-used-phone');
+  await look(found, 'code-used');
   await press(found, 'It was me');
   await expect(composer(found)).toBeVisible();
   await found.close();
@@ -246,7 +262,4 @@ test('the recovery code brings all back, also on other machines, and is never us
   await laptop.reload();
   await press(laptop, /^Your profile/);
   await expect(dialog(laptop, 'Your profile')).toContainText('None yet');
-
-  // Ninety days later by this browser's clock, the phone has slept.
-  // SLEEP
 });

@@ -28,7 +28,7 @@
   }
 </script>
 
-<Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="paper" step={String(isAsking)}>
+<Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="recovery" step={String(isAsking)}>
   {#if isAsking}
     <p>Your code was shown once, and is stored nowhere. A new one takes its place.</p>
     {#if devices.lists?.hasVote(old?.key ?? '', chat.source.nowUs) === true}
@@ -39,7 +39,7 @@
       <button class="btn main" onclick={() => (isAsking = false)}>Make a new code</button>
     </div>
   {:else}
-    <Signs signs={code} kind="paper" />
+    <Signs signs={code} kind="long" />
     <p>Lost everything? This brings back your name, your rooms and your messages.</p>
     <p class="print">Open {home()}, and press “I lost everything”.</p>
     <p class="screen">Keep it on paper. Whoever finds it could become you, so it is shown only now.</p>

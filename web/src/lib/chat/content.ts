@@ -4,7 +4,7 @@
  */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
-import { bytesOf, fromHex, toHex } from '../bytes.ts';
+import { bytesOf, fromHex, toHex, utf8 } from '../bytes.ts';
 
 /** A message in some room. */
 export type LineAddress = { room: string; index: number };
@@ -21,7 +21,7 @@ export type Text = {
   /** What opens the reported message, if that is sealed. */
   secret?: string;
 };
-export type File = Omit<Text, 'kind' | 'reported' | 'nick' | 'secret'> & {
+export type File = Omit<Text, 'kind' | 'reported' | 'secret'> & {
   kind: 'file';
   /** SHA-256 of all its bytes. */
   file: string;
@@ -54,6 +54,7 @@ export const [TITLE, NOTEBOOK] = [6, 7];
 export const FIRST_NOTE = 128;
 /** The note that a room is sealed from here on. */
 export const SEALING = 132;
+const MOST_NICK_BYTES = 64;
 const MOST_BYTES = 64 * 1024;
 
 const text = (reader: Reader) => reader.string(MOST_BYTES);
@@ -77,12 +78,18 @@ function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) 
   return found;
 }
 
+/** It counts if it could be a name. */
+function nick(reader: Reader): string | undefined {
+  const said = reader.option(text) ?? '';
+  return /\P{White_Space}/u.test(said) && !/\p{Cc}/u.test(said) && utf8(said).length <= MOST_NICK_BYTES ? said : undefined;
+}
+
 const TEXT_FIELDS = {
   reported: (reader: Reader) => reader.option(place),
-  nick: (reader: Reader) => reader.option(text) ?? undefined,
+  nick,
   secret: (reader: Reader) => reader.option(key) ?? undefined,
 };
-const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined };
+const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
 /** What may follow in a later version is ignored. */
 function read(kind: number, reader: Reader): Content {
@@ -112,7 +119,7 @@ function read(kind: number, reader: Reader): Content {
         width,
         height,
         ...rest,
-        ...lastFields<Pick<File, 'key'>>(reader, FILE_FIELDS),
+        ...lastFields<Pick<File, 'key' | 'nick'>>(reader, FILE_FIELDS),
       };
     }
     case SEALED_ASIDE:

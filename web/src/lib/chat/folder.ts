@@ -3,6 +3,7 @@
 import { escapeName } from '../escape.ts';
 import { machineTime } from '../times.ts';
 import type { Entry } from './entries.ts';
+import { speakerOf } from './titles.ts';
 import { noteOf } from './notes.ts';
 import type { Item, MessageItem } from './timeline.ts';
 
@@ -24,6 +25,7 @@ export function messageJson(
     key,
     time_us: item.timeUs,
     said_us: item.saidUs,
+    ...(item.nick !== undefined && { nick: item.nick }),
     text,
     first_text: item.isEdited ? item.firstText : null,
     is_edited: item.isEdited,
@@ -60,7 +62,7 @@ export function transcript(items: readonly Item[]): string {
       return [`${clock} (${noteOf(item)})`];
     }
     // In a name this would pass for the end of a shorter one.
-    const head = `${clock} ${escapeName(item.author).replaceAll(': ', '\\u{3a} ')}: `;
+    const head = `${clock} ${escapeName(speakerOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
     const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;

@@ -21,6 +21,8 @@ export type MessageItem = {
   timeUs: number;
   /** When it was said elsewhere, of what was imported. */
   saidUs: number | null;
+  /** Who said it there, by the word of its author. */
+  nick?: string;
   text: string;
   /** The text before all edits. */
   firstText: string;
@@ -170,6 +172,7 @@ export class Timeline {
       key,
       timeUs,
       saidUs: isDeleted ? null : said.saidUs,
+      ...(said.nick !== undefined && !isDeleted && { nick: said.nick }),
       text: isDeleted ? '' : text,
       firstText: isDeleted ? '' : said.text,
       isEdited: !isDeleted && edit !== undefined,

@@ -24,6 +24,11 @@ export function signOf(name: string, sign = ''): string {
   return ([...escapeName(name)].find((character) => /[\p{L}\p{N}\p{Emoji}]/u.test(character)) ?? '·').toLocaleUpperCase();
 }
 
+/** Who said it. A nick never stands alone, since its author may write any. */
+export function speakerOf({ nick }: { nick?: string }, author: string): string {
+  return nick === undefined ? author : `${nick} (via ${author})`;
+}
+
 /** What was said, in one line, and by whom, unless that goes without saying. */
 export function previewOf(content: Content, author: string): string {
   const who = escapeName(author);

@@ -6,6 +6,7 @@ import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
 import { letInBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
+import { keep } from '../../lib/kept.ts';
 import { pairOf } from '../../lib/sealed/hpke.ts';
 import { sentence } from '../../lib/words.ts';
 import { whyNot } from '../actions.ts';
@@ -76,6 +77,22 @@ export function strikeOff(chat: Chat, lost: string, keys: readonly string[], sho
   });
 }
 
+/** Gives a key that was just listed the keys of all rooms. */
+export function shareWith(chat: Chat, key: string): Promise<string> {
+  return chat.sealed.shareWith(key).then(() => '', troubleOf);
+}
+
+/** A code cannot ask for room keys. If the page is closed too early, the next visit goes on. */
+export async function supplyCode(chat: Chat, key: string): Promise<string> {
+  const place = chat.devices.place('code-to-supply');
+  keep(place, key);
+  const trouble = await shareWith(chat, key);
+  if (trouble === '') {
+    localStorage.removeItem(place);
+  }
+  return trouble;
+}
+
 /** Lists a recovery code in place of earlier ones, and gives it the keys of all rooms. */
 export async function listCode(chat: Chat, code: string): Promise<string> {
   const { signer, secret } = recoveryKeys(code);
@@ -84,7 +101,7 @@ export async function listCode(chat: Chat, code: string): Promise<string> {
   const trouble = await changeList(chat, (lists) =>
     lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),
   );
-  return trouble; // SHARE
+  return trouble || supplyCode(chat, listed.key);
 }
 
 /** The other device that, with this one, outvotes a code: both have votes, and are not younger. */

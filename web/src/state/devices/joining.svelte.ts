@@ -8,12 +8,13 @@ import { areEqual, toHex } from '../../lib/bytes.ts';
 import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/answers.ts';
 import { digitsOf, offerKey, readOfferCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
-import { MOST_DEVICES } from '../../lib/devices/list.ts';
+import { bytesOf, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { Lists } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { keep, readKept } from '../../lib/kept.ts';
 import { makeNextKey, nextKey, type OwnKey, settleNextKey } from '../../lib/keys.ts';
 import type { Signer } from '../../lib/request.ts';
+import { pairOf } from '../../lib/sealed/hpke.ts';
 import { encryptionKeyOf } from '../../lib/sealed/secrets.ts';
 import { clearSeen } from '../../lib/seen.ts';
 import { whyNot } from '../actions.ts';
@@ -59,12 +60,18 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   return true;
 }
 
-/** At the start: adopts a key that was listed while the page was closed, or ends what came before. */
+/**
+ * At the start: adopts a key that was listed while the page was closed, or takes the room keys of
+ * the code that listed this one. The code's secret for that is kept no longer.
+ */
 export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<void> {
   if (next !== null && (await adopt(chat, next))) {
     return;
   }
-  // TAKE
+  const came = readKept(chat.devices.place('came')) as Came | null;
+  if (came?.by === 'code') {
+    await chat.sealed.takeFromCode(came.code, await pairOf(bytesOf(came.secret)));
+  }
   localStorage.removeItem(chat.devices.place('came'));
 }
 

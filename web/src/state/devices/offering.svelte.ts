@@ -5,7 +5,7 @@ import { digitsOf, newOfferCode, offerKey } from '../../lib/devices/codes.ts';
 import { MOST_DEVICES } from '../../lib/devices/list.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { addDevice, TOO_MANY } from './changes.ts';
+import { addDevice, shareWith, TOO_MANY } from './changes.ts';
 
 export const ASK_MS = 500;
 /** How long an offer lasts. */
@@ -72,7 +72,10 @@ export class Offering {
     [this.isBusy, this.#key] = [true, null];
     this.trouble = await addDevice(this.#chat, { key: device, encryptionKey, label });
     [this.isBusy, this.#key] = [false, this.trouble === '' ? null : key];
-    // SHARE
+    if (this.trouble === '') {
+      // The new device asks for what does not reach it.
+      void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).tellAll());
+    }
     return this.trouble === '';
   }
 

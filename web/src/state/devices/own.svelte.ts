@@ -9,6 +9,7 @@ import { keep, readKept } from '../../lib/kept.ts';
 import { nextKey } from '../../lib/keys.ts';
 import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
+import type { Notebook } from './notebook.ts';
 
 /** The others ask about a device that did nothing for so long, and ask again as much later. */
 const SLEEP_US = 90 * DAY_US;
@@ -38,6 +39,7 @@ export class OwnDevices {
   #keptUs = $state.raw<Record<string, number>>({});
   #isCodeDue = false;
   #notified = 0;
+  #notebook: Promise<Notebook> | null = null;
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -55,13 +57,24 @@ export class OwnDevices {
     this.came = readKept(this.place('came')) as Came | null;
     this.#isCodeDue = this.#countVisit();
     void this.look();
-    void nextKey(toHex(this.#chat.committee.cluster))
-      .then(async (next) => {
-        if (next !== null || this.came !== null) {
-          await (await import('./joining.svelte.ts')).finishJoining(this.#chat, next);
-        }
-      })
-      .catch(() => undefined); // The next visit tries again.
+    // What fails is left for the next visit.
+    this.#finish().catch(() => undefined);
+  }
+
+  async #finish(): Promise<void> {
+    const chat = this.#chat;
+    const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readKept(this.place('code-to-supply'))];
+    if (next !== null || this.came !== null) {
+      await (await import('../../components/later.ts')).finishJoining(chat, next);
+    }
+    if (typeof code === 'string') {
+      await (await import('../../components/later.ts')).supplyCode(chat, code);
+    }
+  }
+
+  /** It begins its work when it is first asked for. */
+  notebook(): Promise<Notebook> {
+    return (this.#notebook ??= import('../../components/later.ts').then(({ Notebook }) => new Notebook(this.#chat)));
   }
 
   /** Takes what another tab may have changed. */
@@ -114,6 +127,9 @@ export class OwnDevices {
       [this.lists, this.mine] = [mine.number === 0 ? new Lists(me) : await lists.of(me, mine.number), mine];
       this.block = mark;
       this.#notify();
+      if (this.others.length > 0 || this.came !== null) {
+        this.notebook().catch(() => (this.#notebook = null));
+      }
     } catch {
       // It is asked again, unless this key has no name.
       this.block = name === null ? mark : -1;

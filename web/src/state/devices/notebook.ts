@@ -1,0 +1,170 @@
+/**
+ * Read marks, wishes for notifications and drafts travel between the visitor's devices as sealed
+ * lines of the room with oneself. What was changed here and is not told yet is never overwritten.
+ */
+
+import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
+import { keepDraft, readDraft, type Written } from '../../lib/drafts.ts';
+import { keep, readKept } from '../../lib/kept.ts';
+import { coalesced } from '../../lib/tasks.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { notices } from '../notices.svelte.ts';
+
+const LOOK_MS = 2_000;
+/** A line is written once nothing changed for so long, and so long after the last one. */
+const [CALM_MS, PAUSE_MS] = [10_000, 30_000];
+const LEVELS = [undefined, 'always', 'mentions', 'never'] as const;
+const NO_DRAFT: Written = { text: '', reply: null };
+
+/** The last note of each kind about each room, and the index up to which lines were read. */
+type Told = { last: number; notes: Map<string, Note> };
+
+const nameOf = (kind: Note['kind'], room: string) => `${kind} ${room}`;
+const spelled = ({ text, reply }: Written) => JSON.stringify(text === '' ? NO_DRAFT : { text, reply });
+const wishIn = (room: string) => LEVELS.indexOf(notices.wish(room));
+
+function valueOf({ notes }: Told, kind: 'read' | 'wish', room: string): number {
+  const note = notes.get(nameOf(kind, room));
+  return note?.kind === 'read' ? note.next : note?.kind === 'wish' ? note.level : 0;
+}
+
+export class Notebook {
+  readonly #chat: Chat;
+  /** How things stood when the notebook was last read. */
+  #read = '';
+  #waiting = { notes: '', sinceMs: 0 };
+  #wroteMs = -Infinity;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    setInterval(() => void this.#look(), LOOK_MS);
+    // Who turns away may turn to another device.
+    const leave = () => this.#write(this.#untold());
+    addEventListener('blur', leave);
+    document.addEventListener('visibilitychange', () => document.visibilityState === 'hidden' && leave());
+    void this.#look();
+  }
+
+  /** All tabs share it. */
+  #load(): Told {
+    const kept = readKept(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
+    return { last: kept?.last ?? -1, notes: new Map(kept?.notes.map((note) => [nameOf(note.kind, note.room), note])) };
+  }
+
+  #save({ last, notes }: Told): void {
+    keep(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
+  }
+
+  /** Where this tab keeps the draft that it has last told or taken: each tab has its own drafts. */
+  #agreedPlace(room: string): string {
+    return `outvote.draft-told.${room}`;
+  }
+
+  #agreed(room: string): string {
+    return sessionStorage.getItem(this.#agreedPlace(room)) ?? spelled(NO_DRAFT);
+  }
+
+  readonly #look = coalesced(async () => {
+    const { sealed, source, isOutside } = this.#chat;
+    if (isOutside) {
+      return;
+    }
+    const state = `${source.mark} ${sealed.known(sealed.notebook)?.keys.size}`;
+    if (state !== this.#read) {
+      const found = await sealed.notes(this.#load().last).catch(() => null);
+      if (found === null) {
+        return;
+      }
+      this.#read = state;
+      this.#take(found.contents.flatMap(notesIn), found.last);
+    }
+    this.#showDrafts();
+    const [notes, nowMs] = [this.#untold(), performance.now()];
+    if (JSON.stringify(notes) !== this.#waiting.notes) {
+      this.#waiting = { notes: JSON.stringify(notes), sinceMs: nowMs };
+    }
+    // A draft that was sent must not be sent again from elsewhere.
+    const isUrgent = notes.some((note) => note.kind === 'draft' && note.text === '');
+    if (isUrgent || (nowMs - this.#waiting.sinceMs >= CALM_MS && nowMs - this.#wroteMs >= PAUSE_MS)) {
+      this.#write(notes);
+    }
+  });
+
+  #take(notes: readonly Note[], last: number): void {
+    const [told, { rooms }] = [this.#load(), this.#chat];
+    // Another tab may have been faster.
+    if (last <= told.last) {
+      return;
+    }
+    for (const note of notes) {
+      const { kind, room } = note;
+      if (kind === 'wish' && wishIn(room) === valueOf(told, kind, room)) {
+        notices.keepWish(room, LEVELS[note.level]);
+      } else if (kind === 'read') {
+        rooms.reading.saw(room, note.next);
+      }
+      if (kind !== 'read' || note.next > valueOf(told, kind, room)) {
+        told.notes.set(nameOf(kind, room), note);
+      }
+    }
+    this.#save({ ...told, last });
+    // Replicas count what is unread.
+    void rooms.refresh();
+  }
+
+  #showDrafts(): void {
+    const { rooms } = this.#chat;
+    for (const note of this.#load().notes.values()) {
+      const agreed = this.#agreed(note.room);
+      if (note.kind !== 'draft' || spelled(note) === agreed) {
+        continue;
+      }
+      if (spelled(readDraft(note.room, sessionStorage)) === agreed) {
+        keepDraft(note.room, note, sessionStorage);
+        rooms.opened.find(({ name }) => name === note.room)?.writing.takeDraft(note);
+        void rooms.refresh();
+      }
+      sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+    }
+  }
+
+  /** What the other devices do not know; or `all` that there is. */
+  #untold(all = false): Note[] {
+    const { rooms, sealed } = this.#chat;
+    const told = this.#load();
+    return rooms.list.flatMap(({ name: room }): Note[] => {
+      const [next, level, draft] = [rooms.reading.next(room), wishIn(room), readDraft(room, sessionStorage)];
+      // The notebook's own mark moves with each of these lines.
+      const isFurther = room !== sealed.notebook && next > (all ? 0 : valueOf(told, 'read', room));
+      return [
+        ...(isFurther ? [{ kind: 'read', room, next } as const] : []),
+        ...(level !== valueOf(told, 'wish', room) || (all && level > 0) ? [{ kind: 'wish', room, level } as const] : []),
+        ...(spelled(draft) !== this.#agreed(room) || (all && draft.text !== '')
+          ? [{ kind: 'draft', room, ...draft } as const]
+          : []),
+      ];
+    });
+  }
+
+  /** A device has come, which reads only the latest lines. */
+  tellAll(): void {
+    this.#write(this.#untold(true));
+  }
+
+  #write(notes: readonly Note[]): void {
+    const { devices, sealed, isOutside } = this.#chat;
+    if (notes.length === 0 || devices.others.length === 0 || isOutside) {
+      return;
+    }
+    const told = this.#load();
+    for (const note of notes) {
+      told.notes.set(nameOf(note.kind, note.room), note);
+      if (note.kind === 'draft') {
+        sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+      }
+    }
+    this.#save(told);
+    this.#wroteMs = performance.now();
+    linesOf(notes).forEach((line) => void sealed.note(line));
+  }
+}
