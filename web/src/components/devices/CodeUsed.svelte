@@ -6,7 +6,7 @@
   import { fullDate, fullTime } from '../../lib/times.ts';
   import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
-  import { secondAgainst, stopCode } from '../../state/devices/changes.ts';
+  import { endCode, secondAgainst, stopCode } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
 
@@ -21,6 +21,7 @@
   const who = list((use?.brought ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(called));
   let isStopped = $state(false);
   let isBusy = $state(false);
+  let typed = $state('');
   let trouble = $state('');
   let code = $derived(lists?.ever.get(use?.code ?? ''));
   let works = $derived(lists?.hasVote(code?.key ?? '', chat.source.nowUs) === true);
@@ -29,6 +30,13 @@
   function own() {
     devices.answer(number);
     view.dismiss();
+  }
+
+  async function end(event: SubmitEvent) {
+    event.preventDefault();
+    isBusy = true;
+    trouble = await endCode(chat, use?.code ?? '', typed);
+    isBusy = false;
   }
 
   async function stop() {
@@ -64,18 +72,33 @@
         Make a new code
       </button>
     </div>
-  {:else if second !== undefined}
-    <p>
-      But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), and it is dead at once.
-      Otherwise that takes 90 days.
-    </p>
   {:else}
-    <p>
-      But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}: only two devices that are older than it can
-      end it sooner. If it is used again, you are told.
-    </p>
-    <p>
-      Whoever has it could take your name. Then ask those who look after your rooms to put the name out, and to invite you anew.
-    </p>
+    {#if second !== undefined}
+      <p>
+        But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), and it is dead at once.
+        Otherwise that takes 90 days.
+      </p>
+    {:else}
+      <p>
+        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}, and whoever has it could take your name.
+        Then ask those who look after your rooms to put the name out, and to invite you anew.
+      </p>
+    {/if}
+    <form onsubmit={end}>
+      <label class="name" for="used-code">Do you have the code, too? Type it, and it is dead at once.</label>
+      <div class="linkbox">
+        <input
+          class="field"
+          id="used-code"
+          bind:value={typed}
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck="false"
+          required
+        />
+        <button class="btn main" disabled={isBusy}>End it</button>
+      </div>
+    </form>
+    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
   {/if}
 </Dialog>

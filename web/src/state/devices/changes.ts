@@ -1,7 +1,7 @@
 /** What a listed device does to its person's list. Each says why it was not done; else `''`. */
 
 import { toHex } from '../../lib/bytes.ts';
-import { recoveryKeys } from '../../lib/devices/codes.ts';
+import { readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
@@ -17,6 +17,8 @@ import type { SendingState } from '../sending.svelte.ts';
 const MOST_TRIES = 4;
 
 export const TOO_MANY = `You have ${MOST_DEVICES} devices, and more cannot be. Remove one first.`;
+
+export const NO_CODE = 'That is not your code. Compare it with your paper.';
 
 export const troubleOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
 
@@ -122,4 +124,30 @@ export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
     (await keepOnly(chat, (lists) => withoutUse(lists, use))) ||
     changeList(chat, (lists) => (isOpen(lists) ? nextList(lists, lists.keys) : null))
   );
+}
+
+/** A code that signs a list without itself has voted against itself, and ties lose: it is dead. */
+export async function endCode(chat: Chat, code: string, typed: string): Promise<string> {
+  const letters = readRecoveryCode(typed);
+  const signer = letters === null ? null : recoveryKeys(letters).signer;
+  if (signer === null || toHex(signer.publicKey) !== code) {
+    return NO_CODE;
+  }
+  const trouble = await setDevices(
+    () => chat.lists.fresh(chat.me),
+    (lists) =>
+      nextList(
+        lists,
+        lists.keys.filter(({ key }) => key !== code),
+      ),
+    async (list) => {
+      const end = await chat.order({ kind: 'set-devices', ...list }, signer);
+      if (end.kind === 'agreed') {
+        chat.devices.answer(list.number);
+      }
+      return end;
+    },
+  );
+  await chat.devices.look();
+  return trouble;
 }

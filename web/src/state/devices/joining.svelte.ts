@@ -20,12 +20,11 @@ import { clearSeen } from '../../lib/seen.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Sender } from '../sending.svelte.ts';
-import { setDevices, troubleOf } from './changes.ts';
+import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 import type { Came } from './own.svelte.ts';
 
 const NO_OFFER = 'This code is not good, or not any more. Compare it, or let your other device show a new one.';
-const NO_CODE = 'That is not your code. Compare it with your paper.';
 
 const clusterOf = (chat: Chat) => toHex(chat.committee.cluster);
 
