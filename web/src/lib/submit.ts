@@ -10,6 +10,7 @@ import type { SignedRequest } from './request.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
+import { unblanked } from './words.ts';
 
 /** How long a request may take before it is called pending. */
 export const PATIENCE_MS = 12_000;
@@ -89,7 +90,7 @@ function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
   }
   if ('refused' in verdict.answer) {
     const { code, message } = verdict.answer.refused;
-    return { proven: { kind: 'rejected', code, reason: message, verdict, receipt } };
+    return { proven: { kind: 'rejected', code, reason: unblanked(message), verdict, receipt } };
   }
   return { proven: verdict.kind === 'applied' ? { kind: 'agreed', verdict, receipt } : displaced(verdict, receipt) };
 }

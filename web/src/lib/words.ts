@@ -40,6 +40,15 @@ export function list(names: readonly (string | number)[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
+/** A refusal of a concealed operation has "…" for each name: whoever asked knows which. */
+export function unblanked(refusal: string): string {
+  return refusal
+    .replace(/the (room|name) "…"/g, 'this $1')
+    .replace('the key …', 'this person')
+    .replace('a room "…"', 'such a room')
+    .replace('no room "…"', 'no such room');
+}
+
 /** What a replica says, as a sentence of its own; nothing stays nothing. */
 export function sentence(text: string): string {
   return text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -19,6 +19,7 @@ import type { Signer } from '../lib/request.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
+import { sentence } from '../lib/words.ts';
 import { Arrival } from './arrival.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
@@ -288,9 +289,9 @@ export class Chat {
     if (name === null || arrival.invitation === null) {
       return;
     }
-    const { room } = await arrival.redeem(this, arrival.invitation, name);
+    const { end, room } = await arrival.redeem(this, arrival.invitation, name);
     if (room === null) {
-      arrival.end(arrival.trouble);
+      arrival.end(arrival.trouble || (end.kind === 'unsent' ? sentence(end.why) : ''));
       this.follow();
     } else {
       await this.rooms.learn(room);

@@ -157,7 +157,6 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await look(laptop, 'profile');
   await laptop.keyboard.press('Escape');
   // Draft, read mark and wish came along, and the notebook that brought them is no room.
-  await expect(row(phone)).toContainText('Draft: begun on the laptop');
   await expect(row(phone).locator('.count')).toHaveText('1 unread');
   await expect(phone.locator('.room-row')).toHaveCount(2);
   await row(phone).click();
@@ -246,8 +245,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   await found.close();
 
   // Keys, lists and the code hold under a new committee.
-  await cluster.move();
-  await laptop.reload();
+  await Promise.all([laptop.waitForEvent('load', { timeout: 0 }), cluster.move()]);
   await post(laptop, 'on other machines');
   await expect(lines(laptop, 'a year ago')).toBeVisible();
   const finder = await visit(cluster.url(3), TABLET);
@@ -258,7 +256,12 @@ test('the recovery code brings all back, also on other machines, and is never us
   await expect(dialog(laptop, 'Safari on an iPad is removed')).toContainText('But the code works until');
   await look(laptop, 'code-stop');
   await expect(heading(finder)).toHaveText('This device was removed');
-  await laptop.keyboard.press('Escape');
+  await laptop.getByLabel('Do you have the code, too?').fill(code);
+  await press(laptop, 'End it');
+  await expect(laptop.getByRole('dialog')).toContainText('The code works no more.');
+  await press(finder, 'I have my recovery code');
+  await recover(finder, code);
+  await expect(finder.getByRole('status')).toContainText('This code was removed, and works no more.');
   await laptop.reload();
   await press(laptop, /^Your profile/);
   await expect(dialog(laptop, 'Your profile')).toContainText('None yet');

@@ -105,7 +105,7 @@ test('people, rules and invitations are read', () => {
   assert.deepEqual(read.readIssuedInvitations(tickets), [
     { key, label, by: by.key, uses, untilUs, isOpen: true, isUsedUp: false, came: [] },
   ]);
-  assert.deepEqual(read.readInvitation(answer('ticket')[0]), { state: 'open', room: '', by: '' });
+  assert.deepEqual(read.readInvitation(answer('ticket')[0]), { state: 'open', room: '', by: null });
 });
 
 test('statements hold, and say what their members said', async () => {

@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Reader } from '../../src/lib/borsh.ts';
-import { toHex } from '../../src/lib/bytes.ts';
+import { Reader, Writer } from '../../src/lib/borsh.ts';
+import { concat, toHex } from '../../src/lib/bytes.ts';
+import { contentOfText, decodeContent, type Text } from '../../src/lib/chat/content.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuestion, isVouched } from '../../src/lib/chat/questions.ts';
+import { speakerOf } from '../../src/lib/chat/titles.ts';
 import { type PersonDevices, readDevices, readMyDevices, readOffer, readPersonDevices } from '../../src/lib/devices/answers.ts';
 import * as codes from '../../src/lib/devices/codes.ts';
 import { labelOf } from '../../src/lib/devices/labels.ts';
@@ -15,6 +17,7 @@ import { type Known, Lists, ListsBroken } from '../../src/lib/devices/lists.ts';
 import { asBefore, letInBy, nextList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
 import { DAY_US } from '../../src/lib/devices/votes.ts';
 import { pairOf } from '../../src/lib/sealed/hpke.ts';
+import { unblanked } from '../../src/lib/words.ts';
 import { CheckedLists } from '../../src/state/devices/lists.ts';
 
 type Chain = { name: string; answers: string[]; outcome: string; number: number; keys: object[]; code_uses: object[] };
@@ -141,6 +144,17 @@ test('a machine’s question counts only if it is the one that the event names',
   assert.ok(isVouched(vouched(question), question));
   assert.ok(!isVouched(vouched(question, 9), question));
   assert.ok(!isVouched(vouched(encodeQuestion({ kind: 'entries', room: 'attic', after: 3, before: 5, limit: 1 })), question));
+});
+
+test('a refusal that names nothing still reads as a sentence', () => {
+  assert.equal(unblanked('the key … is no member of the room "…"'), 'this person is no member of this room');
+  assert.equal(unblanked('there is no room "attic"'), 'there is no room "attic"');
+});
+
+test('an imported line shows its nick beside its author, if that could be a name', () => {
+  const said = (nick: string) => decodeContent(toHex(concat(contentOfText('hi'), new Writer().u8(0).u8(1).string(nick).bytes())));
+  const speakers = ['ben', ' ', 'a\nb', 'x'.repeat(65)].map((nick) => speakerOf(said(nick) as Text, 'ada'));
+  assert.deepEqual(speakers, ['ben (via ada)', 'ada', 'ada', 'ada']);
 });
 
 test('a device is called by its browser and its system', () => {

@@ -90,7 +90,7 @@ export function provenEntry(verdict: VerifiedReceipt, author = '', person = toHe
 /** Whether a receipt, sound in itself, is the one of this entry. */
 export function isReceiptOf(entry: Entry, verdict: VerifiedReceipt): boolean {
   const proven = provenEntry(verdict);
-  // Its author may have spelled the room's name otherwise. No two entries have one place in a block.
+  // Its author may have spelled the room's name otherwise. No two entries share a place.
   const isAtItsPlace = proven?.sequence === entry.sequence && proven.position === entry.position;
   const isUnnamed = 'done' in verdict.answer && readPosted(verdict.answer.done)?.room === '';
   return proven?.index === entry.index && (isUnnamed ? isAtItsPlace : proven.room === entry.room);

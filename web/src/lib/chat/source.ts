@@ -47,7 +47,7 @@ export class Source {
   opener: Opener = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
   /** Which rules hold: with 1 there are plain texts alone. */
   version = 1;
-  /** The key of the link by which somebody without a name came: behind the door it alone may ask. */
+  /** The key of the link by which somebody without a name came: only it may ask at the door. */
   guest: Signer | null = null;
   readonly #isDemo: boolean;
   readonly #asker: Asker;

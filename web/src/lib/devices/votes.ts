@@ -7,7 +7,7 @@ import { areEqual } from '../bytes.ts';
 import { type DeviceList, type Listed, NO_KEY } from './list.ts';
 
 export const DAY_US = 24 * 3_600 * 1_000_000;
-/** A key has a vote once it was listed for so long, and keeps it so long after it was struck off. */
+/** A key has a vote once it was listed so long, and keeps it so long after it was struck off. */
 export const [VOTE_AFTER_US, VOTE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
 
 /** A key that is or was on a person's list. */
