@@ -180,8 +180,13 @@ export class Chat {
     return this.isAnew ? (localStorage.getItem(CALLED) ?? '') : '';
   }
 
+  /** Where the browser keeps what a person of its own is called. */
+  nameSlotOf(person: string): string {
+    return `outvote.name.${toHex(this.committee.cluster)}.${person}`;
+  }
+
   get #nameSlot(): string {
-    return `outvote.name.${toHex(this.committee.cluster)}.${this.me}`;
+    return this.nameSlotOf(this.me);
   }
 
   #named(name: string | null): void {

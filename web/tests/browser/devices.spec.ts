@@ -51,7 +51,7 @@ async function offer(page: Page): Promise<string> {
 async function confirm(old: Page, added: Page): Promise<void> {
   expect(await signsOn(old, 6)).toBe(await signsOn(added, 6));
   await press(old, 'Yes, the same number');
-  await expect(added.locator('.told')).toContainText('You are Mira on this');
+  await expect(added.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
   await expect(dialog(old, 'Your profile')).toBeVisible();
 }
 
@@ -97,6 +97,7 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   await expect(ola.locator('.slot')).toContainText('If this device is lost, so is your name.');
   await look(ola, 'keep-code-phone');
   await expect(otherTab.getByRole('button', { name: 'Your profile, Ola' })).toBeVisible();
+  await Promise.all([otherTab.close(), stranger.close()]);
 
   // With no answer to its own questions, a page still gets the stream's proven lines.
   await post(ola, 'I am');

@@ -43,7 +43,8 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
 /** If a signed list has the key, the page begins anew with it. Says whether it does. */
 async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   const device = toHex(key.publicKey);
-  if ((await whose(chat, key))?.standing !== 'device' || !(await chat.lists.freshAs(key, key.person)).ever.has(device)) {
+  const mine = await whose(chat, key);
+  if (mine?.standing !== 'device' || !(await chat.lists.freshAs(key, key.person)).ever.has(device)) {
     return false;
   }
   await settleNextKey(clusterOf(chat), device, true);
@@ -53,6 +54,7 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   if (key.person !== chat.me) {
     sessionStorage.clear();
   }
+  localStorage.setItem(chat.nameSlotOf(key.person), mine.name);
   keep(chat.devices.place('replaced'), true);
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();
