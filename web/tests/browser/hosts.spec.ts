@@ -1,0 +1,43 @@
+/** Who could read along, said where it matters: among real replicas that are no demonstration. */
+
+import { expect } from '@playwright/test';
+import { bytesOf } from '../../src/lib/bytes.ts';
+import { complaints } from '../support/axe.ts';
+import { Client } from '../support/client.ts';
+import { lines, post, register, title } from '../support/page.ts';
+import { test } from '../support/private.ts';
+
+test('the page names who could read a room of before, and who could change the page', async ({ cluster, visit }) => {
+  const [first = '', second = ''] = cluster.links;
+  const mira = await visit(first);
+  await register(mira, 'Mira');
+  await mira.getByRole('button', { name: 'Invite', exact: true }).click();
+  const field = mira.getByRole('textbox', { name: 'Link' });
+  await expect(field).toHaveValue(/#/);
+  const link = await field.inputValue();
+  const noor = await visit(link, { reducedMotion: 'reduce' });
+  await register(noor, 'Noor');
+  const look = async (state: string) => {
+    expect(await complaints(noor), state).toEqual([]);
+    const folder = process.env['OUTVOTE_PICTURES'];
+    await (folder === undefined ? undefined : noor.screenshot({ path: `${folder}/${state}.png` }));
+  };
+
+  const jonas = await Client.register(cluster.url(1), 'Jonas', second);
+  const key = await noor.evaluate(() => Object.keys(localStorage).find((place) => place.startsWith('outvote.name.')));
+  const person = bytesOf(key?.slice(-64) ?? '');
+  await jonas.act({ kind: 'create-room', room: 'Book club', access: 'invite-only' });
+  await jonas.act({ kind: 'invite', room: 'Book club', member: person });
+  await jonas.act({ kind: 'set-role', room: 'Book club', person, role: 'owner' });
+  await noor.locator('.room-row', { hasText: 'Book club' }).click();
+  await expect(noor.locator('.slot')).toContainText(/Mira, .* could read this room, too: their machines keep it\./);
+  await expect(noor.locator('.slot')).not.toContainText('Jonas');
+  await look('seal');
+  await noor.getByRole('button', { name: 'Seal it' }).click();
+  await expect(lines(noor, 'Noor sealed this room.')).toBeVisible();
+  await expect(noor.locator('.title p')).toContainText('But Mira could read along: their machine shows you this page.');
+  await post(noor, 'a cake for Mira');
+  await title(noor).click();
+  await expect(noor.locator('.readers')).toContainText('A machine of your own has no such gap');
+  await look('served');
+});
