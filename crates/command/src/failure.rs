@@ -64,9 +64,14 @@ impl Failure {
         self.code == REJECTED
     }
 
-    /// Whether it said no with this code: see [`crate::connection::refused`].
+    /// The code and the reason with which it said no: see [`crate::connection::refused`].
+    pub fn refusal(&self) -> Option<(&str, &str)> {
+        self.message.strip_prefix("rejected (")?.split_once("): ").filter(|_| self.is_rejection())
+    }
+
+    /// Whether it said no with this code.
     pub fn is_refusal(&self, code: &str) -> bool {
-        self.is_rejection() && self.message.starts_with(&format!("rejected ({code})"))
+        self.refusal().is_some_and(|(given, _)| given == code)
     }
 
     /// Whether it may come to be yet.

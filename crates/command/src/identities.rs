@@ -22,6 +22,12 @@ pub const READ: &str = "read";
 pub const WISHES: &str = "wishes";
 /// The ending of its file with its person's lists of devices, as far as they were checked.
 pub const DEVICES: &str = "devices";
+/// The ending of its file with what was begun in each room and not sent.
+pub const DRAFTS: &str = "drafts";
+/// The ending of its file with the keys of sealed rooms.
+pub const KEYRING: &str = "keyring";
+/// The ending of its folder with what waits to be sealed and sent.
+pub const UNSENT: &str = "unsent";
 /// Names the identity that is used when `--as` is left out.
 const DEFAULT_FILE: &str = "default";
 
@@ -56,9 +62,9 @@ impl Identity {
     }
 
     /// Where a cluster went on from others, what this identity noted of those counts in it: what
-    /// waits for an outcome, and what was read.
+    /// waits for an outcome, what was read, and the keys of its rooms.
     pub fn take_along(&self, cluster: &Digest, handovers: &[Handover]) {
-        for what in [OUTBOX, READ, WISHES, DEVICES] {
+        for what in [OUTBOX, READ, WISHES, DEVICES, DRAFTS, KEYRING, UNSENT] {
             let own = self.file_about(cluster, what);
             for handover in handovers.iter().filter(|_| !own.exists()) {
                 // Mostly there is none.

@@ -122,9 +122,9 @@ impl Sender {
         self.patiently(self.submit_by(author, operation)).await
     }
 
-    /// Sends what waits, for a command that somebody waits for.
-    pub async fn push(&self) -> Result<(), Failure> {
-        if self.outbox.waiting()?.is_empty() { Ok(()) } else { self.patiently(self.flush()).await }
+    /// The operations that have no outcome yet.
+    pub fn waiting(&self) -> Result<Vec<Vec<u8>>, Failure> {
+        Ok(self.outbox.waiting()?)
     }
 
     /// Sends what waits, however long that takes.
@@ -138,7 +138,7 @@ impl Sender {
     }
 
     /// Soon tells the person who waits that nothing is lost, and gives up after a while.
-    async fn patiently<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    pub async fn patiently<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
         let mut work = pin!(work);
         if let Ok(done) = timeout(TOLD_AFTER, &mut work).await {
             return done;
@@ -178,7 +178,8 @@ impl Sender {
         self.submit_by(None, operation).await
     }
 
-    async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Failure> {
+    /// The same for an operation that carries this author's signature.
+    pub async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Failure> {
         let mut connecting = pin!(self.connected());
         // What fails at once, as with a demo that is stopped, is not kept.
         let early = timeout(KEPT_AFTER, &mut connecting).await.ok().transpose()?;

@@ -28,6 +28,12 @@ impl TitleLine {
         encode(&(TITLE_KIND, self))
     }
 
+    /// The content with one more byte, which says that the title is new: the page shows that.
+    #[must_use]
+    pub fn renaming(&self) -> Vec<u8> {
+        encode(&(TITLE_KIND, self, true))
+    }
+
     /// The title that a content is, if replicas would take it for an open room.
     #[must_use]
     pub fn read(content: &[u8]) -> Option<Self> {

@@ -4,7 +4,7 @@ use crate::speaker::{Speaker, Who};
 use crate::told::Told;
 use crate::{
     devices, export, fetch, history, import, invitations, members, notify, register, rename, report, roles,
-    rooms, say, send, show, tail, tui,
+    rooms, say, seal, sealing, send, show, tail, tui,
 };
 use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
@@ -53,6 +53,9 @@ pub(crate) enum Command {
     Mute(roles::Mute),
     Ban(roles::Ban),
     Claim(roles::Claim),
+    Seal(seal::Seal),
+    Digits(seal::Digits),
+    GoOn(seal::GoOn),
     Notify(notify::Notify),
     Export(export::Export),
     Import(import::Import),
@@ -74,27 +77,35 @@ impl Chat {
     pub fn run(self, output: Output) -> Result<(), Failure> {
         let speaker = Speaker::from(self.who);
         let runtime = runtime()?;
-        match self.command {
-            Command::History(command) => {
-                let outcome = runtime.block_on(command.run(&speaker, output));
-                runtime.block_on(devices::tell_after(&speaker, outcome))
-            }
+        let done = match self.command {
+            Command::History(command) => runtime.block_on(command.run(&speaker, output)),
             Command::Tail(command) => {
-                runtime.block_on(devices::tell_during(&speaker, command.run(&speaker, output)))
+                let done = runtime.block_on(devices::tell_during(&speaker, command.run(&speaker, output)));
+                return done.map_err(|failure| speaker.names().in_failure(failure));
             }
-            Command::Import(command) => command.run(speaker, output),
-            Command::Tui(command) => runtime.block_on(command.run(speaker)),
-            command => {
-                let outcome = runtime.block_on(command.tell(&speaker)).and_then(|told| told.print(output));
-                runtime.block_on(devices::tell_after(&speaker, outcome))
-            }
+            Command::Import(command) => return command.run(speaker, output),
+            Command::Tui(command) => return runtime.block_on(command.run(speaker)),
+            command => runtime.block_on(command.tell(&speaker)).and_then(|told| told.print(output)),
+        };
+        let done = runtime.block_on(devices::tell_after(&speaker, done));
+        if done.is_ok() && speaker.has_links() {
+            runtime.block_on(sealing::after_command(&speaker));
         }
+        done.map_err(|failure| speaker.names().in_failure(failure))
     }
 }
 
 impl Command {
     /// Does what ends with one answer.
-    pub(crate) fn tell(self, speaker: &Speaker) -> Telling<'_> {
+    pub(crate) async fn tell(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let told = self.begin(speaker).await;
+        let names = speaker.names();
+        let mut told = told.map_err(|failure| names.in_failure(failure))?;
+        names.in_json(&mut told.value);
+        Ok(Told { words: names.in_words(&told.words), ..told })
+    }
+
+    fn begin(self, speaker: &Speaker) -> Telling<'_> {
         match self {
             Self::Register(command) => Box::pin(command.run(speaker)),
             Self::Devices(command) => Box::pin(command.run(speaker)),
@@ -122,6 +133,9 @@ impl Command {
             Self::Mute(command) => Box::pin(command.run(speaker)),
             Self::Ban(command) => Box::pin(command.run(speaker)),
             Self::Claim(command) => Box::pin(command.run(speaker)),
+            Self::Seal(command) => Box::pin(command.run(speaker)),
+            Self::Digits(command) => Box::pin(command.run(speaker)),
+            Self::GoOn(command) => Box::pin(command.run(speaker)),
             Self::Notify(command) => Box::pin(command.run(speaker)),
             Self::Export(command) => Box::pin(command.run(speaker)),
             Self::History(_) | Self::Tail(_) | Self::Import(_) | Self::Tui(_) => {

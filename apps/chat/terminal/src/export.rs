@@ -12,6 +12,7 @@ use outvote_chat::{EntryView, MAX_PAGE};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::note;
+use outvote_types::Digest;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,32 +42,42 @@ impl Export {
             let shown = folder.display();
             return Err(Failure::usage(format!("{shown} is there already: name another folder with -o")));
         }
-        let entries = all(&reader, &room).await?;
+        let stored = all_stored(&reader, &room).await?;
+        let entries = reader.open(&room, stored.clone()).await?;
         let mut timeline = Timeline::default();
         entries.iter().cloned().for_each(|entry| timeline.take(entry));
         let messages = shown::messages(&timeline, &room, u64::MAX);
         let mut transcript = Transcript::for_a_file();
         let lines: Vec<String> = timeline.items().map(|item| transcript.tell(&item)).collect();
         files::create_private_folder(&folder)?;
-        let json = serde_json::to_string_pretty(&json!({"messages": messages})).map_err(Failure::failed)?;
         write(&folder.join("messages.txt"), format!("{}\n", lines.join("\n")).as_bytes())?;
-        write(&folder.join("messages.json"), json.as_bytes())?;
-        for message in &messages {
-            if let Some(file) = &message.file {
-                match bytes_of(&reader, &room, &message.key, file).await {
-                    Ok(bytes) => {
-                        files::create_private_folder(&folder.join("files"))?;
-                        write(&folder.join("files").join(file.file.to_hex()), &bytes)?;
-                    }
-                    Err(why) => note(&format!("the file of message {} is left out: {why}", message.index)),
+        let mut json = json!({"messages": messages});
+        speaker.names().in_json(&mut json);
+        for (place, message) in messages.iter().enumerate() {
+            let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else { continue };
+            if let Some(secret) = reader.secret(&room, &stored[at]) {
+                json["messages"][place]["secret"] = hex::encode(secret.0).into();
+            }
+            let Some(file) = &message.file else { continue };
+            match bytes_of(&reader, &room, &entries[at], file).await {
+                Ok(bytes) => {
+                    // The message of a sealed file has the digest of what replicas store.
+                    let digest = Digest::of(&bytes).to_hex();
+                    files::create_private_folder(&folder.join("files"))?;
+                    write(&folder.join("files").join(&digest), &bytes)?;
+                    json["messages"][place]["file"]["file"] = digest.into();
                 }
+                Err(why) => note(&format!("the file of message {} is left out: {why}", message.index)),
             }
         }
+        write(&folder.join("messages.json"), format!("{json:#}").as_bytes())?;
         let (mut receipts, mut earlier) = (0, 0);
         if self.receipts {
             files::create_private_folder(&folder.join("receipts"))?;
-            for entry in entries.iter().filter(|entry| entry.is_message() && !entry.hidden) {
-                let said = entry.payloads(&room);
+            for (entry, stored) in
+                entries.iter().zip(&stored).filter(|(entry, _)| entry.is_message() && !entry.hidden)
+            {
+                let said = stored.payloads(&room);
                 let Some(block) = reader.block(entry.sequence) else {
                     earlier += 1;
                     continue;
@@ -94,10 +105,14 @@ fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
 
 /// All entries of a room, oldest first.
 pub(super) async fn all(reader: &Reader, room: &str) -> Result<Vec<EntryView>, Failure> {
+    reader.open(room, all_stored(reader, room).await?).await
+}
+
+async fn all_stored(reader: &Reader, room: &str) -> Result<Vec<EntryView>, Failure> {
     // The place before the first entry is the largest number.
     let (mut found, mut after) = (Vec::new(), u64::MAX);
     loop {
-        let (entries, ..) = reader.entries(room, (None, Some(after)), MAX_PAGE).await?;
+        let (entries, ..) = reader.stored_entries(room, (None, Some(after)), MAX_PAGE).await?;
         let Some(last) = entries.last() else { return Ok(found) };
         after = last.index;
         found.extend(entries);

@@ -7,11 +7,12 @@ use crate::shown;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
+use outvote_chat::sealed::FileKey;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{Attachment, ChatAnswer, ChatQuestion, Content, MAX_FILE_BYTES};
+use outvote_chat::{Attachment, ChatAnswer, ChatQuestion, Content, EntryView, MAX_FILE_BYTES};
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_types::{Digest, PublicKey};
+use outvote_types::Digest;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -44,11 +45,12 @@ impl Fetch {
                 "message {message} brings no file: `outvote chat history` shows which do"
             )));
         };
-        let bytes = bytes_of(&reader, &room, &entry.key, &file).await?;
+        let bytes = bytes_of(&reader, &room, &entry, &file).await?;
         let path = self.to.unwrap_or_else(|| free_name(&file.name));
         files::replace_public(&path, &bytes)?;
         let shown = path.display();
-        let value = json!({"path": path.to_string_lossy(), "size": bytes.len(), "file": file.file.to_hex()});
+        let value =
+            json!({"path": path.to_string_lossy(), "size": bytes.len(), "file": Digest::of(&bytes).to_hex()});
         Ok(Told::new(
             value,
             format!("{} by {} is in {shown}", escape_name(&file.name), escape_name(&entry.author)),
@@ -60,25 +62,30 @@ impl Fetch {
 pub(super) async fn bytes_of(
     reader: &Reader,
     room: &str,
-    author: &PublicKey,
+    entry: &EntryView,
     file: &Attachment,
 ) -> Result<Vec<u8>, Failure> {
     let (mut bytes, mut from) = (Vec::new(), Some(0));
     while let Some(next) = from.filter(|_| bytes.len() <= MAX_FILE_BYTES as usize) {
-        let question = ChatQuestion::File { room: room.into(), author: *author, file: file.file, from: next };
+        let question =
+            ChatQuestion::File { room: room.into(), author: entry.key, file: file.file, from: next };
         let (ChatAnswer::File { data, next: after, .. }, _) = reader.ask(&question).await? else {
             return Err(misfit());
         };
         bytes.extend(data);
         from = after.filter(|after| *after > next);
     }
-    if Digest::of(&bytes) != file.file {
-        return Err(Failure::failed(format!(
+    let stored = Some(bytes).filter(|bytes| Digest::of(bytes) == file.file);
+    let bytes = match FileKey::read(&entry.content) {
+        Some(key) => stored.and_then(|stored| key.open(&stored, file.size)),
+        None => stored,
+    };
+    bytes.ok_or_else(|| {
+        Failure::failed(format!(
             "what is stored as {} is not what the message describes: its author sent something else",
             escape_name(&file.name)
-        )));
-    }
-    Ok(bytes)
+        ))
+    })
 }
 
 /// A path in this folder for a file that a stranger named: nothing in it leads elsewhere, hides, or

@@ -3,8 +3,11 @@
 use crate::answers::misfit;
 use crate::picture;
 use crate::say;
+use crate::sealing::Device;
 use crate::speaker::Speaker;
 use imagesize::{Compression, ImageType};
+use outvote_chat::sealed::{FileKey, MAX_SEALED_FILE_BYTES};
+use outvote_chat::terminal::escape_name;
 use outvote_chat::view::file_name;
 use outvote_chat::{
     Attachment, ChatAnswer, ChatOperation, Content, MAX_FILE_BYTES, PIECE_BYTES, is_shown_as_picture,
@@ -21,9 +24,13 @@ use std::path::Path;
 pub(super) async fn store(
     speaker: &Speaker,
     room: &str,
-    (attachment, bytes): (Attachment, Vec<u8>),
+    (mut attachment, mut bytes): (Attachment, Vec<u8>),
 ) -> Result<ChatOperation, Failure> {
-    let (file, size) = (attachment.file, attachment.size);
+    let key = is_to_be_sealed(speaker, room).await?.then(FileKey::generate);
+    if let Some(key) = key {
+        bytes = sealed(&key, &mut attachment, &bytes)?;
+    }
+    let (file, size) = (attachment.file, u32::try_from(bytes.len()).unwrap_or(u32::MAX));
     let pieces: Vec<&[u8]> = bytes.chunks(PIECE_BYTES).collect();
     let mut next = 0;
     // The first answer may be that some are there already, from an earlier attempt.
@@ -36,14 +43,38 @@ pub(super) async fn store(
             Ok(_) => return Err(misfit()),
             Err(failure) if failure.is_pending() => {
                 return Err(Failure::pending(format!(
-                    "{} is not sent: there is no agreement at the moment. Run the same command again, and it goes on where it stopped",
-                    attachment.name
+                    "{} is not sent: there is no agreement at the moment. Run the same command again{}",
+                    attachment.name,
+                    if key.is_some() { "" } else { ", and it goes on where it stopped" }
                 )));
             }
             Err(failure) => return Err(failure),
         };
     }
-    say::posting(speaker, room.into(), &Content::File(attachment)).await
+    let content = Content::File(attachment.clone());
+    let said = key.map_or_else(|| content.encode(), |key| key.content(attachment));
+    say::posting_as(speaker, room.into(), &content, said).await
+}
+
+/// Whether a room is sealed. No piece leaves before that is known.
+async fn is_to_be_sealed(speaker: &Speaker, room: &str) -> Result<bool, Failure> {
+    let keyring = speaker.own_keyring()?;
+    if keyring.is_public(room) || keyring.is_sealed(room) {
+        return Ok(keyring.is_sealed(room));
+    }
+    Device::speaking(speaker).await?.takes_sealed(room).await
+}
+
+/// What is stored of a file in a sealed room. Its message names that from now on.
+pub(super) fn sealed(key: &FileKey, about: &mut Attachment, bytes: &[u8]) -> Result<Vec<u8>, Failure> {
+    let stored = key.seal(bytes).ok_or_else(|| {
+        let name = escape_name(&about.name);
+        Failure::usage(format!(
+            "{name} is a few bytes too large for a sealed room, which takes {MAX_SEALED_FILE_BYTES}"
+        ))
+    })?;
+    about.file = Digest::of(&stored);
+    Ok(stored)
 }
 
 /// The bytes, if they are a file that can be sent.

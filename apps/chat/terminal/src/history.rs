@@ -47,8 +47,8 @@ impl History {
             limit => shown::latest(&reader, &room, before, limit).await?.0,
         };
         let messages = shown::messages(&timeline, &room, self.limit);
-        output.print(&json!({"messages": messages}), |_| {
-            Transcript::default().tell_all(&shown::lines(&timeline, self.limit))
-        })
+        let mut value = json!({"messages": messages});
+        speaker.names().in_json(&mut value);
+        output.print(&value, |_| Transcript::default().tell_all(&shown::lines(&timeline, self.limit)))
     }
 }

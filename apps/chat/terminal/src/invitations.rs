@@ -4,10 +4,12 @@ use crate::answers::misfit;
 use crate::reader::Reader;
 use crate::register::name_of;
 use crate::roles::duration;
+use crate::sealing::{Device, Sent};
 use crate::speaker::{Speaker, check_name};
 use crate::told::Told;
 use clap::{Args, value_parser};
 use outvote::KeyPair;
+use outvote_chat::sealed::primitives;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationStatus, InvitationView,
@@ -49,6 +51,10 @@ pub(super) struct Invite {
     /// Where your friends reach the chat's page.
     #[arg(long, value_name = "URL", conflicts_with = "person")]
     page: Option<String>,
+    /// In a sealed room they also read all that you can read there; otherwise what is said from now
+    /// on.
+    #[arg(long)]
+    history: bool,
 }
 
 /// Lists the invitation links to a room.
@@ -78,7 +84,14 @@ impl Invite {
         let Some(person) = &self.person else { return self.make_link(speaker).await };
         let (member, room) = (speaker.key_of(person).await?, speaker.room(&self.room).await?);
         let words = format!("{} may enter {}", escape_name(person), escape_name(&room));
-        speaker.tell(&ChatOperation::Invite { room, member }, words).await
+        // What a sealed room takes besides is filled in when it is sent.
+        let operation = match self.history {
+            true => {
+                ChatOperation::Admit { room, previous: Digest::ZERO, person: member, list: 0, first_key: 1 }
+            }
+            false => ChatOperation::Invite { room, member },
+        };
+        speaker.tell(&operation, words).await
     }
 
     async fn make_link(self, speaker: &Speaker) -> Result<Told, Failure> {
@@ -91,10 +104,14 @@ impl Invite {
         let (room, key) = (speaker.room(&self.room).await?, keys.public_key());
         let until = Duration::from_micros(now_us()) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
-        let opens = Opens::room(room.clone(), self.people);
+        let (previous, first_key) = (Digest::ZERO, u64::from(self.history));
+        let opens = Opens::Room { room: room.clone(), previous, first_key, uses: self.people };
         let inviter = speaker.person().await?;
         let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
-        let link = format!("{}/#{invitation}", page.trim_end_matches('/'));
+        let title =
+            speaker.own_keyring()?.title(&room).map(|shown| shown.title).filter(|title| !title.is_empty());
+        let secret = title.map_or_else(|| invitation.to_string(), |title| invitation.with_title(&title));
+        let link = format!("{}/#{secret}", page.trim_end_matches('/'));
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = format!("{link}\nlets {people} into {}, for {left}", escape_name(&room));
@@ -118,11 +135,17 @@ impl Invitations {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
         let question = ChatQuestion::Tickets { room };
-        let (ChatAnswer::Tickets { tickets: invitations }, _) =
+        let (ChatAnswer::Tickets { tickets: mut invitations }, _) =
             speaker.reader().await?.ask(&question).await?
         else {
             return Err(misfit());
         };
+        // The links into a sealed room have their labels where they were made.
+        let keyring = speaker.keyring()?;
+        for invitation in invitations.iter_mut().filter(|invitation| invitation.label.is_empty()) {
+            invitation.label =
+                keyring.as_ref().and_then(|keyring| keyring.label(&invitation.key)).unwrap_or_default();
+        }
         let mut lines: Vec<String> = invitations.iter().map(line).collect();
         if lines.is_empty() {
             lines.push(
@@ -172,7 +195,11 @@ pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
 }
 
 /// Comes in by a link. A name that has no key here gets one.
-pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<Told, Failure> {
+pub(super) async fn redeem(
+    speaker: &Speaker,
+    invitation: Invitation,
+    title: Option<String>,
+) -> Result<Told, Failure> {
     let folder = &speaker.folder;
     if !speaker.clusters()?.contains(&invitation.cluster) {
         return Err(Failure::usage(format!(
@@ -192,7 +219,11 @@ pub(super) async fn redeem(speaker: &Speaker, invitation: Invitation) -> Result<
         None => false,
     };
     let (sender, opens) = (speaker.sender()?, status(speaker, &invitation.ticket).await?);
-    let (mut answer, sequence) = match come_by(speaker, &invitation.ticket).await {
+    let device = Device::speaking(speaker).await?;
+    let Sent { mut answer, sequence, .. } = match sender
+        .patiently(device.come_in(speaker, &invitation, &opens, title))
+        .await
+    {
         // A key that surely has no name is of no use.
         Err(failure) if is_new && failure.is_rejection() && matches!(name_of(speaker).await, Ok(None)) => {
             sender.forget_identity();
@@ -231,12 +262,11 @@ pub(super) async fn status(speaker: &Speaker, link: &KeyPair) -> Result<Invitati
 }
 
 /// G35: what keeps strangers from guessing a name by the digest of its operation.
-async fn salt(speaker: &Speaker) -> Result<[u8; 32], Failure> {
+pub(super) async fn salt(speaker: &Speaker) -> Result<[u8; 32], Failure> {
     if !speaker.reader().await?.is_by_invitation().await? {
         return Ok([0; 32]);
     }
-    let random = KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
-    Ok(*random.seed())
+    Ok(primitives::random())
 }
 
 /// Has the link with this key let the speaker in.

@@ -2,7 +2,8 @@
 //!
 //! `commands` lists them, and most other files are one of them. `speaker` is who talks and over
 //! which links, `reader` asks under that name, and `told` is what a command answers. `typed` takes
-//! the same commands from the line that is written in `tui`.
+//! the same commands from the line that is written in `tui`. `sealing` opens what is read and
+//! seals what is sent.
 
 mod answers;
 mod commands;
@@ -16,6 +17,7 @@ mod import;
 mod invitations;
 mod members;
 mod mentions;
+mod naming;
 mod notify;
 mod picture;
 mod reader;
@@ -26,6 +28,8 @@ mod roles;
 mod room_notes;
 mod rooms;
 mod say;
+mod seal;
+mod sealing;
 mod send;
 mod show;
 mod shown;

@@ -1,8 +1,8 @@
 //! `outvote chat notify`: of which messages `chat tui` tells while nobody looks at it.
 
-use crate::rooms;
 use crate::speaker::Speaker;
 use crate::told::Told;
+use crate::{rooms, sealing};
 use clap::{Args, ValueEnum};
 use outvote_chat::RoomSummary;
 use outvote_chat::terminal::escape_name;
@@ -54,6 +54,9 @@ impl Notify {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         // Without a name there is nobody to be told.
         speaker.sender()?;
+        if self.level.is_none() {
+            sealing::learn_news(speaker).await?;
+        }
         let (room, mut levels) = (speaker.room(&self.room).await?, speaker.levels()?);
         if let Some(level) = self.level {
             levels.insert(room.clone(), level);

@@ -2,15 +2,17 @@
 
 use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
 use crate::door::machines;
+use crate::sealing::{Device, Keyring, Met, Names};
 use outvote::{Answered, Client, KeyPair};
 use outvote_chat::devices::OwnDevices;
+use outvote_chat::sealed::{Sealed, Secret};
 use outvote_chat::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
 };
 use outvote_command::failure::Failure;
-use outvote_types::{Domain, Origin, PublicKey, Sequence, WallTime};
+use outvote_types::{Digest, Domain, Origin, PublicKey, Sequence, WallTime};
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// How often a question is asked whose answer replicas could not agree on at once.
@@ -22,19 +24,23 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Clone)]
 pub(super) struct Reader {
     pub(super) client: Client,
-    keys: Option<Arc<KeyPair>>,
+    pub(super) keys: Option<Arc<KeyPair>>,
     /// Without those, the consensus key of this machine: it reads what is open to all in the chat.
     machine: Option<Arc<KeyPair>>,
-    /// Whose they are, once that was asked.
-    person: Arc<OnceLock<PublicKey>>,
+    /// What opens sealed rooms.
+    pub(super) keyring: Option<Arc<Keyring>>,
+    pub(super) met: Arc<Mutex<Met>>,
+    /// This cluster, and those from which it went on.
+    pub(super) clusters: Arc<[Digest]>,
     clients: Domain,
     origin: Origin,
 }
 
 impl Reader {
     pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
-        let clients = Domain::clients(&client.committee().committee.cluster_id());
-        Self { client, keys, machine: None, person: Arc::default(), clients, origin }
+        let cluster = client.committee().committee.cluster_id();
+        let (clients, clusters) = (Domain::clients(&cluster), [cluster].into());
+        Self { client, keys, machine: None, keyring: None, met: Arc::default(), clusters, clients, origin }
     }
 
     /// Where the reader has no name and the chat takes one, a machine in this folder asks.
@@ -85,11 +91,19 @@ impl Reader {
 
     /// Whose device reads: the key by which members and authors are known.
     pub(super) async fn person(&self) -> Result<Option<PublicKey>, Failure> {
-        if let Some(person) = self.person.get() {
-            return Ok(Some(*person));
+        if let Some(person) = self.keyring.as_ref().and_then(|keyring| keyring.person()) {
+            return Ok(Some(person));
         }
-        let own = self.own_devices().await?;
-        Ok(own.map(|own| *self.person.get_or_init(|| own.person)).or(self.key()))
+        let person = self.own_devices().await?.map(|own| own.person);
+        if let Some((keyring, person)) = self.keyring.as_ref().zip(person) {
+            keyring.note_person(&person);
+        }
+        Ok(person.or(self.key()))
+    }
+
+    /// What is typed for the sealed rooms.
+    pub(super) fn names(&self) -> Names {
+        self.keyring.as_ref().map(|keyring| keyring.names()).unwrap_or_default()
     }
 
     /// Asks a question; `f + 1` replicas gave the answer alike.
@@ -148,8 +162,32 @@ impl Reader {
     }
 
     /// A page of entries, with `before` and `after` as in the question, the index that the next one
-    /// will get, and how far the state had come.
+    /// will get, and how far the state had come. What is sealed is opened.
     pub(super) async fn entries(
+        &self,
+        room: &str,
+        place: (Option<u64>, Option<u64>),
+        limit: u32,
+    ) -> Result<(Vec<EntryView>, u64, Sequence), Failure> {
+        let (entries, next_index, sequence) = self.stored_entries(room, place, limit).await?;
+        Ok((self.open(room, entries).await?, next_index, sequence))
+    }
+
+    /// These entries with what they say.
+    pub(super) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
+        match Device::of(self) {
+            Some(device) if !entries.is_empty() => device.open(room, entries).await,
+            _ => Ok(entries),
+        }
+    }
+
+    /// What opens this stored entry and no other, if it is sealed.
+    pub(super) fn secret(&self, room: &str, stored: &EntryView) -> Option<Secret> {
+        Device::of(self)?.secret(room, &Sealed::read(&stored.content)?)
+    }
+
+    /// The same page as replicas have it, and as receipts prove it.
+    pub(super) async fn stored_entries(
         &self,
         room: &str,
         (before, after): (Option<u64>, Option<u64>),

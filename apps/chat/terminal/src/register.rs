@@ -1,6 +1,7 @@
 //! `outvote chat register`: a key of one's own and a name for it.
 
 use crate::answers::{INVITATION_NEEDED, misfit, parse};
+use crate::sealing;
 use crate::speaker::{Speaker, check_name};
 use crate::told::Told;
 use crate::{door, import, invitations};
@@ -65,6 +66,7 @@ impl Register {
             Err(_) => {}
         }
         identities.set_default(&name)?;
+        sealing::after_command(&speaker).await;
         let result = json!({"name": name, "key": key.to_hex(), "file": file.to_string_lossy()});
         Ok(Told::new(result, format!("{name} is registered; the key is in {}", file.display())))
     }

@@ -2,13 +2,17 @@
 
 use crate::answers::misfit;
 use crate::reader::Reader;
+use crate::sealing::Device;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::{ArgGroup, Args, ValueEnum};
+use outvote_chat::sealed::is_drawn_name;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MAX_SIGN_BYTES, RoomName, Title, is_name,
+    ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MAX_SIGN_BYTES, ReadMark, Refusal, Role, RoomName,
+    Title, is_name,
 };
+use outvote_command::connection::refused;
 use outvote_command::failure::Failure;
 use outvote_types::BoundedVec;
 use std::collections::BTreeMap;
@@ -60,6 +64,7 @@ fn sign(typed: &str) -> Result<String, String> {
 impl Rename {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
+        Device::speaking(speaker).await?.look(&room).await?;
         let before = titles(&speaker.reader().await?, [room.clone()].into()).await?.remove(&room);
         let before = before.filter(|_| !self.reset).unwrap_or_default();
         let shown = Title {
@@ -68,6 +73,13 @@ impl Rename {
             hue: self.colour.map(|colour| colour as u16).or(before.hue),
         };
         let words = format!("the room is now shown as {}{}", escape_name(&room), in_words(&shown));
+        // A sealed room has no other name than its title.
+        let name =
+            || Some(speaker.names().of(&room)).filter(|_| is_drawn_name(&room) && speaker.is_sealed(&room));
+        let shown = Title {
+            title: Some(shown.title).filter(|title| !title.is_empty()).or_else(name).unwrap_or_default(),
+            ..shown
+        };
         speaker.tell(&ChatOperation::RenameRoom { room, shown }, words).await
     }
 }
@@ -86,7 +98,25 @@ pub(super) async fn titles(reader: &Reader, rooms: Vec<String>) -> Result<BTreeM
             Err(failure) => return Err(failure),
         }
     }
+    found.extend(
+        reader.keyring.iter().flat_map(|keyring| keyring.titles()).filter(|(room, _)| rooms.contains(room)),
+    );
+    found.retain(|_, shown| *shown != Title::default());
     Ok(found)
+}
+
+/// Refuses what replicas would, if they could read a sealed title.
+pub(super) async fn check(reader: &Reader, room: &str, shown: &Title) -> Result<(), Failure> {
+    let refuse = |refusal: Refusal| Err(refused(refusal.code(), &refusal.to_string()));
+    if !shown.title.is_empty() && !is_name(&shown.title) {
+        return refuse(Refusal::BadName(shown.title.clone()));
+    }
+    let mark = ReadMark { room: room.into(), next: u64::MAX };
+    match reader.ask(&ChatQuestion::Summary { mark }).await?.0 {
+        ChatAnswer::Summary { summary } if summary.direct.is_some() => refuse(Refusal::RoomIsDirect),
+        ChatAnswer::Summary { summary } if summary.role >= Some(Role::Moderator) => Ok(()),
+        _ => Err(refused("not-allowed", &format!("only an owner or a moderator of {room:?} may rename it"))),
+    }
 }
 
 /// Sign and title as they follow a room's name. The name stays in sight: titles are not unique.

@@ -4,14 +4,19 @@
 //! rule for it.
 
 use crate::answers::misfit;
+use crate::reader::Reader;
 use crate::say::{MessageArgs, open_direct};
+use crate::sealing::Device;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use crate::{shown, text};
 use clap::Args;
-use outvote_chat::terminal::escape_name;
+use outvote_chat::sealed::Secret;
+use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::Timeline;
-use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, PersonName, ReadMark, Reported};
+use outvote_chat::{
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName, ReadMark, Reported,
+};
 use outvote_command::failure::Failure;
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
@@ -50,12 +55,14 @@ impl Report {
         }
         let said: String = message.in_words().chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
+        let secret = reader.secret(&room, &shown::stored_entry(&reader, &room, index).await?);
         let mut words =
             format!("reports message {index} of {}, by {author}: \"{said}\"", escape_name(&typed));
         if let Some(why) = why {
             words.push_str(&format!("\n{why}"));
         }
-        let content = Reported { room, index }.content(words);
+        let about = Reported { room, index };
+        let content = secret.map_or_else(|| about.content(&words), |secret| secret.report(&about, &words));
         for person in &staff {
             let room = open_direct(speaker, person.key).await?;
             let content =
@@ -67,6 +74,24 @@ impl Report {
         let words = format!("{} can see your report, in the direct room with you", names.join(" and "));
         Ok(Told::new(json!({"told": staff}), words))
     }
+}
+
+/// What the message said that a report with a secret is about, by its author's own signature. That
+/// takes no key of its room.
+pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
+    let (about, secret) = (Reported::read(&report.content)?, Secret::in_report(&report.content)?);
+    let stored =
+        shown::stored_entry(reader, &about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
+    Some(match Device::of(reader)?.open_by_secret(&stored, &secret).await.ok()? {
+        Some(content) => {
+            format!(
+                "proven: {} wrote \"{}\"",
+                escape_name(&stored.author),
+                escape(&Content::as_text(&content))
+            )
+        }
+        None => "not proven: the message that it names is not the one that it brings".into(),
+    })
 }
 
 /// The owners and moderators of a room, but for the speaker.

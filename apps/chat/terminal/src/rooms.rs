@@ -2,17 +2,20 @@
 
 use crate::answers::misfit;
 use crate::reader::Reader;
-use crate::speaker::Speaker;
+use crate::sealing::{self, Device, Names};
+use crate::speaker::{Speaker, check_name};
 use crate::told::{Told, counted};
 use crate::{invitations, rename};
 use clap::Args;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{People, RoomList};
 use outvote_chat::{
-    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_MARKS, MAX_PAGE, ReadMark, RoomSummary,
-    RoomView, Title,
+    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_MARKS, MAX_PAGE, ReadMark, Refusal,
+    RoomSummary, RoomView, Title, composed, is_name,
 };
+use outvote_command::connection::refused;
 use outvote_command::failure::Failure;
+use outvote_command::output::note;
 use outvote_types::BoundedVec;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -35,8 +38,8 @@ pub(super) struct Rooms {}
 pub(super) struct Create {
     /// Its name.
     room: String,
-    /// Only whom you invite may read and write there. It is no secret from the machines: the
-    /// operator of each replica can read it.
+    /// Only whom you invite may read and write there. It is sealed: no machine can read it, or its
+    /// name.
     #[arg(long)]
     invite_only: bool,
 }
@@ -63,13 +66,18 @@ pub(super) struct Leave {
 
 impl Rooms {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (reader, marks) = (speaker.reader().await?, speaker.read_marks()?);
+        let reader = speaker.reader().await?;
+        sealing::learn_news(speaker).await?;
+        let marks = speaker.read_marks()?;
         let (listed, own) = (listed(&reader).await?, own(&reader, &marks).await?);
         let titles = rename::titles(&reader, listed.iter().map(|view| view.room.clone()).collect()).await?;
-        let value = json!({"rooms": in_json(&listed, &own, &titles)?});
+        let mut value = json!({"rooms": in_json(&listed, &own, &titles)?});
+        for room in value["rooms"].as_array_mut().into_iter().flatten() {
+            room["sealed"] = room["room"].as_str().is_some_and(|room| speaker.is_sealed(room)).into();
+        }
         let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(joined(listed, own));
-        Ok(Told::new(value, in_words(&rooms.rooms(), &titles)))
+        Ok(Told::new(value, in_words(speaker, &rooms.rooms(), &titles)))
     }
 }
 
@@ -79,10 +87,11 @@ pub(super) async fn all(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomS
 }
 
 /// The rooms that have a name, by name.
-async fn listed(reader: &Reader) -> Result<Vec<RoomView>, Failure> {
+pub(super) async fn listed(reader: &Reader) -> Result<Vec<RoomView>, Failure> {
+    let as_key = reader.person().await?;
     let (mut found, mut after) = (Vec::new(), None);
     loop {
-        let question = ChatQuestion::Rooms { as_key: reader.key(), after, limit: MAX_PAGE };
+        let question = ChatQuestion::Rooms { as_key, after, limit: MAX_PAGE };
         let (ChatAnswer::Rooms { rooms, next }, _) = reader.ask(&question).await? else {
             return Err(misfit());
         };
@@ -99,15 +108,18 @@ async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Fa
     if reader.key().is_none() {
         return Ok(Vec::new());
     }
-    let rooms = counted_from(reader, marks).await?;
+    let mut rooms = counted_from(reader, marks).await?;
     let is_new = |room: &&RoomSummary| marks.iter().all(|mark| mark.room != room.room);
     let new: Vec<ReadMark> =
         rooms.iter().filter(is_new).map(|room| ReadMark { room: room.room.clone(), next: 0 }).collect();
     // Who reads here for the first time has nothing to catch up with.
-    if marks.is_empty() || new.is_empty() {
-        return Ok(rooms);
+    if !marks.is_empty() && !new.is_empty() {
+        rooms = counted_from(reader, &[&new, marks].concat()).await?;
     }
-    counted_from(reader, &[&new, marks].concat()).await
+    if let Some(device) = Device::of(reader) {
+        device.open_latest(&mut rooms).await?;
+    }
+    Ok(rooms)
 }
 
 /// The reader's rooms. What stands behind these marks was not read.
@@ -153,22 +165,23 @@ fn in_json(
 
 /// What people call a room: a direct one is `@` and the other one's name. Strangers may call one of
 /// theirs so.
-pub(super) fn title(room: &RoomSummary, people: &People) -> String {
+pub(super) fn title(room: &RoomSummary, people: &People, names: &Names) -> String {
+    let name = names.of(&room.room);
     match &room.direct {
         Some(person) => format!("@{}", people.shown(&person.key, &person.name)),
-        None if room.room.starts_with('@') => format!("{} (room)", escape_name(&room.room)),
-        None => escape_name(&room.room).into_owned(),
+        None if name.starts_with('@') => format!("{} (room)", escape_name(&name)),
+        None => escape_name(&name).into_owned(),
     }
 }
 
-fn in_words(rooms: &[&RoomSummary], titles: &BTreeMap<String, Title>) -> String {
+fn in_words(speaker: &Speaker, rooms: &[&RoomSummary], titles: &BTreeMap<String, Title>) -> String {
     if rooms.is_empty() {
         return "no rooms yet: `outvote chat create ROOM` opens one".into();
     }
     let mut people = People::default();
     rooms.iter().for_each(|room| people.note_room(room));
     let mut lines: Vec<String> =
-        rooms.iter().map(|room| line(room, titles.get(&room.room), &people)).collect();
+        rooms.iter().map(|room| line(speaker, room, titles.get(&room.room), &people)).collect();
     if let [lobby] = rooms
         && lobby.members == 0
     {
@@ -177,21 +190,25 @@ fn in_words(rooms: &[&RoomSummary], titles: &BTreeMap<String, Title>) -> String 
     lines.join("\n")
 }
 
-fn line(room: &RoomSummary, shown: Option<&Title>, people: &People) -> String {
+fn line(speaker: &Speaker, room: &RoomSummary, shown: Option<&Title>, people: &People) -> String {
     let new = match (room.unread, room.mentions) {
         (0, _) => String::new(),
         (unread, 0) => format!("{unread} new, "),
         (unread, mentions) => format!("{unread} new, {mentions} to you, "),
     };
-    let (title, latest) = (title(room, people), latest(room, people));
+    let (title, latest) = (title(room, people, &speaker.names()), latest(room, people));
+    let sealed = if speaker.is_sealed(&room.room) { ", sealed" } else { "" };
     if room.direct.is_some() {
-        return format!("{title}  ({new}direct){latest}");
+        return format!("{title}  ({new}direct{sealed}){latest}");
     }
     let access = if room.access == Access::InviteOnly { "invite-only" } else { "public" };
     let owners: Vec<_> = room.owners.iter().map(|owner| people.shown(&owner.key, &owner.name)).collect();
     let owner = if owners.is_empty() { "nobody yet".into() } else { owners.join(" and ") };
     let shown = shown.map(rename::in_words).unwrap_or_default();
-    format!("{title}{shown}  ({new}{access}, {}, owner {owner}){latest}", counted(room.members, "member"))
+    format!(
+        "{title}{shown}  ({new}{access}{sealed}, {}, owner {owner}){latest}",
+        counted(room.members, "member")
+    )
 }
 
 /// The beginning of the latest message, and who wrote it.
@@ -207,17 +224,58 @@ fn latest(room: &RoomSummary, people: &People) -> String {
 impl Create {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let access = if self.invite_only { Access::InviteOnly } else { Access::Public };
-        let room = speaker.room_called(&self.room).await?;
+        let room = if self.invite_only {
+            closed_room(speaker, &self.room).await?
+        } else {
+            speaker.room_called(&self.room).await?
+        };
+        if speaker.is_sealed(&room) && !(self.invite_only && speaker.own_keyring()?.is_being_opened(&room)) {
+            if is_done(speaker, &room, access).await? {
+                return Ok(already(&room));
+            }
+            return Err(refused(
+                "room-exists",
+                &format!("you are in a room {room:?} already: take another name"),
+            ));
+        }
         let operation = ChatOperation::CreateRoom { room: room.clone(), access };
         let opened = speaker.tell(&operation, format!("the room {} is open", escape_name(&room))).await;
         // A person who says it again wants the room, and has it.
         if opened.as_ref().is_err_and(Failure::is_rejection)
             && is_done(speaker, &room, access).await.unwrap_or(false)
         {
-            let words = format!("the room {} is open already, and yours", escape_name(&room));
-            return Ok(Told::new(json!({"kind": "room-created", "room": room}), words));
+            return Ok(already(&room));
         }
         opened
+    }
+}
+
+fn already(room: &str) -> Told {
+    let words = format!("the room {} is open already, and yours", escape_name(room));
+    Told::new(json!({"kind": "room-created", "room": room}), words)
+}
+
+/// The name in the log of a closed room that is typed so: a random one, unless the speaker knows
+/// such a room. No question has the typed name in it.
+async fn closed_room(speaker: &Speaker, typed: &str) -> Result<String, Failure> {
+    check_name(typed)?;
+    let (device, title) = (Device::speaking(speaker).await?, composed(typed));
+    if !is_name(typed) || !is_name(&title) {
+        return Err(refused("bad-name", &Refusal::BadName(typed.into()).to_string()));
+    }
+    if !device.can_seal().await? {
+        note(
+            "this chat cannot seal rooms yet, so its machines can read this one: `outvote chat seal` mends that once all are upgraded",
+        );
+        return speaker.room_called(typed).await;
+    }
+    let (sealed, listed) = (device.sealed_room(typed).await?, listed(&speaker.reader().await?).await?);
+    let is_there = |room: &String| {
+        listed.iter().any(|view| view.room == *room) || device.keyring().is_being_opened(room)
+    };
+    match sealed.into_iter().chain([typed.into(), title.clone()]).find(is_there) {
+        Some(room) => Ok(room),
+        None => device.keyring().begin_room(&title, Title { title: title.clone(), ..Title::default() }),
     }
 }
 
@@ -233,7 +291,8 @@ async fn is_done(speaker: &Speaker, room: &str, access: Access) -> Result<bool, 
 impl Join {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         if let Some(invitation) = invitations::read(&self.room) {
-            return invitations::redeem(speaker, invitation?).await;
+            return invitations::redeem(speaker, invitation?, outvote_chat::Invitation::title_in(&self.room))
+                .await;
         }
         let room = speaker.room(&self.room).await?;
         let words = format!("you are in {}", escape_name(&room));
@@ -244,7 +303,12 @@ impl Join {
 impl Leave {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
-        let words = format!("you left {}", escape_name(&room));
-        speaker.tell(&ChatOperation::Leave { room }, words).await
+        let words = format!("you left {}", escape_name(&speaker.names().of(&room)));
+        let mut told = speaker.tell(&ChatOperation::Leave { room: room.clone() }, words).await?;
+        if speaker.is_sealed(&room) {
+            speaker.names().in_json(&mut told.value);
+            speaker.own_keyring()?.forget_name(&room)?;
+        }
+        Ok(told)
     }
 }

@@ -2,14 +2,17 @@
 
 use crate::answers::misfit;
 use crate::mentions::named_in;
+use crate::sealing::Device;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use crate::{shown, text};
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::MAX_SYMBOL_BYTES;
-use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
 use outvote_command::failure::{Failure, USAGE};
+use outvote_command::output::note;
+use outvote_command::time_words::DAY_US;
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
 use std::time::Duration;
@@ -117,6 +120,16 @@ pub(super) async fn posting(
     room: String,
     content: &Content,
 ) -> Result<ChatOperation, Failure> {
+    posting_as(speaker, room, content, content.encode()).await
+}
+
+/// The same for a content whose bytes have more fields.
+pub(super) async fn posting_as(
+    speaker: &Speaker,
+    room: String,
+    content: &Content,
+    bytes: Vec<u8>,
+) -> Result<ChatOperation, Failure> {
     let text = match content {
         Content::Text { text, .. } | Content::Edit { text, .. } => text,
         Content::File(file) => &file.text,
@@ -124,8 +137,7 @@ pub(super) async fn posting(
     };
     let named = timeout(NAMING_PATIENCE, named_in(speaker, &room, text)).await;
     let notify = BoundedVec::truncated(named.unwrap_or_default());
-    let content =
-        Blob::new(content.encode()).ok_or_else(|| Failure::usage("this is too long: send it in parts"))?;
+    let content = Blob::new(bytes).ok_or_else(|| Failure::usage("this is too long: send it in parts"))?;
     Ok(ChatOperation::PostContent { room, notify, content })
 }
 
@@ -204,8 +216,43 @@ impl Delete {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let MessageArgs { room, message: index } = self.old;
         let room = speaker.room(&room).await?;
-        let (answer, _) = speaker.act(&ChatOperation::HideMessage { room, index }).await?;
+        let entry = subject(speaker, &room, index).await.ok().flatten().filter(|_| speaker.is_sealed(&room));
+        let (answer, _) = speaker.act(&ChatOperation::HideMessage { room: room.clone(), index }).await?;
+        if let Some(entry) = entry {
+            delete_edits(speaker, &room, &entry).await?;
+        }
         Told::of(&answer, format!("message {index} is deleted"))
+    }
+}
+
+/// Replicas cannot see which sealed lines edit a message, so they leave them when it goes.
+async fn delete_edits(speaker: &Speaker, room: &str, message: &EntryView) -> Result<(), Failure> {
+    let (reader, mut after) = (speaker.reader().await?, message.index);
+    loop {
+        let (entries, ..) = reader.entries(room, (None, Some(after)), MAX_PAGE).await?;
+        for entry in entries.iter().filter(|entry| entry.key == message.key) {
+            if matches!(Content::read(&entry.content), Some(Content::Edit { index, .. }) if index == message.index)
+            {
+                speaker.act(&ChatOperation::HideMessage { room: room.into(), index: entry.index }).await?;
+            }
+        }
+        match entries.last() {
+            // A later one never counted.
+            Some(last) if last.time_us <= message.time_us.saturating_add(DAY_US) => after = last.index,
+            _ => return Ok(()),
+        }
+    }
+}
+
+/// Says so if the other one in a direct room has no program that reads what is sealed.
+pub(super) async fn note_sleeper(speaker: &Speaker, room: &str) {
+    if let Ok(device) = Device::speaking(speaker).await
+        && let Some(name) = device.sleeper(room).await
+    {
+        note(&format!(
+            "{} has an older program, and can read this once that is updated and you have opened the chat again",
+            escape_name(&name)
+        ));
     }
 }
 
@@ -226,6 +273,7 @@ impl Direct {
         let room = open_direct(speaker, speaker.key_of(&self.person).await?).await?;
         if let Some(text) = text {
             let answer = post(speaker, &room, &Content::text(text)).await?;
+            note_sleeper(speaker, &room).await;
             return Told::of(&answer, format!("sent: {} can read it", escape_name(&self.person)));
         }
         let timeline = shown::latest(&speaker.reader().await?, &room, None, DIRECT_SHOWN).await?.0;

@@ -1,15 +1,13 @@
 //! `outvote chat send`: one message, with a file and a receipt if wanted.
 
-use crate::answers::{misfit, parse};
-use crate::show::receipt_command;
+use crate::answers::misfit;
+use crate::show::{opened_by, receipt_command};
 use crate::speaker::Speaker;
 use crate::told::Told;
-use crate::{file, say, text, waited};
+use crate::{file, say, sealing, shown, text};
 use clap::Args;
-use outvote::Outcome;
 use outvote_chat::ChatAnswer;
 use outvote_chat::terminal::escape_name;
-use outvote_command::connection::settled;
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::note;
@@ -57,7 +55,7 @@ impl Send {
             }
             None => say::saying(speaker, room.clone(), text).await,
         };
-        let said = sender.say(operation.encode()).await;
+        let said = speaker.send(&operation).await;
         if let (Err(failure), Some(file)) = (&said, &self.receipt)
             && failure.is_pending()
         {
@@ -66,18 +64,17 @@ impl Send {
                 file.display()
             ));
         }
-        let (ticket, committed) = settled(said?)?;
-        let answer = parse(committed.answer().ok_or_else(misfit)?)?;
-        let ChatAnswer::Posted { index, sequence, .. } = &answer else {
+        let sealing::Sent { answer, sequence: block, said } = said?;
+        let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
             return Err(misfit());
         };
         // A direct room is named after the other one.
         let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
         let mut words = format!("sent: message {index} of {shown} (block {sequence})");
+        let mut secret = None;
         if let Some(file) = &self.receipt {
             // Replicas hand out what closed rooms say to few.
-            let said = vec![operation.encode()];
-            let kept = match sender.links().await?.receipt_knowing(ticket, 0, said).await {
+            let kept = match sender.links().await?.receipt_of(block, *position, vec![said]).await {
                 Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
                 Err(error) => Err(error.into()),
             };
@@ -88,9 +85,18 @@ impl Send {
                     receipt_command(&typed, *index)
                 ))
             })?;
-            words.push_str(&format!("; the receipt is in {}", file.display()));
+            let reader = speaker.reader().await?;
+            if speaker.is_sealed(&room) {
+                secret = reader.secret(&room, &shown::stored_entry(&reader, &room, *index).await?);
+            }
+            words.push_str(&format!("; the receipt is in {}{}", file.display(), opened_by(secret)));
         }
-        Told::of(&answer, words)
+        say::note_sleeper(speaker, &room).await;
+        let mut told = Told::of(&answer, words)?;
+        if let Some(secret) = secret {
+            told.value["secret"] = hex::encode(secret.0).into();
+        }
+        Ok(told)
     }
 
     /// What is to be said; with a file that may be nothing.
@@ -112,12 +118,10 @@ impl Send {
 async fn push(speaker: &Speaker) -> Result<Told, Failure> {
     let heard: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
     let hears = Arc::clone(&heard);
-    let hearer = move |operation: &[u8], outcome: Option<&Outcome>| {
-        let is_rejected = matches!(outcome, Some(Outcome::Rejected(_)));
-        let mut heard = hears.lock().unwrap_or_else(PoisonError::into_inner);
-        heard.push((is_rejected, waited::in_words(operation, outcome)));
-    };
-    let pushed = speaker.sender_telling(Box::new(hearer))?.push().await;
+    speaker.listen(Arc::new(move |is_rejected, words| {
+        hears.lock().unwrap_or_else(PoisonError::into_inner).push((is_rejected, words));
+    }));
+    let pushed = speaker.sender()?.patiently(sealing::push(speaker)).await;
     let heard = std::mem::take(&mut *heard.lock().unwrap_or_else(PoisonError::into_inner));
     let (rejected, lines): (Vec<bool>, Vec<String>) = heard.into_iter().unzip();
     if lines.is_empty() && pushed.is_ok() {

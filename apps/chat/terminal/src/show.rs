@@ -2,12 +2,14 @@
 
 use crate::answers::misfit;
 use crate::reader::Reader;
+use crate::report;
 use crate::say::MessageArgs;
 use crate::shown::{self, Shown};
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
 use outvote_chat::import::LogTime;
+use outvote_chat::sealed::Secret;
 use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline};
 use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE};
@@ -41,16 +43,19 @@ impl Show {
         let MessageArgs { room: typed, message: index } = self.what;
         let (reader, room) = (speaker.reader().await?, speaker.room(&typed).await?);
         let entry = shown::message(&reader, &room, index).await?;
+        let stored = shown::stored_entry(&reader, &room, index).await?;
+        let secret = reader.secret(&room, &stored).filter(|_| self.receipt.is_some());
         let receipt = match (reader.block(entry.sequence), &self.receipt) {
             (Some(block), Some(file)) => {
-                let receipt = reader.client.receipt_of(block, entry.position, entry.payloads(&room)).await?;
+                let receipt = reader.client.receipt_of(block, entry.position, stored.payloads(&room)).await?;
                 files::replace(file, receipt.to_json().as_bytes())?;
-                format!("its receipt is in {}", file.display())
+                format!("its receipt is in {}{}", file.display(), opened_by(secret))
             }
             (Some(_), None) => format!("its receipt: {}", receipt_command(&typed, index)),
             (None, Some(_)) => return Err(Failure::failed(FROM_BEFORE)),
             (None, None) => FROM_BEFORE.into(),
         };
+        let proof = report::proof(&reader, &entry).await;
         let (mut timeline, mut names, mut after) = (Timeline::default(), BTreeMap::new(), index);
         names.insert(entry.key, entry.author.clone());
         timeline.take(entry);
@@ -75,9 +80,22 @@ impl Show {
                 names.insert(*key, identity.name);
             }
         }
-        let words = in_words(&message, &names, answered(&reader, &room, &message).await);
-        Ok(Told::new(serde_json::to_value(&message).map_err(Failure::failed)?, format!("{words}\n{receipt}")))
+        let mut words = in_words(&message, &names, answered(&reader, &room, &message).await);
+        words.extend(proof.map(|proof| format!("\n{proof}")));
+        let mut value = serde_json::to_value(&message).map_err(Failure::failed)?;
+        if let Some(secret) = secret {
+            value["secret"] = hex::encode(secret.0).into();
+        }
+        Ok(Told::new(value, format!("{words}\n{receipt}")))
     }
+}
+
+/// What follows the word of a receipt, if its message is sealed.
+pub(super) fn opened_by(secret: Option<Secret>) -> String {
+    let words = |secret: Secret| {
+        format!("; `outvote receipt verify` shows its text with --secret {}", hex::encode(secret.0))
+    };
+    secret.map(words).unwrap_or_default()
 }
 
 /// What fetches the receipt of a message, also in a closed room.

@@ -1,6 +1,8 @@
 //! Messages as this terminal shows them, by the chat's own timeline.
 
+use crate::answers::misfit;
 use crate::reader::Reader;
+use crate::sealing::NOTHING;
 use crate::transcript::Transcript;
 use outvote_chat::view::{Item, MessageItem, Timeline};
 use outvote_chat::{Content, EntryView, MAX_PAGE};
@@ -67,8 +69,14 @@ pub(super) async fn latest(
 
 /// One entry of a room.
 pub(super) async fn entry(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
+    let stored = stored_entry(reader, room, index).await?;
+    reader.open(room, vec![stored]).await?.pop().ok_or_else(misfit)
+}
+
+/// The same as replicas have it.
+pub(super) async fn stored_entry(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
     let around = (Some(index.saturating_add(1)), index.checked_sub(1));
-    let found = reader.entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
+    let found = reader.stored_entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
     found.ok_or_else(|| Failure::rejected(format!("the room has no message {index}")))
 }
 
@@ -77,6 +85,9 @@ pub(super) async fn message(reader: &Reader, room: &str, index: u64) -> Result<E
     let entry = entry(reader, room, index).await?;
     if entry.hidden {
         return Err(Failure::rejected(format!("message {index} was deleted")));
+    }
+    if entry.content == NOTHING {
+        return Err(Failure::usage(format!("{index} is no message that can be read here")));
     }
     if !entry.is_message() {
         return Err(Failure::usage(format!("{index} is no message, but something about one")));

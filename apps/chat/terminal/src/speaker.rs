@@ -1,28 +1,31 @@
 //! Who talks, where, and over which links.
 
-use crate::answers::{complete, misfit, not_yet, parse};
+use crate::answers::{complete, not_yet, parse};
 use crate::devices::kept_person;
 use crate::notify::Levels;
 use crate::reader::Reader;
-use crate::say::open_direct;
+use crate::sealing::{self, Keyring, Met, Names, Sent};
 use crate::told::Told;
 use crate::{room_notes, waited};
 use clap::Args;
-use outvote::{Client, KeyPair};
+use outvote::{Client, KeyPair, Outcome};
 use outvote_chat::terminal::escape_name;
-use outvote_chat::view::split_tag;
-use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Invitation, ReadMark, composed, direct_name};
+use outvote_chat::{ChatAnswer, ChatOperation, Invitation, ReadMark};
 use outvote_command::connection::{connect, settled};
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
-use outvote_command::identities::{Identities, READ, WISHES};
+use outvote_command::identities::{DRAFTS, Identities, KEYRING, READ, WISHES};
 use outvote_command::output::note;
 use outvote_command::sending::{Hearer, Sender};
 use outvote_crypto::shell::shell_word;
 use outvote_types::{Digest, PublicKey, Sequence};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::OnceCell;
+
+/// Hears whether something that had waited was rejected, and that in words.
+pub(super) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
 
 /// Where the chat is and who talks. All commands of the chat take it.
 #[derive(Clone, Debug, Args)]
@@ -45,8 +48,12 @@ pub(super) struct Speaker {
     pub(super) name: Option<String>,
     links: OnceCell<Client>,
     sender: OnceLock<Arc<Sender>>,
+    /// Who hears what became of what had waited; standard error if nobody does.
+    listener: OnceLock<Listener>,
+    keyring: OnceLock<Arc<Keyring>>,
+    met: Arc<Mutex<Met>>,
     /// Who was meant by which name: refusals tell keys.
-    named: Mutex<Vec<(PublicKey, String)>>,
+    pub(super) named: Mutex<Vec<(PublicKey, String)>>,
 }
 
 impl From<Who> for Speaker {
@@ -65,6 +72,9 @@ impl Speaker {
             name,
             links: OnceCell::new(),
             sender: OnceLock::new(),
+            listener: OnceLock::new(),
+            keyring: OnceLock::new(),
+            met: Arc::default(),
             named: Mutex::default(),
         }
     }
@@ -92,7 +102,52 @@ impl Speaker {
     pub(super) async fn reader(&self) -> Result<Reader, Failure> {
         let me = Identities::of(&self.folder).key_if_any(self.name.as_deref())?;
         let (client, keys) = (self.client().await?.clone(), me.map(|(_, keys)| keys));
-        Reader::new(client, keys, self.folder.origin()).or_machine(self.folder.path()).await
+        let mut reader = Reader::new(client, keys, self.folder.origin());
+        reader.clusters = self.clusters()?.into();
+        (reader.keyring, reader.met) = (self.keyring()?, Arc::clone(&self.met));
+        reader.or_machine(self.folder.path()).await
+    }
+
+    /// The speaker, whichever of their devices this is.
+    pub(super) async fn person(&self) -> Result<PublicKey, Failure> {
+        let key = self.sender()?.key();
+        match self.own_keyring()?.person().or_else(|| kept_person(self)) {
+            Some(person) => Ok(person),
+            None => Ok(self.reader().await?.person().await?.unwrap_or(key)),
+        }
+    }
+
+    /// What the speaker keeps for sealed rooms, if there is a speaker.
+    pub(super) fn keyring(&self) -> Result<Option<Arc<Keyring>>, Failure> {
+        if self.keyring.get().is_none()
+            && let Some(path) = self.notes(KEYRING)?
+        {
+            let _ = self
+                .keyring
+                .set(Arc::new(Keyring::open(path, self.folder.committee()?.committee.cluster_id())?));
+        }
+        Ok(self.keyring.get().cloned())
+    }
+
+    /// The same where there must be one.
+    pub(super) fn own_keyring(&self) -> Result<Arc<Keyring>, Failure> {
+        self.sender()?;
+        self.keyring()?.ok_or_else(nobody)
+    }
+
+    /// What is typed for the speaker's sealed rooms.
+    pub(super) fn names(&self) -> Names {
+        self.keyring.get().map(|keyring| keyring.names()).unwrap_or_default()
+    }
+
+    pub(super) fn is_sealed(&self, room: &str) -> bool {
+        self.keyring.get().is_some_and(|keyring| keyring.is_sealed(room))
+    }
+
+    /// The same over the same links, with the key that has the name now: it may be a new one.
+    pub(super) async fn anew(&self) -> Result<Self, Failure> {
+        let links = OnceCell::new_with(Some(self.client().await?.clone()));
+        Ok(Self { links, met: Arc::clone(&self.met), ..Self::new(self.folder.clone(), self.name.clone()) })
     }
 
     /// Asks with another key, such as that of a recovery code.
@@ -103,15 +158,6 @@ impl Speaker {
     /// Whether this command has had anything to do with the cluster.
     pub(super) fn has_links(&self) -> bool {
         self.links.initialized() || self.sender.get().is_some()
-    }
-
-    /// Whose device this is: the key by which members and authors are known.
-    pub(super) async fn person(&self) -> Result<PublicKey, Failure> {
-        let key = self.sender()?.key();
-        match kept_person(self) {
-            Some(person) => Ok(person),
-            None => Ok(self.reader().await?.person().await?.unwrap_or(key)),
-        }
     }
 
     /// This cluster, and those from which it went on.
@@ -153,6 +199,20 @@ impl Speaker {
         self.notes(WISHES)?.map_or(Ok(()), |path| room_notes::save(&path, levels))
     }
 
+    /// What the speaker has begun in each room; an empty text where that was sent or given up.
+    pub(super) fn drafts(&self) -> Result<BTreeMap<String, String>, Failure> {
+        Ok(self.notes(DRAFTS)?.map(|path| room_notes::load(&path)).unwrap_or_default())
+    }
+
+    pub(super) fn keep_drafts(&self, drafts: &BTreeMap<String, String>) -> Result<(), Failure> {
+        room_notes::save(&self.file(DRAFTS)?, drafts)
+    }
+
+    /// The speaker's file with this ending.
+    pub(super) fn file(&self, what: &str) -> Result<PathBuf, Failure> {
+        self.notes(what)?.ok_or_else(nobody)
+    }
+
     /// The speaker's file about the rooms of this cluster, if there is a speaker.
     pub(super) fn notes(&self, what: &str) -> Result<Option<PathBuf>, Failure> {
         let cluster = self.folder.committee()?.committee.cluster_id();
@@ -163,13 +223,22 @@ impl Speaker {
         }))
     }
 
-    /// Sends under the speaker's name, and says what became of what had waited.
-    pub(super) fn sender(&self) -> Result<Arc<Sender>, Failure> {
-        self.sender_telling(Box::new(|operation, outcome| note(&waited::in_words(operation, outcome))))
+    /// Has `listener` hear what becomes of what had waited, if nothing was sent yet.
+    pub(super) fn listen(&self, listener: Listener) {
+        let _ = self.listener.set(listener);
     }
 
-    /// The same; what became of what had waited is told to `hearer`.
-    pub(super) fn sender_telling(&self, hearer: Hearer) -> Result<Arc<Sender>, Failure> {
+    fn listener(&self) -> Listener {
+        Arc::clone(self.listener.get_or_init(|| Arc::new(|_, words| note(&words))))
+    }
+
+    /// Tells what became of something that had waited.
+    pub(super) fn hear(&self, is_rejected: bool, words: &str) {
+        self.listener()(is_rejected, self.names().in_words(words));
+    }
+
+    /// Sends under the speaker's name, and says what became of what had waited.
+    pub(super) fn sender(&self) -> Result<Arc<Sender>, Failure> {
         if let Some(sender) = self.sender.get() {
             return Ok(Arc::clone(sender));
         }
@@ -187,10 +256,16 @@ impl Speaker {
         let next_time = format!("what you do next as {name}; `{again}` sends it at once");
         let links = self.links.get().cloned();
         let key = kept_person(self).unwrap_or(identity.keys.public_key());
+        let (listener, keyring) = (self.listener(), self.keyring()?);
         let hearer: Hearer = Box::new(move |operation, outcome| {
+            if sealing::is_told_otherwise(operation) {
+                return;
+            }
             let mut outcome = outcome.cloned();
             outcome.iter_mut().for_each(|outcome| complete(&key, operation, outcome));
-            hearer(operation, outcome.as_ref());
+            let names = keyring.as_ref().map(|keyring| keyring.names()).unwrap_or_default();
+            let words = names.in_words(&waited::in_words(operation, outcome.as_ref()));
+            listener(matches!(outcome, Some(Outcome::Rejected(_))), words);
         });
         let sender = Sender::new(&self.folder, identity, links, next_time, hearer)?;
         let sender = Arc::new(sender.completing(key, complete));
@@ -199,7 +274,7 @@ impl Speaker {
 
     /// Does one operation, and gives the answer and its block.
     pub(super) async fn act(&self, operation: &ChatOperation) -> Result<(ChatAnswer, Sequence), Failure> {
-        self.act_by(None, operation).await
+        self.send(operation).await.map(|sent| (sent.answer, sent.sequence))
     }
 
     /// The same with the device's own signature, which the chat keeps for others to check.
@@ -211,20 +286,37 @@ impl Speaker {
         self.act_by(Some(&me.keys), operation).await
     }
 
-    /// The same for one that somebody else signs, as an invitation does.
+    /// As [`Speaker::act`], with all that there is to know of it.
+    pub(super) async fn send(&self, operation: &ChatOperation) -> Result<Sent, Failure> {
+        self.sender()?.patiently(Box::pin(sealing::send(self, operation))).await
+    }
+
+    /// Does one that is about no sealed room, under an author's own signature.
     pub(super) async fn act_by(
         &self,
         author: Option<&KeyPair>,
         operation: &ChatOperation,
     ) -> Result<(ChatAnswer, Sequence), Failure> {
-        let finished = match self.sender()?.say_by(author, operation.encode()).await.and_then(settled) {
+        let sent = self.sender()?.patiently(self.submit(author, operation)).await?;
+        Ok((sent.answer, sent.sequence))
+    }
+
+    /// Hands an operation to the outbox as it is, and waits however long that takes.
+    pub(super) async fn submit(
+        &self,
+        author: Option<&KeyPair>,
+        operation: &ChatOperation,
+    ) -> Result<Sent, Failure> {
+        let said = operation.encode();
+        let finished = match self.sender()?.submit_by(author, said.clone()).await.and_then(settled) {
             Err(failure) if failure.is_rejection() && self.waits_for_rules(operation).await => {
                 return Err(not_yet());
             }
             finished => finished.map_err(|failure| self.in_names(failure))?.1,
         };
         let answer = finished.answer().ok_or_else(|| Failure::failed("the cluster gave no answer"))?;
-        Ok((parse(answer).map_err(|failure| self.in_names(failure))?, finished.sequence))
+        let answer = parse(answer).map_err(|failure| self.in_names(failure))?;
+        Ok(Sent { answer, sequence: finished.sequence, said })
     }
 
     /// The failure with the names that were typed in place of their keys.
@@ -260,90 +352,10 @@ impl Speaker {
             Err(_) => 1,
         }
     }
+}
 
-    /// The room that a name means. `@NAME` is the direct room with somebody.
-    pub(super) async fn room(&self, typed: &str) -> Result<String, Failure> {
-        match self.direct(typed).await? {
-            Some((_, room)) => Ok(room),
-            None => self.room_called(typed).await,
-        }
-    }
-
-    /// Whom `@NAME` means, and the direct room with them. A room may be called so, too: it is meant
-    /// only where nobody has the name, or private words would stand in a stranger's room.
-    async fn direct(&self, typed: &str) -> Result<Option<(PublicKey, String)>, Failure> {
-        check_name(typed)?;
-        // Only such a name needs to be asked about: what is said while no replica is reached is
-        // kept. Digits are what programs call a direct room.
-        let is_person = |name: &str| !name.is_empty() && PublicKey::from_hex(name).is_none();
-        if !typed.strip_prefix('@').is_some_and(is_person) {
-            return Ok(None);
-        }
-        let reader = self.reader().await?;
-        let Some(me) = reader.person().await? else { return Ok(None) };
-        match self.key_of(typed).await {
-            Ok(person) => Ok(Some((person, direct_name(&me, &person)))),
-            Err(nobody) if nobody.is_rejection() => {
-                let room = ChatQuestion::Room { room: typed.into() };
-                reader.ask(&room).await.map(|_| None).map_err(|_| nobody)
-            }
-            Err(failure) => Err(failure),
-        }
-    }
-
-    /// The room that was named so, if there is one, and otherwise the one with the composed name.
-    pub(super) async fn room_called(&self, typed: &str) -> Result<String, Failure> {
-        check_name(typed)?;
-        let name = composed(typed);
-        if name == typed {
-            return Ok(name);
-        }
-        let found = self.reader().await?.ask(&ChatQuestion::Room { room: typed.into() }).await;
-        Ok(if found.is_ok() { typed.into() } else { name })
-    }
-
-    /// The same room to write there: the direct one with somebody is opened if it is not open yet.
-    pub(super) async fn room_to_write(&self, typed: &str) -> Result<String, Failure> {
-        let Some((person, room)) = self.direct(typed).await? else { return self.room_called(typed).await };
-        if self.reader().await?.ask(&ChatQuestion::Room { room: room.clone() }).await.is_err() {
-            return open_direct(self, person).await;
-        }
-        Ok(room)
-    }
-
-    /// The key that a text means, with an `@` or without: 64 hexadecimal digits are a key, and
-    /// everything else is a name, as it was typed or composed. Behind it may be the tag with which
-    /// it is shown: nobody is found who is registered as `Ben · 7f3a`, tag and all.
-    pub(super) async fn key_of(&self, text: &str) -> Result<PublicKey, Failure> {
-        let typed = text.strip_prefix('@').unwrap_or(text);
-        if let Some(key) = PublicKey::from_hex(typed) {
-            return Ok(key);
-        }
-        check_name(typed)?;
-        let whole = composed(typed);
-        let (name, tag) = split_tag(typed).or_else(|| split_tag(&whole)).unwrap_or((typed, ""));
-        let mut names = vec![name.into(), composed(name)];
-        names.dedup();
-        let mut unknown = None;
-        for name in names {
-            match self.reader().await?.ask(&ChatQuestion::IdentityByName { name }).await {
-                Ok((ChatAnswer::Identity { identity }, _)) if identity.key.to_hex().starts_with(tag) => {
-                    let (key, name) = (identity.key, identity.name);
-                    self.named.lock().unwrap_or_else(PoisonError::into_inner).push((key, name));
-                    return Ok(key);
-                }
-                Ok((ChatAnswer::Identity { .. }, _)) => {
-                    return Err(Failure::usage(format!(
-                        "{text} is somebody else: copy the name as it is shown"
-                    )));
-                }
-                Ok(_) => return Err(misfit()),
-                Err(failure) if failure.is_rejection() => unknown = Some(failure),
-                Err(failure) => return Err(failure),
-            }
-        }
-        Err(unknown.unwrap_or_else(misfit))
-    }
+pub(super) fn nobody() -> Failure {
+    Failure::usage("who are you? Say --as NAME")
 }
 
 /// Stops an invitation link that was typed for a name: it would stand in a block, for everybody.

@@ -1,5 +1,6 @@
 //! `outvote chat tail`: what is said in a room as it comes.
 
+use crate::sealing;
 use crate::shown::{self, Shown};
 use crate::speaker::Speaker;
 use crate::transcript::Transcript;
@@ -34,12 +35,19 @@ pub(super) struct Tail {
 
 impl Tail {
     pub(super) async fn run(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
+        tokio::select! {
+            done = self.follow(speaker, output) => done,
+            never = sealing::keep_tending(speaker) => match never {},
+        }
+    }
+
+    async fn follow(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
         let reader = speaker.reader().await?;
         let room = speaker.room(&self.room).await?;
         let (mut timeline, mut next, _) = shown::latest(&reader, &room, None, self.limit.max(1)).await?;
-        let mut transcript = Transcript::default();
+        let (mut transcript, called) = (Transcript::default(), speaker.names().of(&room));
         for item in shown::lines(&timeline, self.limit) {
-            if !show(output, &room, item, &mut transcript)? {
+            if !show(output, &called, item, &mut transcript)? {
                 return Ok(());
             }
         }
@@ -57,7 +65,7 @@ impl Tail {
                     is_away = false;
                     next = entries.last().map_or(next, |entry| entry.index + 1);
                     for item in shown::changed(&mut timeline, entries) {
-                        if !show(output, &room, item, &mut transcript)? {
+                        if !show(output, &called, item, &mut transcript)? {
                             return Ok(());
                         }
                     }

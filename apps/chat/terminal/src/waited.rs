@@ -4,13 +4,53 @@ use crate::show::receipt_command;
 use outvote::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
+use outvote_command::failure::Failure;
 
 /// Characters of a text that name it.
 const BEGINNING: usize = 40;
 
 /// One line.
 pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
-    let what = match ChatOperation::decode(operation) {
+    let what = what(operation);
+    match outcome {
+        Some(Outcome::Committed(committed)) => {
+            sent(&what, committed.answer().and_then(|answer| ChatAnswer::parse(answer).ok()))
+        }
+        Some(Outcome::Rejected(why)) => {
+            format!("{what} had waited and was rejected ({}): {}", why.code, escape(&why.reason))
+        }
+        _ => format!(
+            "{what} was dealt with earlier, and too few replicas still say how: see `outvote chat history`"
+        ),
+    }
+}
+
+/// The same for what had waited to be sealed.
+pub(super) fn of_unsent(operation: &ChatOperation, outcome: Result<ChatAnswer, Failure>) -> String {
+    let what = what(&operation.encode());
+    match outcome {
+        Ok(answer) => sent(&what, Some(answer)),
+        Err(failure) if failure.refusal().is_some() => {
+            format!("{what} had waited and was {}", escape(&failure.to_string()))
+        }
+        Err(failure) => format!("{what} had waited and is not sent: {}", escape(&failure.to_string())),
+    }
+}
+
+fn sent(what: &str, answer: Option<ChatAnswer>) -> String {
+    match answer {
+        Some(ChatAnswer::Posted { room, index, .. }) => {
+            format!(
+                "{what} had waited and is sent now: message {index} (its receipt: {})",
+                receipt_command(&room, index)
+            )
+        }
+        _ => format!("{what} had waited and is sent now"),
+    }
+}
+
+fn what(operation: &[u8]) -> String {
+    match ChatOperation::decode(operation) {
         Ok(ChatOperation::Post { room, text }) => {
             format!("{} in {}", beginning(&text), escape_name(&room))
         }
@@ -23,7 +63,7 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
         Ok(ChatOperation::CreateRoom { room, .. }) => format!("the room {}", escape_name(&room)),
         Ok(ChatOperation::Join { room }) => format!("your joining {}", escape_name(&room)),
         Ok(ChatOperation::Leave { room }) => format!("your leaving {}", escape_name(&room)),
-        Ok(ChatOperation::Invite { room, .. }) => {
+        Ok(ChatOperation::Invite { room, .. } | ChatOperation::Admit { room, .. }) => {
             format!("your invitation to {}", escape_name(&room))
         }
         Ok(ChatOperation::Remove { room, .. }) => {
@@ -36,23 +76,6 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
         Ok(ChatOperation::Revoke { .. }) => "the end of an invitation link".into(),
         Ok(ChatOperation::SetDevices { .. }) => "the change of your devices".into(),
         _ => "something that you did".into(),
-    };
-    match outcome {
-        Some(Outcome::Committed(committed)) => match committed.answer().map(ChatAnswer::parse) {
-            Some(Ok(ChatAnswer::Posted { room, index, .. })) => {
-                format!(
-                    "{what} had waited and is sent now: message {index} (its receipt: {})",
-                    receipt_command(&room, index)
-                )
-            }
-            _ => format!("{what} had waited and is sent now"),
-        },
-        Some(Outcome::Rejected(why)) => {
-            format!("{what} had waited and was rejected ({}): {}", why.code, escape(&why.reason))
-        }
-        _ => format!(
-            "{what} was dealt with earlier, and too few replicas still say how: see `outvote chat history`"
-        ),
     }
 }
 

@@ -33,11 +33,26 @@ fn found_in(bytes: &[u8]) -> Vec<&'static str> {
     WORDS.into_iter().filter(|word| text.contains(word) || text.contains(&hex::encode(word))).collect()
 }
 
+/// Opens the closed room as older programs do: the door alone keeps its name and lines.
+async fn opens_unsealed(file: &CommitteeFile, owner: &KeyPair) {
+    let session = Arc::new(KeyPair::from_seed([5; 32]));
+    let create = ChatOperation::CreateRoom { room: CLOSED.into(), access: outvote_chat::Access::InviteOnly };
+    let plain = Operation { author: None, query: false, payload: Blob::new(create.encode()).unwrap() };
+    let clients = Domain::clients(&file.committee.cluster_id());
+    let author = Some(sign_author(owner, &clients, &session.public_key(), Nonce(1), 0, &plain).into());
+    let links = Client::builder(file.clone()).connect().await.unwrap();
+    let client = links.open(session, Some(Nonce(1))).await.unwrap();
+    let mut finished = client.submit(Operation { author, ..plain }).await.unwrap();
+    while finished.outcome == outvote::Outcome::Pending {
+        finished = client.ask_again(finished.ticket).await.unwrap();
+    }
+    assert!(matches!(finished.outcome, outvote::Outcome::Committed(_)), "{finished:?}");
+}
+
 fn talk(stage: &Stage) {
     fs::write(stage.path("jerboa.txt"), "kinkajou").unwrap();
     let says = |words: &[&str]| chat(stage, "net", &[words, &["--as", OWNER]].concat());
     says(&["create", OPEN]);
-    says(&["create", CLOSED, "--invite-only"]);
     let link = says(&["invite", OPEN, "--label", "hedgehog"]);
     chat(stage, "net", &["join", link.lines().next().unwrap(), "--as", GUEST]);
     says(&["invite", CLOSED, GUEST]);
@@ -189,6 +204,9 @@ fn a_stranger_learns_no_name_room_or_line_at_any_port() {
     let [mut events, mut live] = ["events", "live"].map(|path| listen(&format!("{path}?question={hers}")));
     assert_eq!(get(port, &format!("/api/v1/live?question={eves}")).0, 403);
 
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(opens_unsealed(&file, &owner));
+    all_reach_each_other(&stage, "net");
     talk(&stage);
     assert!(hear(&mut events, LAST).contains(CLOSED), "she gets lines, and hints of closed rooms");
     comes_signed(hear(&mut live, &hex::encode(LAST)).lines().last().unwrap(), &file);
@@ -198,7 +216,6 @@ fn a_stranger_learns_no_name_room_or_line_at_any_port() {
         |asker: &KeyPair| questions(key).iter().map(|question| signed(asker, question)).collect::<Vec<_>>();
     let asked = [questions(key), by(&eve)].concat();
     let mut told = of_all_routes(port, key, &asked, blocks).into_bytes();
-    let runtime = tokio::runtime::Runtime::new().unwrap();
     told.extend(runtime.block_on(of_client_ports(file.clone(), &asked)));
     for stream in &mut strangers {
         // What was sent before hers has come by now; a stream that never ends is cut here.

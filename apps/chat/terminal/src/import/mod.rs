@@ -11,6 +11,7 @@ mod names;
 mod report;
 mod room;
 mod run;
+mod sealed;
 mod session;
 
 use crate::answers::not_invited;
@@ -114,7 +115,9 @@ impl Import {
         if !self.dry_run {
             unfinished.settle(&reader.client, &self.room).await?;
         }
-        let Planned { mut plan, names, summary, inviter } = self.plan(speaker, &reader, &keys, logs).await?;
+        let device = sealed::device(&reader, &self.room).await?;
+        let Planned { mut plan, names, summary, inviter } =
+            self.plan(speaker, &reader, &keys, (logs, device.is_some())).await?;
         if self.dry_run {
             return summary.print(output, None);
         }
@@ -145,7 +148,7 @@ impl Import {
                 keys: Arc::new(signers),
                 in_flight: usize::from(self.in_flight),
             };
-            run.outcome = running.run(output).await?;
+            run.outcome = running.run_sealing(output, (speaker, device), &self.room).await?;
             seen::note(folder, reader.client.committee(), run.outcome.reached);
             unfinished.end()?;
             keys.mark_registered(&new_names)?;
@@ -182,18 +185,18 @@ impl Import {
         speaker: &Speaker,
         reader: &Reader,
         keys: &NickKeys,
-        logs: Logs,
+        (logs, is_sealed): (Logs, bool),
     ) -> Result<Planned, Failure> {
         let identities = Identities::of(&speaker.folder);
         let importer = identities.key_if_any(speaker.name.as_deref())?;
-        let poster = match reader.is_by_invitation().await? {
+        let poster = match is_sealed || reader.is_by_invitation().await? {
             true => Some(name_of(speaker).await?.zip(importer.clone()).ok_or_else(not_invited)?),
             false => None,
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
         let found = room::read(reader, &self.room, &keys.used_by_imports(&identities), posters_name).await?;
         let is_new_room = found.is_none();
-        let mut summary = Summary::new(&self.room, &logs);
+        let mut summary = Summary::new(&speaker.names().of(&self.room), &logs);
         let Found { mut posted, is_closed, deleted } = found.unwrap_or_default();
         // One person, however the nick was typed.
         let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };
@@ -211,7 +214,11 @@ impl Import {
             summary.owner = is_new_room.then(|| name.clone());
             summary.owner.iter().for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
-            room::leave_out(&deleted, reader, &mut plan).await;
+            if is_sealed {
+                sealed::note_deleted(deleted.len());
+            } else {
+                room::leave_out(&deleted, reader, &mut plan).await;
+            }
             summary.importer = Some(name.clone());
             let names = Names { own: [(name, key)].into(), ..Names::default() };
             summary.add_plan(&plan, &names);

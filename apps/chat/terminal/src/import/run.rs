@@ -141,6 +141,32 @@ impl Import {
         })
     }
 
+    /// Sends one envelope that is none of the planned ones, and gives what each operation came to.
+    pub(super) async fn send(
+        &self,
+        envelope: Envelope,
+        outcome: &mut Outcome,
+    ) -> Result<Vec<Answer>, Failure> {
+        let (session, domain, keys) = (self.session.public_key(), self.domain, Arc::clone(&self.keys));
+        let count = envelope.operations.len();
+        let submission = self.client.start_with(move |nonce| {
+            envelope
+                .sign(&domain, &session, nonce, |nick| keys.get(nick).map(|pair| &**pair))
+                .unwrap_or_default()
+        });
+        Ok(match self.settle(submission, outcome).await? {
+            Fate::Done(committed) => {
+                outcome.reached = outcome.reached.max(committed.sequence);
+                committed.results.into_iter().map(|result| result.answer).collect()
+            }
+            Fate::Refused(_, code) => vec![Answer::refused(&code, ""); count],
+            Fate::NotTaken => {
+                tokio::time::sleep(RETRY_PAUSE).await;
+                Vec::new()
+            }
+        })
+    }
+
     /// Follows a submission to its end: a deadline that passed, as while leaders die, is no end.
     async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, Failure> {
         let mut finished = submission.finished().await;

@@ -11,8 +11,8 @@ mod state;
 mod view;
 mod work;
 
-use crate::devices;
 use crate::speaker::Speaker;
+use crate::{devices, sealing};
 use clap::Args;
 use keyboard::Wish;
 use notices::Notices;
@@ -27,13 +27,15 @@ use std::io::{IsTerminal as _, stdout};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 use work::{Update, Worker};
 
 /// How long the keyboard's thread waits before it looks whether the command is over.
 const KEYBOARD_POLL: Duration = Duration::from_millis(200);
 /// How long what was sent last is waited for before the command ends.
 const FAREWELL_MAX: Duration = Duration::from_secs(2);
+/// How long the screen waits for what was noted on other devices before it opens.
+const NEWS_MAX: Duration = Duration::from_secs(3);
 /// Keys and updates that wait for the screen at most.
 const QUEUE: usize = 256;
 
@@ -61,17 +63,21 @@ impl Tui {
         }
         let (updates, news) = mpsc::channel(QUEUE);
         let speaker = Arc::new(speaker);
-        let sender = speaker.sender_telling(work::hearer(&updates))?;
+        speaker.listen(work::listener(&updates));
+        let sender = speaker.sender()?;
         let reader = speaker.reader().await?;
         let room = match &self.room {
             Some(room) => Some(speaker.room(room).await?),
             None => None,
         };
-        // Without a question: the screen is there also while no replica answers.
-        let person = devices::kept_person(&speaker).unwrap_or(sender.key());
-        let mut state = State::new(sender.name().into(), person, speaker.read_marks()?, room.clone());
-        let worker =
-            Worker::start(Arc::clone(&speaker), (Arc::clone(&sender), reader), room, updates.clone());
+        // Without an answer the screen opens all the same, and says what is wrong.
+        let _ = timeout(NEWS_MAX, sealing::learn_news(&speaker)).await;
+        let me = devices::kept_person(&speaker).unwrap_or(sender.key());
+        let mut state = State::new(sender.name().into(), me, speaker.read_marks()?, room.clone());
+        let drafts = speaker.drafts()?;
+        state.names = speaker.names();
+        state.take_drafts(drafts.clone());
+        let worker = Worker::start(Arc::clone(&speaker), reader, room, updates.clone());
         // Before the terminal is taken: a command that is told to end gives it back.
         let stop = Stop::listen()?;
         let mut terminal = ratatui::try_init().map_err(Failure::failed)?;
@@ -93,6 +99,10 @@ impl Tui {
             note(&format!("what you wrote last is not sent yet. {}", sender.promise()));
         }
         speaker.keep_read_marks(&state.rooms.marks())?;
+        if state.drafts(&drafts) != drafts {
+            speaker.keep_drafts(&state.drafts(&drafts))?;
+        }
+        let _ = timeout(FAREWELL_MAX, sealing::after_command(&speaker)).await;
         ended
     }
 }

@@ -4,6 +4,7 @@ use super::input::Input;
 use super::work::Update;
 use crate::notify::Level;
 use crate::rooms;
+use crate::sealing::Names;
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
 use outvote_types::PublicKey;
@@ -58,6 +59,7 @@ pub(super) struct State {
     /// When the last key was pressed.
     pub(super) typed_at: Option<Instant>,
     pub(super) people: People,
+    pub(super) names: Names,
     /// The index behind the last entry that was heard of, for each room.
     heard: BTreeMap<String, u64>,
     /// What came since this was looked at last.
@@ -94,6 +96,7 @@ impl State {
             has_focus: None,
             typed_at: None,
             people: People::default(),
+            names: Names::default(),
             heard: BTreeMap::new(),
             news: Vec::new(),
             link: None,
@@ -110,7 +113,8 @@ impl State {
     /// Takes in what the worker found. Gives the room that is to be followed now, if that changes.
     pub(super) fn learn(&mut self, update: Update) -> Option<String> {
         match update {
-            Update::Rooms(rooms) => {
+            Update::Rooms(rooms, names) => {
+                self.names = names;
                 rooms.iter().for_each(|room| self.people.note_room(room));
                 self.compare(&rooms);
                 self.rooms.replace(rooms);
@@ -184,7 +188,7 @@ impl State {
     }
 
     fn push_news(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
-        let (title, is_direct) = (rooms::title(room, &self.people), room.direct.is_some());
+        let (title, is_direct) = (rooms::title(room, &self.people, &self.names), room.direct.is_some());
         let (usual, entry) = (Level::usual(room), entry.cloned());
         self.news.push(News { room: room.room.clone(), title, is_direct, usual, is_to_me, entry });
     }
@@ -271,11 +275,27 @@ impl State {
         }
     }
 
+    /// Goes on with what was begun earlier, or on another device.
+    pub(super) fn take_drafts(&mut self, drafts: BTreeMap<String, String>) {
+        for (room, text) in drafts {
+            let is_shown = self.room.as_ref() == Some(&room);
+            let input = if is_shown { &mut self.input } else { self.drafts.entry(room).or_default() };
+            input.insert(&text);
+        }
+    }
+
+    /// What is begun in each room. What was, and is not any more, is an empty text.
+    pub(super) fn drafts(&self, before: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+        let all = self.drafts.iter().chain(self.room.iter().map(|room| (room, &self.input)));
+        let kept = all.filter(|(room, input)| !input.text().is_empty() || before.contains_key(*room));
+        kept.map(|(room, input)| (room.clone(), input.text().into())).collect()
+    }
+
     /// What people call the room that is shown.
     pub(super) fn title(&self) -> Option<String> {
         let room = self.room.as_ref()?;
-        let title = self.known(room).map(|known| rooms::title(known, &self.people));
-        Some(title.unwrap_or_else(|| outvote_chat::terminal::escape_name(room).into()))
+        let title = self.known(room).map(|known| rooms::title(known, &self.people, &self.names));
+        Some(title.unwrap_or_else(|| outvote_chat::terminal::escape_name(&self.names.of(room)).into()))
     }
 
     /// The room `step` places further down the list.

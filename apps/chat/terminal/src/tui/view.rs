@@ -109,7 +109,7 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let lines = rooms.iter().skip((here + 1).saturating_sub(rows)).map(|room| {
         let is_here = Some(&room.room) == state.room.as_ref();
         let style = if is_here { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
-        let title = rooms::title(room, &state.people);
+        let title = rooms::title(room, &state.people, &state.names);
         let (count, style) = match (room.unread, room.mentions) {
             (0, _) => (String::new(), style),
             (unread, 0) => (format!(" ({unread})"), style),

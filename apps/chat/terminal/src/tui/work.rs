@@ -2,14 +2,12 @@
 //! sending.
 
 use crate::reader::Reader;
-use crate::speaker::{Speaker, check_name};
-use crate::{rooms, say, typed, waited};
-use outvote::{Committed, Outcome};
+use crate::sealing::{self, Device, Names};
+use crate::speaker::{Listener, Speaker, check_name};
+use crate::{rooms, say, typed};
 use outvote_chat::view::Sending;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
 use outvote_command::cluster_report;
-use outvote_command::connection::settled;
-use outvote_command::sending::{Hearer, Sender};
 use serde_json::Value;
 use std::pin::pin;
 use std::sync::Arc;
@@ -26,8 +24,8 @@ const PROMPT: Duration = Duration::from_secs(2);
 
 /// News for the screen.
 pub(super) enum Update {
-    /// The rooms that may be entered.
-    Rooms(Vec<RoomSummary>),
+    /// The rooms that may be entered, and what the sealed ones are called.
+    Rooms(Vec<RoomSummary>, Names),
     /// Entries of a room, new ones or earlier ones.
     Entries {
         /// Which room.
@@ -73,12 +71,12 @@ impl Update {
 
 /// Hears what became of messages that had waited since earlier commands. Those that are agreed on
 /// show in their rooms.
-pub(super) fn hearer(updates: &mpsc::Sender<Update>) -> Hearer {
+pub(super) fn listener(updates: &mpsc::Sender<Update>) -> Listener {
     let updates = updates.clone();
-    Box::new(move |operation, outcome| {
-        if matches!(outcome, Some(Outcome::Rejected(_))) {
+    Arc::new(move |is_rejected, words| {
+        if is_rejected {
             // A screen that is so far behind has more to show than this.
-            let _ = updates.try_send(Update::refused(waited::in_words(operation, outcome)));
+            let _ = updates.try_send(Update::refused(words));
         }
     })
 }
@@ -86,7 +84,6 @@ pub(super) fn hearer(updates: &mpsc::Sender<Update>) -> Hearer {
 /// Talks to the cluster on tasks of its own.
 pub(super) struct Worker {
     pub(super) speaker: Arc<Speaker>,
-    sender: Arc<Sender>,
     reader: Reader,
     room: watch::Sender<Option<String>>,
     marks: watch::Sender<Vec<ReadMark>>,
@@ -96,7 +93,7 @@ pub(super) struct Worker {
 impl Worker {
     pub(super) fn start(
         speaker: Arc<Speaker>,
-        (sender, reader): (Arc<Sender>, Reader),
+        reader: Reader,
         first: Option<String>,
         updates: mpsc::Sender<Update>,
     ) -> Self {
@@ -104,13 +101,14 @@ impl Worker {
         let (marks, read) = watch::channel(Vec::new());
         tokio::spawn(follow(reader.clone(), looked_at, updates.clone()));
         tokio::spawn(gather(reader.clone(), speaker.folder.machine_names(), read, updates.clone()));
-        let earlier = Arc::clone(&sender);
+        let tending = Arc::clone(&speaker);
         tokio::spawn(async move {
-            while earlier.flush().await.is_err() {
+            while sealing::push(&tending).await.is_err() {
                 tokio::time::sleep(GATHER_EVERY).await;
             }
+            sealing::keep_tending(&tending).await
         });
-        Self { speaker, sender, reader, room, marks, updates }
+        Self { speaker, reader, room, marks, updates }
     }
 
     /// Follows another room from now on.
@@ -138,12 +136,12 @@ impl Worker {
 
     /// Opens a room for everybody. Once it is agreed on it is listed, like any other.
     pub(super) fn create(&self, room: String) {
-        let (sender, updates) = (Arc::clone(&self.sender), self.updates.clone());
+        let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
         tokio::spawn(async move {
             let create = async {
                 check_name(&room)?;
                 let operation = ChatOperation::CreateRoom { room, access: Access::Public };
-                sender.submit(operation.encode()).await.and_then(settled)
+                sealing::send(&speaker, &operation).await
             };
             if let Err(failure) = create.await {
                 let _ = updates.send(Update::refused(failure)).await;
@@ -160,11 +158,15 @@ impl Worker {
             let in_titles = |words: String| {
                 if name.starts_with('@') { words.replace(&name, &title) } else { words }
             };
+            let room = room.map(|room| speaker.names().of(&room));
             let update = match typed::read(&line, room.as_deref()) {
                 Ok(typed) => match typed.command.tell(&speaker).await {
                     Ok(told) => {
                         let text = |field: &str| told.value[field].as_str().map(String::from);
-                        let (room, link) = (text("room").filter(|_| typed.is_entering), text("link"));
+                        let (room, link) = (
+                            text("room_id").or_else(|| text("room")).filter(|_| typed.is_entering),
+                            text("link"),
+                        );
                         Update::Told { words: in_titles(told.words), is_bad: false, room, link }
                     }
                     Err(failure) => Update::refused(in_titles(failure.to_string())),
@@ -177,11 +179,10 @@ impl Worker {
 
     /// Sends a message; its fate comes as an update.
     pub(super) fn send(&self, id: u64, room: String, text: String) {
-        let (speaker, sender, updates) =
-            (Arc::clone(&self.speaker), Arc::clone(&self.sender), self.updates.clone());
+        let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
         tokio::spawn(async move {
             let operation = say::saying(&speaker, room, text).await;
-            let mut submitted = pin!(sender.submit(operation.encode()));
+            let mut submitted = pin!(sealing::send(&speaker, &operation));
             let finished = match timeout(PROMPT, &mut submitted).await {
                 Ok(finished) => finished,
                 Err(_) => {
@@ -189,24 +190,18 @@ impl Worker {
                     submitted.await
                 }
             };
-            let sending = match finished.map(|finished| finished.outcome) {
-                Ok(Outcome::Committed(committed)) => Sending::Agreed { index: index_of(&committed) },
-                Ok(Outcome::Rejected(rejected)) => Sending::Refused { reason: rejected.reason },
-                // A submission ends with one of the others.
-                Ok(Outcome::Pending) => Sending::Waiting,
-                Err(error) => Sending::Refused { reason: error.to_string() },
+            let sending = match finished.map(|sent| sent.answer) {
+                Ok(ChatAnswer::Posted { index, .. }) => Sending::Agreed { index },
+                // A newer chat answers something else: whatever the room shows next will do.
+                Ok(_) => Sending::Agreed { index: 0 },
+                Err(failure) => {
+                    let reason =
+                        failure.refusal().map_or_else(|| failure.to_string(), |(_, reason)| reason.into());
+                    Sending::Refused { reason: speaker.names().in_words(&reason) }
+                }
             };
             let _ = updates.send(Update::Fate { id, sending }).await;
         });
-    }
-}
-
-/// The index of a message that stands.
-fn index_of(committed: &Committed) -> u64 {
-    match committed.answer().map(ChatAnswer::parse) {
-        Some(Ok(ChatAnswer::Posted { index, .. })) => index,
-        // A newer chat answers something else: whatever the room shows next will do.
-        _ => 0,
     }
 }
 
@@ -216,17 +211,22 @@ async fn follow(
     updates: mpsc::Sender<Update>,
 ) {
     // The index behind the last entry of the room that was brought.
-    let mut next = None;
+    let (mut next, mut keys) = (None, 0);
     loop {
         let room = looked_at.borrow().clone();
         if let Some(room) = room {
+            // What could not be read at first is read again once its keys have come.
+            let here = reader.keyring.as_ref().map_or(0, |keyring| keyring.key_count(&room));
+            if std::mem::replace(&mut keys, here) < here {
+                next = None;
+            }
             let after = next.map(|next: u64| next.wrapping_sub(1));
             let update = match reader.entries(&room, (None, after), MAX_PAGE).await {
                 Ok((entries, next_index, _)) => {
                     next = entries.last().map(|entry| entry.index + 1).or(next).or(Some(next_index));
                     Update::Entries { room, entries }
                 }
-                Err(failure) => Update::Trouble(failure.to_string()),
+                Err(failure) => Update::Trouble(reader.names().in_words(&failure.to_string())),
             };
             if updates.send(update).await.is_err() {
                 return;
@@ -259,7 +259,13 @@ async fn gather(
             cluster_report::name_machines(status, &machines);
         }
         let marks = read.borrow().clone();
-        let news = [rooms::all(&reader, &marks).await.map(Update::Rooms), status.map(Update::Status)];
+        let listing = async {
+            if let Some(device) = Device::of(&reader) {
+                device.look_at_all().await?;
+            }
+            Ok(Update::Rooms(rooms::all(&reader, &marks).await?, reader.names()))
+        };
+        let news = [listing.await, status.map(Update::Status)];
         for update in news {
             let update = update.unwrap_or_else(|failure| Update::Trouble(failure.to_string()));
             if updates.send(update).await.is_err() {

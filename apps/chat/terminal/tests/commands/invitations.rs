@@ -22,7 +22,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     }
     demo.done(&["chat", "create", "attic", "--invite-only"]);
     let link = invite(&demo, &["--people", "1", "--label", "For the hut"]);
-    assert!(link.starts_with("https://chat.example.org/#") && link.len() == 26 + 154, "{link}");
+    assert!(link.starts_with("https://chat.example.org/#") && link.find('-') == Some(26 + 154), "{link}");
     // A link that is used up does not say where it led.
     for room in ["attic", ""] {
         let came = demo.json(&["chat", "join", &link, "--as", "ben"]);
@@ -42,7 +42,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     demo.done(&["chat", "withdraw", &other]);
     let late = demo.run(&["chat", "join", &other, "--as", "eve"]);
     assert!(late.code == 3 && late.err.contains("was withdrawn"), "{late:?}");
-    let cut = demo.run(&["chat", "join", &other[..other.len() - 1], "--as", "eve"]);
+    let cut = demo.run(&["chat", "join", &other[..26 + 153], "--as", "eve"]);
     assert!(cut.code == 2 && cut.err.contains("is not whole"), "{cut:?}");
     // Its secret is the middle third, and would stand in a block.
     let secret = &other[26 + 52..][..51];

@@ -8,6 +8,7 @@ mod invitations;
 mod keys;
 mod pictures;
 mod rooms;
+mod sealed;
 mod sending;
 mod tail;
 mod talking;

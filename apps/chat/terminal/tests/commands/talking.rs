@@ -90,7 +90,7 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     );
     let text = report["text"].as_str().unwrap();
     assert!(text.contains("by eve: \"@ben buy watches\"\nsells things"), "{text}");
-    let nobody = demo.run(&["chat", "report", "@ben", "0", "--as", "ada"]);
+    let nobody = demo.run(&["chat", "report", "@ben", "1", "--as", "ada"]);
     assert!(nobody.code == 2 && nobody.err.contains("nobody else looks after"), "{nobody:?}");
     // The moderator hears of no report about himself.
     demo.done(&["chat", "send", "plans", "buy rings", "--as", "ben"]);
@@ -108,7 +108,10 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     all_about(&demo, &number);
     demo.done(&["chat", "delete", "plans", &number, "--as", "ben"]);
     let rooms = demo.done(&["chat", "rooms", "--as", "ada"]).out;
-    assert!(rooms.lines().any(|line| line.starts_with("@ben  (direct)  ada: reports message")), "{rooms}");
+    assert!(
+        rooms.lines().any(|line| line.starts_with("@ben  (direct, sealed)  ada: reports message")),
+        "{rooms}"
+    );
     nothing_is_said_about_nothing(&demo, &number);
 }
 
@@ -196,15 +199,18 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
     assert_eq!(demo.stage.json(&receipt)["message"]["text"], "two\nlines");
     assert_eq!(fs::read_dir(demo.stage.path("kept/files")).unwrap().count(), 1);
 
-    demo.done(&["chat", "create", "attic", "--invite-only"]);
-    let stranger = demo.run(&["chat", "import", "kept", "--room", "attic", "--as", "ben"]);
+    let made = demo.json(&["chat", "create", "attic", "--invite-only"]);
+    let stranger =
+        demo.run(&["chat", "import", "kept", "--room", made["room_id"].as_str().unwrap(), "--as", "ben"]);
     assert!(stranger.code != 0, "{stranger:?}");
     let report = demo.json(&["chat", "import", "kept", "--room", "attic"]);
     assert_eq!((&report["posted"], &report["rejected"]), (&3.into(), &0.into()), "{report}");
     let (old, new) = (messages(&demo, "lobby", "ada"), messages(&demo, "attic", "ada"));
     assert_eq!(new.len(), 3);
     for (old, new) in old.iter().zip(&new) {
-        assert_eq!((&old["author"], &old["key"]), (&new["author"], &new["key"]));
+        // In a sealed room the importer posts, and names who it was.
+        assert_eq!(new["author"], "ada");
+        assert_eq!(new["nick"].as_str().unwrap_or("ada"), old["author"]);
         // To the second.
         assert_eq!(
             new["said_us"].as_u64().unwrap(),
@@ -212,7 +218,9 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
         );
     }
     assert_eq!(new[1]["text"], "two\nlines");
-    assert_eq!(new[2]["file"], old[2]["file"]);
+    for field in ["name", "size", "media", "width", "height"] {
+        assert_eq!(new[2]["file"][field], old[2]["file"][field]);
+    }
     demo.done(&["chat", "fetch", "attic", &new[2]["index"].to_string(), "-o", "moved.gif"]);
     assert_eq!(fs::read(demo.stage.path("moved.gif")).unwrap(), GIF);
     for again in ["kept", "kept/messages.txt", "kept/messages.json"] {
@@ -242,7 +250,10 @@ fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
     demo.done(&["chat", "edit", "hut", &index, "@olga and @\u{7530}\u{4e2d}, the ladder?"]);
     assert_eq!(named(), 2);
     // Replicas give `receipt get` nothing of a closed room.
-    demo.done(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
-    let proof = ["receipt", "verify", "ladder.json", "--committee", "demo/committee.toml"];
-    assert_eq!(demo.stage.json(&proof)["message"]["text"], "hello @olga, the ladder?");
+    let shown = demo.json(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
+    let proof = ["receipt", "verify", "ladder.json", "--committee", "demo/committee.toml", "--secret"];
+    assert_eq!(demo.stage.json(&proof[..5])["message"]["text"], "(sealed: --secret opens it)");
+    let opened = demo.stage.json(&[&proof[..], &[shown["secret"].as_str().unwrap()]].concat());
+    assert_eq!(opened["message"]["text"], "hello @olga, the ladder?");
+    assert_eq!(demo.stage.run(&[&proof[..], &[&"0".repeat(64)]].concat()).code, 1);
 }

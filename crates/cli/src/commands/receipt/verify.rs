@@ -7,6 +7,7 @@ use crate::output::Output;
 use crate::proof_file;
 use clap::Args;
 use outvote::{Committee, Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence, load_committee};
+use outvote_chat::sealed::{Sealed, Secret};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
 use outvote_crypto::shell::shell_word;
@@ -24,6 +25,15 @@ pub(crate) struct Verify {
     /// The committee that agreed; get this file from somebody you trust.
     #[arg(long)]
     committee: PathBuf,
+    /// Opens a message of a sealed room: `outvote chat show` tells its secret.
+    #[arg(long, value_name = "DIGITS", value_parser = secret)]
+    secret: Option<Secret>,
+}
+
+fn secret(digits: &str) -> Result<Secret, String> {
+    let mut bytes = [0; 32];
+    hex::decode_to_slice(digits, &mut bytes).map_err(|_| "a secret is 64 hexadecimal digits")?;
+    Ok(Secret(bytes))
 }
 
 impl Verify {
@@ -33,10 +43,12 @@ impl Verify {
             Ok((_, verdict)) => {
                 let worth = worth(file.committee.mode);
                 let mut report = in_json(&verdict);
+                let message = message_of(&verdict, self.secret.as_ref())?;
+                report["message"] = json!(message);
                 let number = origin_in(&self.committee).number_of(verdict.sequence);
                 report["number"] = number.0.into();
                 (report["mode"], report["worth"]) = (file.committee.mode.name().into(), worth.into());
-                output.print(&report, |_| in_words(&verdict, number, worth, &self.file))
+                output.print(&report, |_| in_words((&verdict, message), number, worth, &self.file))
             }
             Err(reason) => {
                 if output == Output::Json {
@@ -91,32 +103,45 @@ fn in_json(verdict: &ProvenOperation) -> Value {
         "index": verdict.index, "query": verdict.query, "payload": hex::encode(&verdict.payload),
         "applied": conclusion == Conclusion::Applied, "kind": KindPart::from(verdict.kind),
         "conclusion": conclusion.word(), "explanation": verdict.explanation(), "answer": answer,
-        "message": message_of(verdict),
     })
 }
 
 /// The message that a chat's receipt is about, if it is one.
-fn message_of(verdict: &ProvenOperation) -> Option<Value> {
+fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Option<Value>, Failure> {
     // Anybody can ask a question whose bytes look like a message.
     if verdict.query {
-        return None;
+        return Ok(None);
     }
     let (room, text) = match ChatOperation::decode(&verdict.payload) {
         Ok(ChatOperation::Post { room, text }) => (room, text),
-        Ok(ChatOperation::PostContent { room, content, .. }) => (room, Content::as_text(&content)),
-        _ => return None,
+        Ok(ChatOperation::PostContent { room, content, .. }) => (room, text_of(verdict, &content, secret)?),
+        _ => return Ok(None),
     };
     let index = match ChatAnswer::parse(&verdict.answer) {
         Ok(ChatAnswer::Posted { index, .. }) => Some(index),
         // Another application took it for something else.
-        _ if verdict.conclusion() == Conclusion::Applied => return None,
+        _ if verdict.conclusion() == Conclusion::Applied => return Ok(None),
         _ => None,
     };
-    Some(json!({"room": room, "index": index, "text": text}))
+    Ok(Some(json!({"room": room, "index": index, "text": text})))
+}
+
+fn text_of(verdict: &ProvenOperation, content: &[u8], secret: Option<&Secret>) -> Result<String, Failure> {
+    let Some(line) = Sealed::read(content) else { return Ok(Content::as_text(content)) };
+    let Some(secret) = secret else { return Ok("(sealed: --secret opens it)".into()) };
+    let opened = line.open(secret).filter(|opened| opened.device == verdict.author);
+    opened.map(|opened| Content::as_text(&opened.content)).ok_or_else(|| {
+        Failure::failed("the receipt holds, but this secret opens no message of its author there: is it another message's?")
+    })
 }
 
 /// `number` is what all other commands call the block: they count on through snapshots.
-fn in_words(verdict: &ProvenOperation, number: Sequence, worth: &str, file: &Path) -> String {
+fn in_words(
+    (verdict, message): (&ProvenOperation, Option<Value>),
+    number: Sequence,
+    worth: &str,
+    file: &Path,
+) -> String {
     let conclusion = verdict.conclusion();
     let did = if conclusion == Conclusion::Applied { "executed" } else { "has" };
     let own = format!("block {} of this committee", verdict.sequence.0);
@@ -140,7 +165,7 @@ fn in_words(verdict: &ProvenOperation, number: Sequence, worth: &str, file: &Pat
             shell_word(file)
         )),
     }
-    if let Some(message) = message_of(verdict) {
+    if let Some(message) = message {
         let (room, said) =
             (message["room"].as_str().unwrap_or_default(), message["text"].as_str().unwrap_or_default());
         // What was refused stands nowhere.

@@ -1,0 +1,125 @@
+//! An import into a sealed room. K8: each envelope is sealed right before it leaves.
+
+use super::run::{Import, Outcome};
+use crate::answers::misfit;
+use crate::file;
+use crate::reader::Reader;
+use crate::sealing::Device;
+use crate::speaker::Speaker;
+use crate::told::counted;
+use outvote_chat::import::{Envelope, PlannedOperation};
+use outvote_chat::sealed::FileKey;
+use outvote_chat::{ChatOperation, Content, Nick, PIECE_BYTES};
+use outvote_command::failure::Failure;
+use outvote_command::output::{Output, note};
+use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
+use outvote_types::{Answer, Blob, BoundedVec, encode};
+use std::collections::VecDeque;
+
+/// Bytes that a request takes for each of its operations besides the payload, and for itself.
+const AROUND_BYTES: usize = 256;
+
+/// What seals, if the room is a sealed one.
+pub(super) async fn device(reader: &Reader, room: &str) -> Result<Option<Device>, Failure> {
+    let Some(device) = Device::of(reader) else { return Ok(None) };
+    match device.takes_sealed(room).await {
+        Err(failure) if failure.is_rejection() => Ok(None),
+        is_sealed => Ok(is_sealed?.then_some(device)),
+    }
+}
+
+pub(super) fn note_deleted(count: usize) {
+    if count > 0 {
+        let count = counted(count as u64, "deleted message");
+        note(&format!(
+            "{count} of yours in this sealed room cannot be compared: a log that has one says it again"
+        ));
+    }
+}
+
+impl Import {
+    /// Posts what was planned, sealed if there is a device to do so.
+    pub(super) async fn run_sealing(
+        &self,
+        output: Output,
+        (speaker, device): (&Speaker, Option<Device>),
+        room: &str,
+    ) -> Result<Outcome, Failure> {
+        match device {
+            Some(device) => run(self, speaker, &device, room).await,
+            None => self.run(output).await,
+        }
+    }
+}
+
+async fn run(import: &Import, speaker: &Speaker, device: &Device, room: &str) -> Result<Outcome, Failure> {
+    let planned = import.envelopes.iter().flat_map(|envelope| envelope.operations.iter().cloned());
+    let (mut left, mut outcome) = (with_sealed_files(planned, room)?, Outcome::default());
+    while !left.is_empty() {
+        let look = match device.look_to_seal(speaker, room).await {
+            Err(failure) if failure.is_refusal("roster-changed") || failure.is_refusal("key-outdated") => {
+                continue;
+            }
+            look => look?,
+        };
+        let (mut operations, mut bytes) = (Vec::new(), AROUND_BYTES);
+        for mut planned in left.iter().take(MAX_OPERATIONS_PER_REQUEST).cloned() {
+            if let ChatOperation::PostContent { content, .. } = &mut planned.operation {
+                *content = Blob::new(device.seal(&look, content)?).ok_or_else(misfit)?;
+            }
+            bytes += AROUND_BYTES + planned.operation.encode().len();
+            if bytes > MAX_REQUEST_BYTES {
+                break;
+            }
+            operations.push(planned);
+        }
+        for answer in import.send(Envelope { operations }, &mut outcome).await? {
+            match answer {
+                // So are all lines behind it. A piece that is stored twice is stored once.
+                Answer::Refused { code, .. } if code == "key-outdated" => break,
+                Answer::Refused { code, .. } => *outcome.refused.entry(code).or_default() += 1,
+                Answer::Done(_) => {
+                    outcome.posted += u64::from(left.front().is_some_and(|one| one.origin.is_some()))
+                }
+            }
+            left.pop_front();
+        }
+        outcome.done += 1;
+    }
+    Ok(outcome)
+}
+
+/// The same operations, with each file under a key of its own, and each text as a content.
+fn with_sealed_files(
+    planned: impl Iterator<Item = PlannedOperation>,
+    room: &str,
+) -> Result<VecDeque<PlannedOperation>, Failure> {
+    let (mut all, mut pieces) = (VecDeque::new(), Vec::new());
+    for one in planned {
+        let mut content = match &one.operation {
+            ChatOperation::PutPiece { data, .. } => {
+                pieces.extend_from_slice(data);
+                continue;
+            }
+            ChatOperation::Post { text, .. } => Content::text(text).encode(),
+            ChatOperation::PostContent { content, .. } => content.to_vec(),
+            _ => return Err(misfit()),
+        };
+        if let Some(Content::File(mut about)) = Content::read(&content) {
+            let key = FileKey::generate();
+            let stored = file::sealed(&key, &mut about, &std::mem::take(&mut pieces))?;
+            let (file, size) = (about.file, u32::try_from(stored.len()).unwrap_or(u32::MAX));
+            for (piece, number) in stored.chunks(PIECE_BYTES).zip(0..) {
+                let data = Blob::new(piece.to_vec()).unwrap_or_default();
+                let operation = ChatOperation::PutPiece { room: room.into(), file, size, number, data };
+                all.push_back(PlannedOperation { nick: one.nick.clone(), operation, origin: None });
+            }
+            content = [key.content(about), encode(&Nick::read(&content))].concat();
+        }
+        let content = Blob::new(content).ok_or_else(misfit)?;
+        let operation =
+            ChatOperation::PostContent { room: room.into(), notify: BoundedVec::default(), content };
+        all.push_back(PlannedOperation { operation, ..one });
+    }
+    Ok(all)
+}

@@ -1,0 +1,159 @@
+//! `outvote chat seal`, `digits` and `go-on`: what people do about sealed rooms themselves.
+
+use crate::sealing::Device;
+use crate::speaker::Speaker;
+use crate::told::Told;
+use clap::Args;
+use outvote_chat::sealed::Seat;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
+use outvote_command::failure::Failure;
+use serde_json::json;
+
+/// Makes an older invite-only room of yours unreadable for the machines.
+///
+/// From then on only its members can read what is said there; what was said before stays as it is.
+/// Its invitation links end, and members need this version or a newer one. New invite-only rooms
+/// and direct messages are sealed by themselves.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat seal plans")]
+pub(super) struct Seal {
+    /// Which room.
+    room: String,
+}
+
+/// Shows twenty digits that prove who can read a sealed room.
+///
+/// Compare them with another member, face to face or on the phone. If they are equal, no machine
+/// has slipped a reader in or kept a removal from either of you.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat digits plans")]
+pub(super) struct Digits {
+    /// Which room, or @NAME for your direct room with somebody.
+    room: String,
+}
+
+/// Opens a new room with the people of a sealed one.
+///
+/// It has the same title and none of the messages. This is the way on when the machines lie about a
+/// room, or when somebody cannot be put out.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote chat go-on plans --without mallory")]
+pub(super) struct GoOn {
+    /// Which room.
+    room: String,
+    /// Who is not invited; may be given several times.
+    #[arg(long, value_name = "NAME")]
+    without: Vec<String>,
+}
+
+fn names(seats: &[Seat]) -> String {
+    seats.iter().map(|seat| escape_name(&seat.name)).collect::<Vec<_>>().join(", ")
+}
+
+fn not_sealed(typed: &str) -> Failure {
+    Failure::rejected(format!(
+        "{} is no sealed room of yours: the machines can read it, if it is there. An owner seals an invite-only room with `outvote chat seal`",
+        escape_name(typed)
+    ))
+}
+
+impl Seal {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (room, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
+        let (answer, _) = speaker.reader().await?.ask(&ChatQuestion::Room { room: room.clone() }).await?;
+        if matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public) {
+            return Err(Failure::usage(format!(
+                "{} is public, so all may read it: `outvote chat create ROOM --invite-only` opens a sealed room",
+                escape_name(&room)
+            )));
+        }
+        if !device.can_seal().await? {
+            return Err(crate::answers::not_yet());
+        }
+        let (look, how) = match device.look(&room).await? {
+            Some(look) => (look, "already"),
+            None => (speaker.sender()?.patiently(device.first_rotation(speaker, &room)).await?, "now"),
+        };
+        let (since, shown) = (look.seal.since, escape_name(&self.room));
+        let readers = device.plan(&room, &look.checked).await?.0;
+        let mut words = format!(
+            "{shown} is sealed {how}: what is said there only {} can read",
+            names(&readers.roster().seats)
+        );
+        if since > 0 {
+            words.push_str(&format!(". The machines can still read what stands before message {since}"));
+        }
+        Ok(Told::new(json!({"kind": "room-sealed", "room": room, "since": since}), words))
+    }
+}
+
+impl Digits {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (room, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
+        let look = device.look(&room).await?.ok_or_else(|| not_sealed(&self.room))?;
+        let (checked, seats) = (&look.checked, &look.checked.roster().seats);
+        let (digits, number) = (checked.digits(), checked.number());
+        let mut words = format!(
+            "{digits}\nThese are the digits of key {number}, which was made for {}. All of them see the same, unless the key \
+             has changed in between. If two differ for one key, the machines lie",
+            names(seats)
+        );
+        let missing = device.missing(&look.seal, checked);
+        for (number, key) in missing.iter().filter_map(|number| Some((number, checked.key(*number)?))) {
+            let maker = checked
+                .roster()
+                .seat(&key.person)
+                .map_or("somebody who has left".into(), |seat| escape_name(&seat.name));
+            words.push_str(&format!(
+                "\nKey {number}, made by {maker}, did not open here: the others are asked for it"
+            ));
+        }
+        let readers: Vec<&str> = seats.iter().map(|seat| &*seat.name).collect();
+        Ok(Told::new(
+            json!({"room": room, "digits": digits, "key": number, "readers": readers, "missing": missing}),
+            words,
+        ))
+    }
+}
+
+impl GoOn {
+    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+        let (old, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
+        // After a lie, the last roster that members signed says who was there.
+        let mut seats = match device.roster_now(&old).await {
+            Ok(Some(roster)) => roster.seats,
+            Err(failure) if !failure.is_rejection() => return Err(failure),
+            _ => device.checked(&old).roster().seats.clone(),
+        };
+        if seats.is_empty() || old.starts_with('@') {
+            return Err(not_sealed(&self.room));
+        }
+        for name in &self.without {
+            let (person, before) = (speaker.key_of(name).await?, seats.len());
+            seats.retain(|seat| seat.person != person);
+            if seats.len() == before {
+                return Err(Failure::usage(format!(
+                    "{} is not in {}",
+                    escape_name(name),
+                    escape_name(&self.room)
+                )));
+            }
+        }
+        let me = device.person().await?;
+        seats.retain(|seat| seat.person != me);
+        let (keyring, name) = (device.keyring(), speaker.names().of(&old));
+        let title = keyring.title(&old).unwrap_or_else(|| Title { title: old.clone(), ..Title::default() });
+        let room = keyring.begin_room(&name, title)?;
+        speaker.act(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly }).await?;
+        for seat in &seats {
+            speaker.act(&ChatOperation::Invite { room: room.clone(), member: seat.person }).await?;
+        }
+        let who = if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
+        let words = format!(
+            "{room} goes on in a new room, with {who}. The old one is {} here, and still there for all who were in it: tell the others",
+            escape_name(&speaker.names().of(&old))
+        );
+        Ok(Told::new(json!({"kind": "room-created", "room": room}), words))
+    }
+}

@@ -1,0 +1,83 @@
+//! People's devices as far as their signatures are checked here (K2, K6).
+
+use super::Device;
+use super::keyring::Hex;
+use super::look::{behind, lie};
+use crate::answers::misfit;
+use outvote_chat::devices::{Broken, Chain, MAX_PEOPLE_ASKED};
+use outvote_chat::sealed::Chains;
+use outvote_chat::{ChatAnswer, ChatQuestion};
+use outvote_command::failure::Failure;
+use outvote_types::{BoundedVec, PublicKey};
+use std::collections::BTreeSet;
+
+impl Device {
+    /// What is known of one person.
+    pub(super) fn lists(&self, person: &PublicKey) -> Chain {
+        let known = self.keyring.read(|kept| kept.lists.get(&person.to_hex()).and_then(Hex::read));
+        known.unwrap_or_else(|| Chain::new(*person))
+    }
+
+    /// What is known of everybody.
+    pub(super) fn chains(&self) -> Chains {
+        let chains: Vec<Chain> =
+            self.keyring.read(|kept| kept.lists.values().filter_map(Hex::read).collect());
+        chains.into_iter().map(|chain| (chain.person(), chain)).collect()
+    }
+
+    /// The name of the other one in a sealed direct room, if nothing can be wrapped for them.
+    pub(crate) async fn sleeper(&self, room: &str) -> Option<String> {
+        let is_asleep =
+            |person| self.lists(person).listed().all(|(_, known)| known.encryption_key == [0; 32]);
+        let checked = Some(room).filter(|room| room.starts_with('@')).map(|room| self.checked(room))?;
+        let seat = checked.roster().seats.iter().find(|seat| is_asleep(&seat.person))?;
+        self.fetch_lists([seat.person].into()).await.ok()?;
+        is_asleep(&seat.person).then(|| seat.name.clone())
+    }
+
+    /// Brings what is known of these people up to date.
+    pub(super) async fn fetch_lists(&self, people: BTreeSet<PublicKey>) -> Result<(), Failure> {
+        let (mut wanted, mut done): (Vec<Chain>, _) =
+            (people.iter().map(|one| self.lists(one)).collect(), Vec::new());
+        while !wanted.is_empty() {
+            let people =
+                BoundedVec::truncated(wanted.iter().take(MAX_PEOPLE_ASKED).map(Chain::wanted).collect());
+            let (ChatAnswer::Devices { people }, _) =
+                self.reader.ask(&ChatQuestion::Devices { people }).await?
+            else {
+                return Err(misfit());
+            };
+            // A long answer is cut.
+            let (mut whole, mut has_moved) = (0, false);
+            for (chain, told) in wanted.iter_mut().zip(&people) {
+                let before = chain.number();
+                chain.extend(told, &self.reader.clusters).map_err(|broken| match broken {
+                    Broken::Older => behind(),
+                    broken => lie(&format!("Something is wrong: {broken}.")),
+                })?;
+                has_moved |= chain.number() > before;
+                if chain.number() < told.number {
+                    break;
+                }
+                whole += 1;
+            }
+            if whole == 0 && !has_moved {
+                return Err(misfit());
+            }
+            done.extend(wanted.drain(..whole));
+        }
+        done.retain(|chain| *chain != self.lists(&chain.person()));
+        if done.is_empty() {
+            return Ok(());
+        }
+        self.keyring.update(|kept| {
+            for chain in done {
+                let known = kept.lists.entry(chain.person().to_hex()).or_default();
+                // Another command may have come further meanwhile.
+                if known.read::<Chain>().is_none_or(|known| known.number() <= chain.number()) {
+                    *known = Hex::of(&chain);
+                }
+            }
+        })
+    }
+}

@@ -1,0 +1,280 @@
+//! Takes a room's rotations in their order (K1), with the keys and the title that they bring.
+
+use super::Device;
+use super::keyring::{Hex, OwnSecret};
+use crate::answers::misfit;
+use outvote_chat::sealed::{
+    Checked, DecryptionKey, Plan, RoomKey, Rotation, Seal, Step, Stop, TITLE_WITHIN, is_drawn_name,
+};
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{ChatAnswer, ChatQuestion, RoomName};
+use outvote_command::failure::Failure;
+use outvote_types::{BoundedVec, PublicKey, Sequence};
+
+/// Rotations behind which a title is looked for at most.
+const TITLED_WITHIN: u64 = 8;
+/// How often a roster is asked for whose people keep changing their keys.
+const PLANS_TRIED: usize = 3;
+/// Stands in each warning, and tells it from a refusal.
+const NOT_SENT: &str = "Nothing is sent there any more";
+
+/// Replicas that answered at different moments.
+pub(super) fn behind() -> Failure {
+    Failure::pending("the replicas show an earlier state than they did before: try again")
+}
+
+/// The warning for what no honest replica says.
+pub(super) fn lie(what: &str) -> Failure {
+    Failure::rejected(format!(
+        "{what} {NOT_SENT}. Talk to those who run the machines; `outvote chat go-on ROOM` opens a new room with the same people"
+    ))
+}
+
+pub(super) fn stopped(stop: Stop) -> Failure {
+    match stop {
+        Stop::Behind(_) => behind(),
+        Stop::Lie(what) => lie(what.in_words()),
+    }
+}
+
+impl Device {
+    /// How these rooms stand; without any, all of this person's. Those that are not sealed, or not
+    /// theirs, are left out.
+    pub(super) async fn seals(&self, rooms: &[&str]) -> Result<(Vec<Seal>, Sequence), Failure> {
+        let asked = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
+        match self.reader.ask(&ChatQuestion::Seals { rooms: asked }).await {
+            Ok((ChatAnswer::Seals { seals }, sequence))
+                if rooms.is_empty() || seals.iter().all(|seal| rooms.contains(&&*seal.room)) =>
+            {
+                Ok((seals, sequence))
+            }
+            Ok(_) => Err(misfit()),
+            // Older rules do not know the question.
+            Err(failure) if failure.is_rejection() => Ok((Vec::new(), Sequence(0))),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// The rotations that are checked here.
+    pub(crate) fn checked(&self, room: &str) -> Checked {
+        self.keyring.room(room, |kept| kept.progress.checked.read()).unwrap_or_else(|| Checked::new(room))
+    }
+
+    /// Catches up with all of this person's sealed rooms.
+    pub(crate) async fn look_at_all(&self) -> Result<Vec<Seal>, Failure> {
+        let (seals, _) = self.seals(&[]).await?;
+        for seal in &seals {
+            let is_as_it_was = self.keyring.room(&seal.room, |kept| {
+                let is_titled = kept.title().is_some() || !is_drawn_name(&seal.room);
+                (kept.progress.rotations, kept.progress.shares) == (seal.number, seal.shares) && is_titled
+            });
+            if !is_as_it_was {
+                self.catch_up_to_read(seal).await?;
+            }
+        }
+        self.name_rooms(&seals.iter().map(|seal| &*seal.room).collect::<Vec<_>>()).await?;
+        Ok(seals)
+    }
+
+    /// As [`Device::catch_up`]. What was said before a lie can still be read.
+    pub(super) async fn catch_up_to_read(&self, seal: &Seal) -> Result<(), Failure> {
+        match self.catch_up(seal).await {
+            Err(failure) if failure.to_string().contains(NOT_SENT) => {
+                self.tell_once(&seal.room, &format!("{}: {failure}", escape_name(&seal.room)));
+                Ok(())
+            }
+            // Put out of it a moment ago.
+            Err(failure) if failure.is_rejection() => Ok(()),
+            done => done.map(drop),
+        }
+    }
+
+    /// Takes all that has happened to a room's keys up to this answer.
+    pub(super) async fn catch_up(&self, seal: &Seal) -> Result<Checked, Failure> {
+        let room = &*seal.room;
+        let state = |kept: &super::keyring::KeptRoom| {
+            (kept.progress.rotations, kept.key_count(), kept.title().is_some())
+        };
+        let before = self.keyring.room(room, state);
+        let is_as_it_was = self.keyring.room(room, |kept| {
+            (kept.progress.rotations, kept.progress.shares, kept.progress.first_key)
+                == (seal.number, seal.shares, seal.first_key)
+        });
+        if !is_as_it_was {
+            self.keyring.update(|kept| {
+                let kept = kept.room(room);
+                kept.since = Some(kept.since.map_or(seal.since, |since| since.min(seal.since)));
+                kept.progress.first_key = seal.first_key;
+            })?;
+        }
+        let checked = self.take_rotations(room, seal.number).await?;
+        self.check_beginning(room, &checked).await?;
+        let shares = self.keyring.room(room, |kept| kept.progress.shares);
+        if shares < seal.shares {
+            let is_any = self.take_shares(room, &checked, (self.key(), &self.secrets()), shares).await?;
+            self.keyring.update(|kept| {
+                let progress = &mut kept.room(room).progress;
+                progress.shares = progress.shares.max(seal.shares);
+                progress.asked = progress.asked.filter(|_| !is_any);
+            })?;
+        }
+        if before != self.keyring.room(room, state) || !before.2 && is_drawn_name(room) {
+            self.find_title(room, &checked).await?;
+        }
+        Ok(checked)
+    }
+
+    fn secrets(&self) -> Vec<DecryptionKey> {
+        self.keyring.read(|kept| kept.secrets.iter().rev().filter_map(OwnSecret::key).collect())
+    }
+
+    async fn take_rotations(&self, room: &str, newest: u64) -> Result<Checked, Failure> {
+        let mut checked = self.checked(room);
+        while checked.number() < newest {
+            let rotations = self.rotations(room, checked.number(), self.key()).await?;
+            self.fetch_lacking(rotations.iter().map(|rotation| &rotation.step)).await?;
+            // Another command may have given this device a new key meanwhile.
+            self.keyring.reload()?;
+            let (chains, after) = (self.chains(), checked.number());
+            let taken = rotations.iter().try_for_each(|rotation| checked.take(rotation, &chains));
+            self.unwrap_keys(room, &checked, (after, &rotations), &self.secrets())?;
+            self.keyring.update(|kept| {
+                let progress = &mut kept.room(room).progress;
+                if progress.checked.read::<Checked>().is_none_or(|known| known.number() < checked.number()) {
+                    (progress.checked, progress.rotations) = (Hex::of(&checked), checked.number());
+                }
+            })?;
+            taken.map_err(stopped)?;
+        }
+        Ok(checked)
+    }
+
+    /// At least one rotation behind `after`, with what was wrapped for `reader`.
+    pub(super) async fn rotations(
+        &self,
+        room: &str,
+        after: u64,
+        reader: PublicKey,
+    ) -> Result<Vec<Rotation>, Failure> {
+        match self.reader.ask(&ChatQuestion::Rotations { room: room.into(), after, reader }).await?.0 {
+            ChatAnswer::Rotations { rotations, .. } if rotations.is_empty() => Err(behind()),
+            ChatAnswer::Rotations { rotations, .. } => Ok(rotations),
+            _ => Err(misfit()),
+        }
+    }
+
+    async fn fetch_lacking(&self, steps: impl Iterator<Item = &Step>) -> Result<(), Failure> {
+        let chains = self.chains();
+        let people = steps.flat_map(|step| step.lacking(&chains)).collect();
+        self.fetch_lists(people).await
+    }
+
+    /// Keeps the keys of the rotations behind `after` that these secrets open.
+    pub(super) fn unwrap_keys(
+        &self,
+        room: &str,
+        checked: &Checked,
+        (after, rotations): (u64, &[Rotation]),
+        secrets: &[DecryptionKey],
+    ) -> Result<(), Failure> {
+        let keys = (after + 1..).zip(rotations).filter_map(|(number, rotation)| {
+            let (id, wrapped) = (checked.key(number)?.id, rotation.wrapped?);
+            Some((number, secrets.iter().find_map(|secret| secret.unwrap_key(&id, &wrapped))?))
+        });
+        self.keep_keys(room, checked, keys.collect())
+    }
+
+    /// Keeps what was shared with `reader` behind the share `after`; says whether there was any.
+    pub(super) async fn take_shares(
+        &self,
+        room: &str,
+        checked: &Checked,
+        (reader, secrets): (PublicKey, &[DecryptionKey]),
+        first: u64,
+    ) -> Result<bool, Failure> {
+        let mut after = first;
+        loop {
+            let question = ChatQuestion::SharedKeys { room: room.into(), after, reader };
+            let (ChatAnswer::SharedKeys { shares }, _) = self.reader.ask(&question).await? else {
+                return Err(misfit());
+            };
+            let Some(last) = shares.last().filter(|last| last.number > after) else {
+                return Ok(after > first);
+            };
+            after = last.number;
+            let opened = shares
+                .iter()
+                .filter_map(|share| secrets.iter().find_map(|key| key.open_shared(&share.sealed)));
+            self.keep_keys(room, checked, opened.flatten().collect())?;
+        }
+    }
+
+    /// K9: only the key counts that all members were promised.
+    fn keep_keys(&self, room: &str, checked: &Checked, keys: Vec<(u64, RoomKey)>) -> Result<(), Failure> {
+        self.keyring.update(|kept| {
+            for (number, key) in keys {
+                if let Some(rotation) =
+                    checked.key(number).filter(|rotation| rotation.commitment == key.commitment())
+                {
+                    kept.room(room).keep_key(&rotation.id, &key);
+                }
+            }
+        })
+    }
+
+    /// K3: the room is the one that was opened here, or the one that the link was made for.
+    async fn check_beginning(&self, room: &str, checked: &Checked) -> Result<(), Failure> {
+        let (is_own, link) = self.keyring.room(room, |kept| (kept.is_own, kept.link()));
+        if is_own {
+            checked.check_founder(&self.person().await?).map_err(stopped)?;
+        }
+        if let Some((link, inviter)) = link {
+            self.plan(room, checked).await?.0.check_link(&link, &inviter).map_err(stopped)?;
+            self.keyring.update(|kept| kept.room(room).link = Hex::default())?;
+        }
+        Ok(())
+    }
+
+    /// Who would get the next key, and how far the state had come.
+    pub(crate) async fn plan(&self, room: &str, checked: &Checked) -> Result<(Plan, Sequence), Failure> {
+        for _ in 0..PLANS_TRIED {
+            let (ChatAnswer::Roster { next }, sequence) =
+                self.reader.ask(&ChatQuestion::Roster { room: room.into() }).await?
+            else {
+                return Err(misfit());
+            };
+            self.fetch_lacking([&next.step].into_iter()).await?;
+            let mut plan = checked.plan(&next, &self.chains());
+            if let Err(Stop::Behind(people)) = plan {
+                self.fetch_lists(people.into_iter().collect()).await?;
+                plan = checked.plan(&next, &self.chains());
+            }
+            if !matches!(plan, Err(Stop::Behind(_))) || next.number != checked.number() {
+                return Ok((plan.map_err(stopped)?, sequence));
+            }
+        }
+        Err(behind())
+    }
+
+    /// Reads the first entries behind the newest rotations, until a title stands there.
+    pub(super) async fn find_title(&self, room: &str, checked: &Checked) -> Result<(), Failure> {
+        let newest = checked.number();
+        for number in (newest.saturating_sub(TITLED_WITHIN) + 1..=newest).rev() {
+            let Some(rotation) = checked.key(number).filter(|_| !room.starts_with('@')) else { break };
+            let (is_found, has_key) = self.keyring.room(room, |kept| {
+                // A guest's title has no number, and may be an old one.
+                let is_numbered = kept.title().is_some_and(|title| title.number > 0);
+                (kept.progress.titled >= number && is_numbered, kept.key(&rotation.id).is_some())
+            });
+            if is_found {
+                break;
+            }
+            if has_key {
+                let after = Some(rotation.index.wrapping_sub(1));
+                self.open_known(room, self.reader.stored_entries(room, (None, after), TITLE_WITHIN).await?.0)
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,214 @@
+//! The one way in for all that commands read: sealed lines become what they say.
+
+use super::Device;
+use crate::told::counted;
+use outvote_chat::sealed::{Opened, SEALED_NOTE, Sealed, Secret, TitleLine, is_drawn_name};
+use outvote_chat::{EntryView, FIRST_NOTE, RoomSummary};
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use outvote_types::PublicKey;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::PoisonError;
+
+/// The content of an entry that shows nothing: a reaction to no message.
+pub(crate) const NOTHING: [u8; 1] = [2];
+/// Salts that one command remembers at most.
+const SALTS_MAX: usize = 1 << 20;
+
+/// What a command has met while it read.
+#[derive(Default)]
+pub(crate) struct Met {
+    /// The lowest index at which each salt counted.
+    salts: BTreeMap<[u8; 32], u64>,
+    /// What was told already.
+    told: BTreeSet<String>,
+}
+
+impl Device {
+    /// The entries with what they say. What does not open or does not count shows nothing.
+    pub(crate) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
+        let mut entries = self.open_with_notes(room, entries).await?;
+        if self.keyring.is_sealed(room) {
+            // Titles, notes, and what is left of a deleted line about another one.
+            let is_unseen = |entry: &&mut EntryView| matches!(entry.content[..], [5..=7, ..]);
+            entries.iter_mut().filter(is_unseen).for_each(|entry| entry.content = NOTHING.into());
+        }
+        Ok(entries)
+    }
+
+    /// The same with the notebook's lines.
+    pub(super) async fn open_with_notes(
+        &self,
+        room: &str,
+        entries: Vec<EntryView>,
+    ) -> Result<Vec<EntryView>, Failure> {
+        let is_telling =
+            |entry: &EntryView| Sealed::is_kind_of(&entry.content) || entry.content == [SEALED_NOTE];
+        let is_public = self.keyring.read(|kept| kept.public.contains(room));
+        if is_public || !self.keyring.is_sealed(room) && !entries.iter().any(is_telling) {
+            return Ok(entries);
+        }
+        if self.is_any_unknown(room, &entries) || !self.keyring.is_sealed(room) {
+            for seal in self.seals(&[room]).await?.0 {
+                self.catch_up_to_read(&seal).await?;
+            }
+        }
+        if !self.keyring.is_sealed(room) {
+            return Ok(entries);
+        }
+        self.tell_of_unread(room, &entries);
+        self.open_known(room, entries).await
+    }
+
+    fn is_any_unknown(&self, room: &str, entries: &[EntryView]) -> bool {
+        let checked = self.checked(room);
+        let mut lines = entries.iter().filter_map(|entry| Sealed::read(&entry.content));
+        let lacks = |line: Sealed<'_>| {
+            self.secret(room, &line).is_none() || checked.number_of(&line.rotation).is_none()
+        };
+        lines.any(lacks)
+    }
+
+    /// What opens one line of a room.
+    pub(crate) fn secret(&self, room: &str, line: &Sealed<'_>) -> Option<Secret> {
+        Some(self.keyring.room(room, |kept| kept.key(&line.rotation))?.secret_of(line))
+    }
+
+    /// What a stored line says, if this is its secret and a device of its author has signed it.
+    pub(crate) async fn open_by_secret(
+        &self,
+        stored: &EntryView,
+        secret: &Secret,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        self.fetch_lists([stored.key].into()).await?;
+        let opened = Sealed::read(&stored.content).and_then(|line| line.open(secret));
+        Ok(opened
+            .filter(|opened| self.lists(&stored.key).ever_had(&opened.device))
+            .map(|opened| opened.content))
+    }
+
+    /// As [`Device::open`], with the keys that are here.
+    pub(super) async fn open_known(
+        &self,
+        room: &str,
+        mut entries: Vec<EntryView>,
+    ) -> Result<Vec<EntryView>, Failure> {
+        let open = |entry: &EntryView| {
+            let line = Sealed::read(&entry.content)?;
+            line.open(&self.secret(room, &line)?)
+        };
+        let opened: Vec<Option<Opened>> = entries.iter().map(open).collect();
+        let counting = self.counting(room, &entries, &opened).await?;
+        let since = self.keyring.room(room, |kept| kept.since).filter(|_| !is_drawn_name(room)).unwrap_or(0);
+        for ((entry, opened), counts) in entries.iter_mut().zip(opened).zip(counting) {
+            let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
+            match opened.filter(|_| counts) {
+                Some(opened) => entry.content = self.shown(room, entry, opened.content)?,
+                None if entry.hidden || is_note => {}
+                // What stands open behind the seal, no member has signed.
+                None if entry.index >= since || Sealed::is_kind_of(&entry.content) => {
+                    (entry.content, entry.notify) = (NOTHING.into(), Vec::new());
+                }
+                None => {}
+            }
+        }
+        Ok(entries)
+    }
+
+    /// K10: which lines are signed by a device of their author, who was in the room, and are no
+    /// copies.
+    async fn counting(
+        &self,
+        room: &str,
+        entries: &[EntryView],
+        opened: &[Option<Opened>],
+    ) -> Result<Vec<bool>, Failure> {
+        let checked = self.checked(room);
+        let signed = |(entry, opened): (&EntryView, &Option<Opened>)| {
+            let number = checked.number_of(&Sealed::read(&entry.content)?.rotation)?;
+            Some((number, entry.key, opened.as_ref()?.device))
+        };
+        let signed: Vec<_> = entries.iter().zip(opened).map(signed).collect();
+        let mut doubted: BTreeSet<_> = signed.iter().flatten().copied().collect();
+        let weigh = |doubted: &mut BTreeSet<(u64, PublicKey, PublicKey)>| {
+            let chains = self.chains();
+            doubted.retain(|(number, person, device)| !checked.vouches(*number, person, device, &chains));
+        };
+        weigh(&mut doubted);
+        let people: BTreeSet<PublicKey> = doubted.iter().map(|(_, person, _)| *person).collect();
+        match self.fetch_lists(people).await {
+            Err(failure) if !failure.is_rejection() => return Err(failure),
+            _ => weigh(&mut doubted),
+        }
+        let mut met = self.reader.met.lock().unwrap_or_else(PoisonError::into_inner);
+        if met.salts.len() > SALTS_MAX {
+            met.salts.clear();
+        }
+        let counts = |(entry, signer): (&EntryView, Option<_>)| {
+            let is_vouched = signer.is_some_and(|signer| !doubted.contains(&signer));
+            Sealed::read(&entry.content).filter(|_| is_vouched).is_some_and(|line| {
+                let first = met.salts.entry(line.salt).or_insert(entry.index);
+                *first = entry.index.min(*first);
+                *first == entry.index
+            })
+        };
+        Ok(entries.iter().zip(signed).map(counts).collect())
+    }
+
+    /// An opened content. A title is taken here, and shows nothing.
+    fn shown(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Failure> {
+        let Some(line) = TitleLine::read(&content) else { return Ok(content) };
+        let number =
+            Sealed::read(&entry.content).and_then(|line| self.checked(room).number_of(&line.rotation));
+        let number = number.unwrap_or(0);
+        if self
+            .keyring
+            .room(room, |kept| kept.is_newer_title(&line, entry.index) || kept.progress.titled < number)
+        {
+            self.keyring.update(|kept| {
+                let room = kept.room(room);
+                room.take_title(&line, entry.index);
+                room.progress.titled = number.max(room.progress.titled);
+            })?;
+        }
+        Ok(NOTHING.into())
+    }
+
+    /// Says once that messages are missing which are meant for this person.
+    fn tell_of_unread(&self, room: &str, entries: &[EntryView]) {
+        let (checked, first) = (self.checked(room), self.keyring.room(room, |kept| kept.progress.first_key));
+        let is_missing = |entry: &&EntryView| {
+            let line = Sealed::read(&entry.content).filter(|line| self.secret(room, line).is_none());
+            entry.content.starts_with(&[4])
+                && line.and_then(|line| checked.number_of(&line.rotation)) >= Some(first)
+        };
+        let missing = entries.iter().filter(is_missing).count() as u64;
+        if missing > 0 {
+            let words =
+                "cannot be read here yet: that mends itself once somebody who can read there opens the chat";
+            self.tell_once(&format!("missing {room}"), &format!("{} {words}", counted(missing, "message")));
+        }
+    }
+
+    pub(super) fn tell_once(&self, about: &str, words: &str) {
+        if self.reader.met.lock().unwrap_or_else(PoisonError::into_inner).told.insert(about.into()) {
+            note(&self.keyring.names().in_words(words));
+        }
+    }
+
+    /// Opens the latest message of each of one's rooms.
+    pub(crate) async fn open_latest(&self, rooms: &mut [RoomSummary]) -> Result<(), Failure> {
+        for summary in rooms.iter_mut().filter(|summary| self.keyring.is_sealed(&summary.room)) {
+            let Some(mut entry) = summary.latest.take() else { continue };
+            // A long one is listed by its kind alone.
+            if Sealed::is_kind_of(&entry.content) && entry.content.len() == 1 {
+                let place = (Some(entry.index.saturating_add(1)), entry.index.checked_sub(1));
+                let whole = self.reader.stored_entries(&summary.room, place, 1).await;
+                entry = whole.ok().and_then(|(mut whole, ..)| whole.pop()).unwrap_or(entry);
+            }
+            let opened = self.open_known(&summary.room, vec![entry]).await?.pop();
+            summary.latest = opened.filter(EntryView::is_message);
+        }
+        Ok(())
+    }
+}

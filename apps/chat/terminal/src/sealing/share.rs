@@ -1,0 +1,153 @@
+//! Room keys for devices that no rotation has reached: asking for them, and handing them over.
+
+use super::Device;
+use super::look::behind;
+use crate::answers::misfit;
+use crate::speaker::Speaker;
+use outvote_chat::sealed::{Checked, DecryptionKey, KeyRequest, MAX_SHARED_KEYS, RoomKey, Seal, share};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::{DAY_US, now_us};
+use outvote_types::{Blob, Digest, PublicKey, encode};
+use std::ops::RangeInclusive;
+
+const SECOND_US: u64 = 1_000_000;
+
+/// Which keys a device is to get, if any.
+type Wanted<'a> = &'a (dyn Fn(&PublicKey, &PublicKey) -> Option<RangeInclusive<u64>> + Sync);
+
+impl Device {
+    /// The numbers of the keys that this person may have, and that are not here.
+    pub(crate) fn missing(&self, seal: &Seal, checked: &Checked) -> Vec<u64> {
+        let lacks = |number: &u64| {
+            checked
+                .key(*number)
+                .is_some_and(|key| self.keyring.room(&seal.room, |kept| kept.key(&key.id).is_none()))
+        };
+        (seal.first_key..=checked.number()).filter(lacks).collect()
+    }
+
+    /// K9: asks for what is missing, once a day unless some of it comes.
+    pub(super) async fn request_missing(&self, speaker: &Speaker, seal: &Seal) -> Result<(), Failure> {
+        let (room, now) = (&*seal.room, now_us());
+        let missing = self.missing(seal, &self.checked(room));
+        let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
+        let asked = self.keyring.room(room, |kept| kept.progress.asked);
+        if asked.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to) {
+            return Ok(());
+        }
+        speaker.submit(None, &ChatOperation::RequestKeys { room: room.into(), first, last }).await?;
+        self.keyring.update(|kept| kept.room(room).progress.asked = Some((now, first, last)))
+    }
+
+    /// K7: answers what others asked for. A command that stays gives the other members a moment,
+    /// so that mostly one answers.
+    pub(super) async fn answer_requests(
+        &self,
+        speaker: &Speaker,
+        seal: &Seal,
+        stays: bool,
+    ) -> Result<(), Failure> {
+        let room = &*seal.room;
+        let state = self.keyring.room(room, |kept| (seal.requests, kept.key_count()));
+        if seal.requests == 0 || self.keyring.room(room, |kept| kept.progress.answered == state) {
+            return Ok(());
+        }
+        let (ChatAnswer::KeyRequests { mut requests }, _) =
+            self.reader.ask(&ChatQuestion::KeyRequests { room: room.into() }).await?
+        else {
+            return Err(misfit());
+        };
+        let (checked, me) = (self.checked(room), self.person().await?);
+        requests.retain(|request| {
+            request.device != self.key()
+                && !self.keys_in(room, &checked, request.first..=request.last).is_empty()
+        });
+        let is_due = |request: &KeyRequest| {
+            let turn = u64::from(Digest::of(&encode(&(request, self.key()))).0[0]);
+            !stays
+                || request.person == me
+                || now_us().abs_diff(request.time_us) > SECOND_US + turn * 9 * SECOND_US / 255
+        };
+        let (due, later): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_due);
+        if !due.is_empty() {
+            let wanted = |_: &PublicKey, device: &PublicKey| {
+                due.iter()
+                    .find(|request| request.device == *device)
+                    .map(|request| request.first..=request.last)
+            };
+            self.share(speaker, room, &wanted).await?;
+        }
+        if later.is_empty() {
+            self.keyring.update(|kept| kept.room(room).progress.answered = state)?;
+        }
+        Ok(())
+    }
+
+    fn keys_in(&self, room: &str, checked: &Checked, numbers: RangeInclusive<u64>) -> Vec<(u64, RoomKey)> {
+        let key =
+            |number| Some((number, self.keyring.room(room, |kept| kept.key(&checked.key(number)?.id))?));
+        (*numbers.start()..=checked.number().min(*numbers.end())).filter_map(key).collect()
+    }
+
+    /// Hands keys to those in the room for whose person and device `wanted` names some, as far as
+    /// they may have them.
+    pub(super) async fn share(
+        &self,
+        speaker: &Speaker,
+        room: &str,
+        wanted: Wanted<'_>,
+    ) -> Result<(), Failure> {
+        // K7: an old state could still have somebody who was removed. Joining again does nothing.
+        let ordered = speaker.submit(None, &ChatOperation::Join { room: room.into() }).await?.sequence;
+        let checked = self.look(room).await?.ok_or_else(behind)?.checked;
+        let (plan, sequence) = self.plan(room, &checked).await?;
+        if sequence < ordered {
+            return Err(behind());
+        }
+        let readers: Vec<_> = plan.readers().map(|(device, first, key)| (device, first, *key)).collect();
+        for (device, first_key, encryption_key) in readers {
+            let seat = plan.roster().seats.iter().find(|seat| seat.keys.contains(&device));
+            let Some(numbers) = seat.and_then(|seat| wanted(&seat.person, &device)) else { continue };
+            let keys = self.keys_in(room, &checked, first_key.max(*numbers.start())..=*numbers.end());
+            // What lies between two of them stays asked for.
+            let runs =
+                keys.chunk_by(|one, next| one.0 + 1 == next.0).flat_map(|run| run.chunks(MAX_SHARED_KEYS));
+            for run in runs.collect::<Vec<_>>() {
+                let Some(sealed) = share(run, &encryption_key).and_then(Blob::new) else { break };
+                let (room, first, last) = (room.into(), run[0].0, run[run.len() - 1].0);
+                speaker.submit(None, &ChatOperation::ShareKeys { room, device, first, last, sealed }).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives a device or recovery code that was listed just now all rooms of its person.
+    pub(crate) async fn share_all(&self, speaker: &Speaker, key: PublicKey) -> Result<(), Failure> {
+        for seal in self.look_at_all().await? {
+            match self.share(speaker, &seal.room, &|_, device| (*device == key).then_some(1..=u64::MAX)).await
+            {
+                Err(failure) if !failure.is_rejection() => return Err(failure),
+                _ => {}
+            }
+        }
+        // It knows none of the notes either.
+        self.keyring.update(|kept| kept.noted.clear())
+    }
+
+    /// Takes all that was wrapped for a recovery code of this person, or shared with it.
+    pub(crate) async fn take_from_code(&self, code: PublicKey, secret: DecryptionKey) -> Result<(), Failure> {
+        let secrets = [secret];
+        for Seal { room, .. } in self.look_at_all().await? {
+            let (checked, mut after) = (self.checked(&room), 0);
+            while after < checked.number() {
+                let rotations = self.rotations(&room, after, code).await?;
+                self.unwrap_keys(&room, &checked, (after, &rotations), &secrets)?;
+                after += rotations.len() as u64;
+            }
+            self.take_shares(&room, &checked, (code, &secrets), 0).await?;
+            self.find_title(&room, &checked).await?;
+        }
+        self.look_at_all().await.map(drop)
+    }
+}

@@ -1,0 +1,107 @@
+//! What a device does although nobody asks for it: behind each command, and meanwhile in those that
+//! stay.
+
+use super::Device;
+use super::keyring::{Keyring, OwnSecret};
+use crate::speaker::Speaker;
+use outvote_chat::ChatOperation;
+use outvote_command::failure::Failure;
+use outvote_command::time_words::{DAY_US, now_us};
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// K11: for so long an encryption key is used.
+const WEEK_US: u64 = 7 * DAY_US;
+/// How long a command goes on behind its answer at most. What is left, the next one does.
+const AFTERWARDS: Duration = Duration::from_secs(6);
+/// How often a command that stays looks whether there is something to do.
+const TEND_EVERY: Duration = Duration::from_secs(2);
+
+/// Does what is due, behind a command that has reached the replicas. Nobody waits for it, so what
+/// fails is left to the next one.
+pub(crate) async fn after_command(speaker: &Speaker) {
+    let _ = timeout(AFTERWARDS, async { tend(&speaker.anew().await?, false).await }).await;
+}
+
+/// Does what becomes due, for ever.
+pub(crate) async fn keep_tending(speaker: &Speaker) -> std::convert::Infallible {
+    loop {
+        let _ = tend(speaker, true).await;
+        sleep(TEND_EVERY).await;
+    }
+}
+
+async fn tend(speaker: &Speaker, stays: bool) -> Result<(), Failure> {
+    let Some(device) = Device::of(&speaker.reader().await?) else { return Ok(()) };
+    device.keyring.reload()?;
+    let current = device.wake(speaker).await?;
+    let seals = device.look_at_all().await?;
+    let is_open = |seal: &outvote_chat::sealed::Seal| {
+        device.keyring.room(&seal.room, |kept| kept.progress.rotations >= seal.number)
+    };
+    if device.keyring.read(|kept| kept.secrets.len() > 1) && seals.iter().all(is_open) {
+        // K11: nothing is wrapped for the older ones any more, and all that was is open.
+        device.keyring.update(|kept| {
+            let older = kept.secrets.iter().position(|secret| secret.encryption_key() == Some(current));
+            kept.secrets.drain(..older.unwrap_or(0));
+        })?;
+    }
+    for seal in &seals {
+        // One room that refuses does not stand in the way of the others.
+        let _ = device.request_missing(speaker, seal).await;
+        let _ = device.answer_requests(speaker, seal, stays).await;
+    }
+    if stays { Ok(()) } else { device.exchange_notes(speaker).await }
+}
+
+impl Keyring {
+    /// The encryption key of a device that is about to be listed.
+    pub(crate) fn first_encryption_key(&self) -> Result<[u8; 32], Failure> {
+        self.next_encryption_key([0; 32]).map(|(key, _)| key)
+    }
+
+    /// The encryption key that this device is to have, where the chat has `current`, and whether
+    /// that is a stranger to it. Its secret is on disk.
+    fn next_encryption_key(&self, current: [u8; 32]) -> Result<([u8; 32], bool), Failure> {
+        self.update(|kept| {
+            let now = now_us();
+            let own = kept.secrets.iter_mut().find(|secret| secret.encryption_key() == Some(current));
+            let is_strange = own.map(|own| own.is_set = true).is_none() && current != [0; 32];
+            let is_good =
+                |newest: &&OwnSecret| !newest.is_set || !is_strange && now.abs_diff(newest.made_us) < WEEK_US;
+            let good = kept.secrets.last().filter(is_good).and_then(OwnSecret::encryption_key);
+            let key = good.unwrap_or_else(|| {
+                kept.secrets.push(OwnSecret::generate(now));
+                kept.secrets.last().and_then(OwnSecret::encryption_key).unwrap_or_default()
+            });
+            (key, is_strange && good.is_none())
+        })
+    }
+}
+
+impl Device {
+    /// K11: sees to it that the chat has an encryption key of this device that is not a week old,
+    /// and gives it.
+    pub(super) async fn wake(&self, speaker: &Speaker) -> Result<[u8; 32], Failure> {
+        let person = self.person().await?;
+        self.fetch_lists([person].into()).await?;
+        let (current, version) = self
+            .lists(&person)
+            .key(&self.key())
+            .map_or(([0; 32], 0), |known| (known.encryption_key, known.version));
+        let (key, is_strange) = self.keyring.next_encryption_key(current)?;
+        if is_strange {
+            self.tell_once(
+                "copy",
+                "was this folder put back from a backup? Then all is well. If not, a copy of it was used elsewhere: \
+                 `outvote chat devices` strikes a device off",
+            );
+        }
+        if key != current {
+            let operation = ChatOperation::SetEncryptionKey { key, version: version.saturating_add(1) };
+            speaker.submit(Some(&self.keys), &operation).await?;
+            self.keyring.next_encryption_key(key)?;
+        }
+        Ok(key)
+    }
+}

@@ -1,0 +1,383 @@
+//! What an operation becomes in a sealed room, once it is its turn.
+
+use super::Device;
+use super::look::{behind, stopped};
+use super::send::{Sent, room_of};
+use super::unsent::{Attempt, Waiting};
+use crate::answers::misfit;
+use crate::rename;
+use crate::speaker::Speaker;
+use outvote_chat::sealed::{self, Checked, FROM_NOW_ON, RoomKey, Roster, Seal, TitleLine, is_drawn_name};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_PAGE, Opens, Title};
+use outvote_command::failure::Failure;
+use outvote_command::time_words::now_us;
+use outvote_types::{Blob, BoundedVec, Digest, PublicKey, Sequence, WallTime};
+use std::time::{Duration, Instant};
+
+/// K4: for so long a look says who may read.
+const FRESH: Duration = Duration::from_secs(5);
+/// How often a key is made for one operation before the replicas are given time.
+const ROTATIONS_TRIED: usize = 4;
+
+/// A sealed room as `f + 1` replicas have just signed it.
+pub(crate) struct Look {
+    pub(crate) seal: Seal,
+    pub(crate) checked: Checked,
+    /// The key to seal under, unless the next writer has to make one.
+    key: Option<RoomKey>,
+    asked: Instant,
+    pub(super) sequence: Sequence,
+}
+
+fn is_direct(room: &str) -> bool {
+    room.strip_prefix('@').and_then(PublicKey::from_hex).is_some()
+}
+
+impl Device {
+    /// Sends an operation as its room takes it now.
+    pub(super) async fn carry_out(&self, speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failure> {
+        use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
+        let mut operation = waiting.operation.clone();
+        self.resolve(&mut operation).await?;
+        let attempt = Attempt { after: 0, content: Digest::ZERO };
+        let room = room_of(&operation).unwrap_or_default().to_string();
+        match operation {
+            Post { ref text, .. } => {
+                let content = Content::text(text).encode();
+                return self
+                    .post(speaker, waiting, (&room, BoundedVec::default(), &content), &operation)
+                    .await;
+            }
+            PostContent { ref notify, ref content, .. } => {
+                return self.post(speaker, waiting, (&room, notify.clone(), content), &operation).await;
+            }
+            CreateRoom { .. } if self.keyring.is_sealed(&room) => {
+                return self.create(speaker, &operation, &room).await;
+            }
+            Invite { .. } | Admit { .. } | CreateTicket { .. } | RenameRoom { .. } => {}
+            _ => {
+                waiting.note(attempt)?;
+                return speaker.submit(None, &operation).await;
+            }
+        }
+        let look = match self.look_to_write(speaker, &room).await? {
+            Some(look) => Some(self.ready(speaker, look).await?),
+            None => None,
+        };
+        waiting.note(attempt)?;
+        match (operation, look) {
+            (Invite { member, .. }, Some(look)) => self.admit(speaker, look, member, false).await,
+            (Admit { person, .. }, Some(look)) => self.admit(speaker, look, person, true).await,
+            (Admit { person: member, .. }, None) => speaker.submit(None, &Invite { room, member }).await,
+            (RenameRoom { shown, .. }, Some(look)) => self.rename(speaker, look, shown).await,
+            (CreateTicket { key, opens: Opens::Room { first_key, uses, .. }, until, label }, look) => {
+                let Some(Look { seal, .. }) = look else {
+                    return speaker
+                        .submit(None, &CreateTicket { key, opens: Opens::room(room, uses), until, label })
+                        .await;
+                };
+                if !label.is_empty() {
+                    self.keyring.update(|kept| kept.labels.insert(key.to_hex(), label))?;
+                }
+                let first_key = if first_key == FROM_NOW_ON { FROM_NOW_ON } else { seal.first_key };
+                let opens = Opens::Room { room, previous: seal.id, first_key, uses };
+                speaker
+                    .submit(Some(&self.keys), &CreateTicket { key, opens, until, label: String::new() })
+                    .await
+            }
+            (operation, _) => speaker.submit(None, &operation).await,
+        }
+    }
+
+    /// Finds the room of what was typed while no replica could be asked.
+    async fn resolve(&self, operation: &mut ChatOperation) -> Result<(), Failure> {
+        let Some(room) = room_in(operation) else { return Ok(()) };
+        if self.keyring.read(|kept| kept.public.contains(room) || kept.rooms.contains_key(room))
+            || is_direct(room)
+        {
+            return Ok(());
+        }
+        match self.reader.ask(&ChatQuestion::Room { room: room.clone() }).await {
+            Err(failure) if failure.is_refusal("no-such-room") => {
+                *room = self.sealed_room(room).await?.ok_or(failure)?;
+                Ok(())
+            }
+            Err(failure) if !failure.is_rejection() => Err(failure),
+            _ => Ok(()),
+        }
+    }
+
+    /// K4: how a room stands; none if it is not sealed.
+    pub(crate) async fn look(&self, room: &str) -> Result<Option<Look>, Failure> {
+        let asked = Instant::now();
+        let (mut seals, sequence) = self.seals(&[room]).await?;
+        let Some(seal) = seals.pop() else { return Ok(None) };
+        let checked = self.catch_up(&seal).await?;
+        let key = match checked.look(&seal, WallTime(now_us()), &self.chains()).map_err(stopped)? {
+            sealed::Look::Write(id) => self.keyring.room(room, |kept| kept.key(&id)),
+            sealed::Look::Rotate => None,
+            sealed::Look::More => return Err(behind()),
+        };
+        Ok(Some(Look { seal, checked, key, asked, sequence }))
+    }
+
+    /// The same for who is about to write: a room that is sealed from its first line on gets its
+    /// first key here. Nothing is said to a room that does not take it.
+    pub(crate) async fn look_to_write(&self, speaker: &Speaker, room: &str) -> Result<Option<Look>, Failure> {
+        if let Some(look) = self.look(room).await? {
+            return Ok(Some(look));
+        }
+        if self.keyring.room(room, |kept| kept.since.is_some()) {
+            // Mostly this person was put out, and is told so.
+            self.reader.ask(&ChatQuestion::Room { room: room.into() }).await?;
+            return Err(behind());
+        }
+        if self.is_sealed_from_the_start(room).await? {
+            self.rotate(speaker, room).await.map(Some)
+        } else {
+            Ok(None)
+        }
+    }
+
+    /// Whether what is said in a room has to be sealed.
+    pub(crate) async fn takes_sealed(&self, room: &str) -> Result<bool, Failure> {
+        Ok(!self.seals(&[room]).await?.0.is_empty() || self.is_sealed_from_the_start(room).await?)
+    }
+
+    async fn is_sealed_from_the_start(&self, room: &str) -> Result<bool, Failure> {
+        let (ChatAnswer::Room { room: view }, _) =
+            self.reader.ask(&ChatQuestion::Room { room: room.into() }).await?
+        else {
+            return Err(misfit());
+        };
+        let is_private = is_direct(room) || is_drawn_name(room) && view.access != Access::Public;
+        Ok(self.keyring.is_sealed(room) || is_private && self.can_seal().await?)
+    }
+
+    /// Makes a new room key, and gives a look that has it or a later one. K5: it is kept and used
+    /// only once it stands.
+    pub(crate) async fn rotate(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
+        self.wake(speaker).await?;
+        let (plan, key) = (self.plan(room, &self.checked(room)).await?.0, RoomKey::generate());
+        let (id, operation) = plan.rotate(&self.keys, &key).ok_or_else(misfit)?;
+        speaker.submit(None, &operation).await?;
+        self.keyring.update(|kept| kept.room(room).keep_key(&id, &key))?;
+        let mut look = self.look(room).await?.ok_or_else(behind)?;
+        // A clock that is a week ahead would find every key too old.
+        if look.seal.id == id && !look.seal.is_outdated {
+            look.key = Some(key);
+        }
+        Ok(look)
+    }
+
+    /// Seals a room, unless somebody else is quicker.
+    pub(crate) async fn first_rotation(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
+        loop {
+            match self.rotate(speaker, room).await {
+                Err(failure) if failure.is_refusal("roster-changed") || failure.is_pending() => {}
+                done => return done,
+            }
+            if let Some(look) = self.look(room).await? {
+                return Ok(look);
+            }
+        }
+    }
+
+    /// Who is in a sealed room, by their own signatures.
+    pub(crate) async fn roster_now(&self, room: &str) -> Result<Option<Roster>, Failure> {
+        let Some(look) = self.look(room).await? else { return Ok(None) };
+        Ok(Some(self.plan(room, &look.checked).await?.0.roster().clone()))
+    }
+
+    /// A look under whose key a line may be sealed at once. The title stands behind it.
+    pub(crate) async fn ready(&self, speaker: &Speaker, mut look: Look) -> Result<Look, Failure> {
+        let (room, me) = (look.seal.room.clone(), self.person().await?);
+        for _ in 0..=ROTATIONS_TRIED {
+            let title = self
+                .keyring
+                .room(&room, |kept| kept.title().filter(|_| kept.progress.titled < look.seal.number));
+            if look.key.is_none() {
+                look = self.rotate(speaker, &room).await?;
+            } else if look.asked.elapsed() > FRESH {
+                look = self.look(&room).await?.ok_or_else(misfit)?;
+            } else if let Some(title) =
+                title.filter(|_| look.checked.key(look.seal.number).is_some_and(|key| key.person == me))
+            {
+                self.say_title(speaker, &look, (&title, false)).await?;
+            } else {
+                return Ok(look);
+            }
+        }
+        Err(Failure::pending("the replicas answer too slowly"))
+    }
+
+    /// A look that is ready, in a room that is sealed or is to be.
+    pub(crate) async fn look_to_seal(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
+        self.ready(speaker, self.look_to_write(speaker, room).await?.ok_or_else(misfit)?).await
+    }
+
+    /// A content under the key of a look that is ready.
+    pub(crate) fn seal(&self, look: &Look, content: &[u8]) -> Result<Vec<u8>, Failure> {
+        let sealed = look.key.as_ref().and_then(|key| key.seal(&look.seal.id, &self.keys, content));
+        sealed.ok_or_else(|| Failure::usage("this is too long: send it in parts"))
+    }
+
+    /// Sends a line that names nobody, and that is not kept.
+    pub(super) async fn say(&self, speaker: &Speaker, look: &Look, content: &[u8]) -> Result<Sent, Failure> {
+        let (room, content) =
+            (look.seal.room.clone(), Blob::new(self.seal(look, content)?).ok_or_else(misfit)?);
+        speaker
+            .submit(None, &ChatOperation::PostContent { room, notify: BoundedVec::default(), content })
+            .await
+    }
+
+    async fn say_title(
+        &self,
+        speaker: &Speaker,
+        look: &Look,
+        (title, is_new): (&TitleLine, bool),
+    ) -> Result<Sent, Failure> {
+        let sent = self.say(speaker, look, &if is_new { title.renaming() } else { title.encode() }).await?;
+        let ChatAnswer::Posted { index, .. } = sent.answer else { return Err(misfit()) };
+        self.keyring.update(|kept| {
+            let room = kept.room(&look.seal.room);
+            room.take_title(title, index);
+            room.progress.titled = room.progress.titled.max(look.seal.number);
+        })?;
+        Ok(sent)
+    }
+
+    /// K8: a line is sealed now, for those who are there now, unless it stands already.
+    async fn post(
+        &self,
+        speaker: &Speaker,
+        waiting: &mut Waiting,
+        (room, notify, content): (&str, BoundedVec<PublicKey, { outvote_chat::MAX_NOTIFIED }>, &[u8]),
+        plain: &ChatOperation,
+    ) -> Result<Sent, Failure> {
+        if let Some(sent) = self.standing(room, &waiting.attempts).await? {
+            return Ok(sent);
+        }
+        let number = |sequence| speaker.folder.origin().number_of(sequence).0;
+        let Some(look) = self.look_to_write(speaker, room).await? else {
+            let (_, sequence) = self.reader.ask(&ChatQuestion::Room { room: room.into() }).await?;
+            waiting.note(Attempt { after: number(sequence), content: Digest::of(content) })?;
+            return speaker.submit(None, plain).await;
+        };
+        let look = self.ready(speaker, look).await?;
+        let sealed = self.seal(&look, content)?;
+        waiting.note(Attempt { after: number(look.sequence), content: Digest::of(&sealed) })?;
+        let content = Blob::new(sealed).ok_or_else(misfit)?;
+        speaker.submit(None, &ChatOperation::PostContent { room: room.into(), notify, content }).await
+    }
+
+    /// The entry that one of these attempts became, if one did. All of them have their outcomes.
+    async fn standing(&self, room: &str, attempts: &[Attempt]) -> Result<Option<Sent>, Failure> {
+        let Some(after) = attempts.iter().map(|attempt| attempt.after).min() else { return Ok(None) };
+        let (me, mut before) = (self.person().await?, None);
+        loop {
+            let (entries, _, sequence) = self.reader.stored_entries(room, (before, None), MAX_PAGE).await?;
+            let found =
+                entries.iter().filter(|entry| entry.key == me && entry.sequence > after).find(|entry| {
+                    // What was deleted since cannot be compared, and is not wanted back.
+                    entry.hidden
+                        || attempts.iter().any(|attempt| attempt.content == Digest::of(&entry.content))
+                });
+            if let Some(entry) = found {
+                let outvote_chat::EntryView { index, position, time_us, .. } = *entry;
+                let answer = ChatAnswer::Posted {
+                    room: room.into(),
+                    index,
+                    sequence: entry.sequence,
+                    position,
+                    time_us,
+                };
+                let said = entry.payloads(room).swap_remove(0);
+                return Ok(Some(Sent {
+                    answer,
+                    sequence: self.reader.block(entry.sequence).unwrap_or(sequence),
+                    said,
+                }));
+            }
+            match entries.first() {
+                Some(first) if first.index > 0 && first.sequence > after => before = Some(first.index),
+                _ => return Ok(None),
+            }
+        }
+    }
+
+    /// Opens a room, seals it and gives it its title. Each step may have been done before.
+    async fn create(
+        &self,
+        speaker: &Speaker,
+        operation: &ChatOperation,
+        room: &str,
+    ) -> Result<Sent, Failure> {
+        match speaker.submit(None, operation).await {
+            Err(failure) if failure.is_refusal("room-exists") => {}
+            Err(failure) if failure.is_rejection() => {
+                return self.keyring.forget_name(room).and(Err(failure));
+            }
+            sent => drop(sent?),
+        }
+        let sequence = self.look_to_seal(speaker, room).await?.sequence;
+        Ok(Sent { answer: ChatAnswer::RoomCreated { room: room.into() }, sequence, said: operation.encode() })
+    }
+
+    /// Lets somebody in, and makes the next key at once: behind it they find the title.
+    async fn admit(
+        &self,
+        speaker: &Speaker,
+        look: Look,
+        person: PublicKey,
+        has_history: bool,
+    ) -> Result<Sent, Failure> {
+        let Seal { room, id: previous, first_key, .. } = look.seal;
+        self.fetch_lists([person].into()).await?;
+        let (list, first_key) =
+            (self.lists(&person).number(), if has_history { first_key } else { FROM_NOW_ON });
+        let operation = ChatOperation::Admit { room: room.clone(), previous, person, list, first_key };
+        let sent = speaker.submit(Some(&self.keys), &operation).await?;
+        self.look_to_seal(speaker, &room).await?;
+        if has_history {
+            self.share(speaker, &room, &|seat, _| (*seat == person).then_some(1..=u64::MAX)).await?;
+        }
+        Ok(Sent { answer: ChatAnswer::Invited { room, member: person }, ..sent })
+    }
+
+    /// A new title stands right behind a new key, where every device looks for it.
+    async fn rename(&self, speaker: &Speaker, look: Look, title: Title) -> Result<Sent, Failure> {
+        let room = look.seal.room;
+        rename::check(&self.reader, &room, &title).await?;
+        let number =
+            self.keyring.room(&room, |kept| kept.title()).map_or(1, |old| old.number.saturating_add(1));
+        let look = self.rotate(speaker, &room).await?;
+        if look.key.is_none() || look.asked.elapsed() > FRESH {
+            return Err(Failure::pending("the room has changed meanwhile"));
+        }
+        let sent = self.say_title(speaker, &look, (&TitleLine { number, title }, true)).await?;
+        Ok(Sent { answer: ChatAnswer::RoomRenamed { room }, ..sent })
+    }
+}
+
+/// The room that an operation names, which is there already.
+fn room_in(operation: &mut ChatOperation) -> Option<&mut String> {
+    use ChatOperation as Op;
+    match operation {
+        Op::Join { room }
+        | Op::Leave { room }
+        | Op::Invite { room, .. }
+        | Op::Admit { room, .. }
+        | Op::Remove { room, .. }
+        | Op::Post { room, .. }
+        | Op::PostContent { room, .. }
+        | Op::PutPiece { room, .. }
+        | Op::HideMessage { room, .. }
+        | Op::SetRole { room, .. }
+        | Op::Restrict { room, .. }
+        | Op::ClaimRoom { room }
+        | Op::RenameRoom { room, .. }
+        | Op::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
+        _ => None,
+    }
+}

@@ -1,0 +1,427 @@
+//! Sealed rooms between terminals: what people read, and what the machines cannot.
+
+use crate::common::demo::{Demo, PATIENCE, signal};
+use crate::common::running::{Running, all_reach_each_other};
+use crate::common::skipped::cannot_be_done_here;
+use crate::common::{Ended, Stage, ended, until, until_is};
+use crate::released::{second_release, unpacked};
+use outvote::Receipt;
+use outvote_chat::sealed::{RoomKey, Sealed, Secret};
+use outvote_chat::{ChatOperation, Content, Invitation};
+use outvote_torture::clock_library;
+use serde_json::Value;
+use std::fs;
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+/// People at one demonstration.
+struct Friends(Demo);
+
+impl Friends {
+    fn new(names: &[&str]) -> Self {
+        let friends = Self(Demo::start(&[]));
+        for name in names {
+            friends.0.done_at_last(&["chat", "register", name]);
+        }
+        friends
+    }
+
+    fn run(&self, name: &str, words: &[&str]) -> Ended {
+        self.0.run(&[&["chat"], words, &["--as", name]].concat())
+    }
+
+    fn done(&self, name: &str, words: &[&str]) -> Ended {
+        let done = self.0.done(&[&["chat"], words, &["--as", name]].concat());
+        let words_of_keys = ["key", "rotat", "encrypt"].map(|word| done.err.contains(word));
+        assert!(words_of_keys == [false; 3], "{done:?}");
+        done
+    }
+
+    fn json(&self, name: &str, words: &[&str]) -> Value {
+        self.0.json(&[&["chat"], words, &["--as", name]].concat())
+    }
+
+    /// Says something, and gives its number.
+    fn says(&self, name: &str, room: &str, text: &str) -> String {
+        self.done(name, &["send", room, text]);
+        self.message(name, room, text)["index"].to_string()
+    }
+
+    fn message(&self, name: &str, room: &str, text: &str) -> Value {
+        until(text, PATIENCE, || {
+            let history = self.json(name, &["history", room]);
+            history["messages"].as_array().unwrap().iter().find(|message| message["text"] == text).cloned()
+        })
+    }
+
+    /// Waits until this is all that somebody reads. Each turn, `helper` is there too.
+    fn reads(&self, name: &str, room: &str, texts: &[&str], helper: Option<&str>) {
+        until_is(&texts.to_vec(), || {
+            helper.iter().for_each(|helper| drop(self.done(helper, &["rooms"])));
+            texts_in(&self.run(name, &["history", room, "--output", "json"]))
+        });
+    }
+
+    fn link(&self, name: &str, room: &str, more: &[&str]) -> String {
+        let made = self.json(name, &[&["invite", room, "--page", "https://chat.example.org"], more].concat());
+        made["link"].as_str().unwrap().into()
+    }
+
+    /// A message as every machine has it.
+    fn stored(&self, name: &str, room: &str, index: &str) -> Vec<u8> {
+        self.done(name, &["show", room, index, "--receipt", "receipt.json"]);
+        let receipt =
+            Receipt::from_json(&fs::read_to_string(self.0.stage.path("receipt.json")).unwrap()).unwrap();
+        match ChatOperation::decode(&receipt.operation.payload.0).unwrap() {
+            ChatOperation::PostContent { content, .. } => content.to_vec(),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn file(&self, name: &str, ending: &str) -> Option<PathBuf> {
+        own_file(&self.0.stage.path("demo"), name, ending)
+    }
+
+    /// Which of these words stand anywhere in a replica's folder.
+    fn known_to_machines<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
+        let mut left: Vec<PathBuf> =
+            (0..4).map(|id| self.0.stage.path(&format!("demo/replica-{id}"))).collect();
+        let mut found = Vec::new();
+        while let Some(path) = left.pop() {
+            left.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
+            let bytes = fs::read(&path).unwrap_or_default();
+            let text = String::from_utf8_lossy(&bytes);
+            found.extend(words.iter().filter(|word| text.contains(*word)));
+        }
+        words.iter().copied().filter(|word| found.contains(&word)).collect()
+    }
+}
+
+fn texts_in(history: &Ended) -> Vec<String> {
+    let history: Value = serde_json::from_str(&history.out).unwrap_or_default();
+    history["messages"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|one| one["text"].as_str().unwrap().into())
+        .collect()
+}
+
+fn own_file(home: &Path, name: &str, ending: &str) -> Option<PathBuf> {
+    let files = fs::read_dir(home.join("client/identities")).unwrap().map(|file| file.unwrap().path());
+    let is_it = |file: &str| file.starts_with(&format!("{name}.")) && file.ends_with(ending);
+    files.into_iter().find(|path| is_it(path.file_name().unwrap().to_str().unwrap()))
+}
+
+fn keyring(path: &Path) -> Value {
+    assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
+    serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
+}
+
+fn bytes(digits: &Value) -> [u8; 32] {
+    hex::decode(digits.as_str().unwrap()).unwrap().try_into().unwrap()
+}
+
+/// Whether any room key in this keyring opens a line.
+fn opens(path: &Path, stored: &[u8]) -> bool {
+    let (kept, line) = (keyring(path), Sealed::read(stored).unwrap());
+    let mut keys = kept["rooms"]
+        .as_object()
+        .unwrap()
+        .values()
+        .flat_map(|room| room["keys"].as_object().unwrap().values());
+    keys.any(|key| line.open(&RoomKey::from_secret(bytes(key)).secret_of(&line)).is_some())
+}
+
+// K3, K7, K10, K12
+#[test]
+fn friends_do_all_that_they_did_and_no_machine_has_a_word_of_it() {
+    let friends = Friends::new(&["ada", "ben", "cy"]);
+    friends.says("ada", "lobby", "for-everybody");
+    friends.done("ada", &["create", "birthday-plot", "--invite-only"]);
+    friends.says("ada", "birthday-plot", "before-ben");
+    friends.done("ada", &["invite", "birthday-plot", "ben"]);
+    let first = friends.says("ben", "birthday-plot", "first-wording @ada");
+    friends.done("ada", &["react", "birthday-plot", &first, "thumbs-up"]);
+    friends.done("ben", &["edit", "birthday-plot", &first, "second-wording"]);
+    friends.done("ada", &["reply", "birthday-plot", &first, "an-answer"]);
+    fs::write(friends.0.stage.path("guest-list.txt"), "inside-the-file ".repeat(5000)).unwrap();
+    friends.done("ben", &["send", "birthday-plot", "with-a-file", "--file", "guest-list.txt"]);
+    friends.reads("ben", "birthday-plot", &["second-wording", "an-answer", "with-a-file"], None);
+    let message = friends.message("ada", "birthday-plot", "second-wording");
+    assert_eq!(
+        (&message["room"], &message["reactions"][0]["symbol"]),
+        (&"birthday-plot".into(), &"thumbs-up".into())
+    );
+    assert_eq!(message["notify"].as_array().unwrap().len(), 1);
+    assert_eq!(friends.message("ben", "birthday-plot", "an-answer")["reply"].to_string(), first);
+
+    let refused = friends.run("ben", &["rename", "birthday-plot", "mine-now"]);
+    assert!(refused.code == 3 && refused.err.contains("not-allowed"), "{refused:?}");
+    friends.done("ada", &["rename", "birthday-plot", "surprise-party"]);
+    let listed = "birthday-plot \"surprise-party\"  (invite-only, sealed, 2 members, owner ada)  ben: (file guest-list.txt)";
+    until(listed, PATIENCE, || friends.done("ben", &["rooms"]).out.contains(listed).then_some(()));
+    let link = friends.link("ada", "surprise-party", &["--history", "--label", "for-the-cousin"]);
+    assert!(friends.done("cy", &["join", &link]).out.contains("you are in surprise-party"));
+    friends.says("cy", "surprise-party", "hello-from-cy");
+    let all = ["before-ben", "second-wording", "an-answer", "with-a-file", "hello-from-cy"];
+    friends.reads("cy", "surprise-party", &all, Some("ada"));
+    friends.reads("ben", "surprise-party", &all[1..], Some("ada"));
+    let digits =
+        ["ada", "ben", "cy"].map(|name| friends.json(name, &["digits", "surprise-party"])["digits"].clone());
+    assert!(
+        digits[0].as_str().unwrap().len() == 23 && digits.iter().all(|one| *one == digits[0]),
+        "{digits:?}"
+    );
+
+    friends.done("cy", &["report", "surprise-party", &first, "a-complaint"]);
+    let report = until("the report", PATIENCE, || {
+        friends.json("ada", &["history", "@cy"])["messages"][0]["index"].as_u64()
+    });
+    let shown = friends.done("ada", &["show", "@cy", &report.to_string()]).out;
+    assert!(
+        shown.contains("a-complaint") && shown.contains("proven: ben wrote \"first-wording @ada\""),
+        "{shown}"
+    );
+    a_room_is_exported_and_imported(&friends, &all);
+
+    let secrets = [
+        "birthday-plot",
+        "surprise-party",
+        "mine-now",
+        "second-copy",
+        "first-wording",
+        "thumbs-up",
+        "guest-list",
+        "inside-the-file",
+        "for-the-cousin",
+        "a-complaint",
+    ];
+    assert_eq!(
+        friends.known_to_machines(&[&secrets[..], &all, &["for-everybody"]].concat()),
+        ["for-everybody"]
+    );
+}
+
+fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
+    let path = |name: &str| friends.0.stage.path(name);
+    friends.done("ada", &["export", "surprise-party", "-o", "kept", "--receipts"]);
+    let kept: Value = serde_json::from_slice(&fs::read(path("kept/messages.json")).unwrap()).unwrap();
+    let first = &kept["messages"][0];
+    let stored = friends.stored("ada", "surprise-party", &first["index"].to_string());
+    let opened = Sealed::read(&stored).unwrap().open(&Secret(bytes(&first["secret"]))).unwrap();
+    assert_eq!((Content::as_text(&opened.content), opened.device.0), (all[0].into(), bytes(&first["key"])));
+    assert!(path(&format!("kept/receipts/{}.json", first["index"])).exists());
+
+    friends.done("ada", &["create", "second-copy", "--invite-only"]);
+    for _ in 0..2 {
+        friends.0.done_at_last(&["chat", "import", "kept", "--room", "second-copy", "--yes", "--as", "ada"]);
+        friends.reads("ada", "second-copy", all, None);
+    }
+    let file = friends.message("ada", "second-copy", "with-a-file");
+    assert_eq!(file["nick"], "ben");
+    friends.done("ada", &["fetch", "second-copy", &file["index"].to_string(), "-o", "back.txt"]);
+    assert!(fs::read(path("back.txt")).unwrap() == fs::read(path("guest-list.txt")).unwrap());
+}
+
+// K3, K4, K8
+#[test]
+fn who_was_removed_reads_nothing_later_not_even_what_had_waited() {
+    let friends = Friends::new(&["ada", "ben", "cy", "dan"]);
+    friends.done("ada", &["create", "attic", "--invite-only"]);
+    for name in ["ben", "cy"] {
+        friends.done("ada", &["invite", "attic", name]);
+    }
+    let (old_link, before) = (friends.link("ada", "attic", &[]), friends.says("cy", "attic", "before"));
+    friends.reads("ben", "attic", &["before"], Some("cy"));
+
+    let all = all_reach_each_other(&friends.0.stage, "demo");
+    let stopped = [0, 1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
+    stopped.iter().for_each(|pid| signal(*pid, "STOP"));
+    let waiting = || {
+        friends.file("cy", "unsent").map_or(0, |folder| {
+            fs::read_dir(folder).unwrap().flatten().filter(|file| file.path().extension().is_none()).count()
+        })
+    };
+    for (count, text) in ["in a tunnel", "still there"].into_iter().enumerate() {
+        let mut command = friends.0.command(&["chat", "send", "attic", text, "--as", "cy"]);
+        let mut command = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        until("it is kept", PATIENCE, || (waiting() > count).then_some(()));
+        command.kill().unwrap();
+        command.wait().unwrap();
+    }
+    stopped.iter().for_each(|pid| signal(*pid, "CONT"));
+    friends.done("ada", &["remove", "attic", "ben"]);
+    friends.done("cy", &["send", "attic", "out again"]);
+    let said = ["before", "in a tunnel", "still there", "out again"];
+    friends.reads("ada", "attic", &said, None);
+
+    let refused = [&["history", "attic"][..], &["send", "attic", "am I in?"], &["join", &old_link]];
+    refused.iter().for_each(|words| assert_eq!(friends.run("ben", words).code, 3, "{words:?}"));
+    // A helpful machine hands over what it has.
+    let keys = friends.file("ben", "keyring").unwrap();
+    assert!(opens(&keys, &friends.stored("ada", "attic", &before)));
+    for text in &said[1..] {
+        let index = friends.message("ada", "attic", text)["index"].to_string();
+        assert!(!opens(&keys, &friends.stored("ada", "attic", &index)), "{text}");
+    }
+    assert_eq!(friends.known_to_machines(&["in a tunnel", "am I in?"]), [""; 0]);
+
+    a_lie_stops_writing_and_the_others_go_on(&friends, &said);
+    a_title_leads_no_words_astray(&friends);
+}
+
+fn a_lie_stops_writing_and_the_others_go_on(friends: &Friends, said: &[&str]) {
+    // The machines show another room than the one that the link's inviter has signed for.
+    let link = Invitation::parse(&friends.link("ada", "attic", &[])).unwrap();
+    let link = Invitation { inviter: link.ticket.public_key(), ..link }.with_title("attic");
+    friends.run("dan", &["join", &format!("https://chat.example.org/#{link}")]);
+    let warned = friends.run("dan", &["send", "attic", "is this safe?"]);
+    assert!(
+        warned.code == 3 && warned.err.contains("another room") && warned.err.contains("go-on"),
+        "{warned:?}"
+    );
+    friends.done("ada", &["go-on", "attic", "--without", "dan"]);
+    friends.says("ada", "attic", "anew");
+    let rooms = friends.json("cy", &["rooms"]);
+    let mut names = rooms["rooms"].as_array().unwrap().iter().filter_map(|room| room["room"].as_str());
+    friends.reads("cy", names.find(|name| name.starts_with("attic~")).unwrap(), &["anew"], None);
+    friends.reads("cy", "attic", said, None);
+    assert_eq!(friends.json("ada", &["members", "attic"])["members"].as_array().unwrap().len(), 2);
+}
+
+/// A stranger who guesses a title gets nothing that is meant for the room of that title.
+fn a_title_leads_no_words_astray(friends: &Friends) {
+    for (owner, title) in [("dan", "family"), ("ada", "family")] {
+        friends.done(owner, &["create", title, "--invite-only"]);
+        friends.done(owner, &["invite", title, "cy"]);
+        friends.done("cy", &["rooms"]);
+    }
+    let asked = friends.run("cy", &["send", "family", "for my sister"]);
+    assert!(asked.code == 2 && asked.err.matches("family~").count() == 2, "{asked:?}");
+    friends.done("ben", &["create", "family"]);
+    friends.says("ada", "family", "for us");
+    friends.says("ada", "family~open", "for all");
+    friends.reads("ben", "family", &["for all"], None);
+}
+
+// K8, K9
+#[test]
+fn a_sealed_line_stands_once_whenever_its_command_is_killed_and_lost_keys_come_back() {
+    let friends = Friends::new(&["ada", "ben"]);
+    friends.done("ada", &["direct", "ben", "0"]);
+    let whole = crate::common::time_of(|| friends.done("ada", &["send", "@ben", "1"]));
+    let begin = |text: &str| {
+        let mut command = friends.0.command(&["chat", "send", "@ben", text, "--as", "ada"]);
+        command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
+    };
+    for number in 2..14 {
+        let mut command = begin(&number.to_string());
+        std::thread::sleep(whole * number / 13);
+        command.kill().unwrap();
+        command.wait().unwrap();
+    }
+    for mut command in [begin("20"), begin("21"), begin("22")] {
+        command.wait().unwrap();
+    }
+    friends.says("ada", "@ben", "99");
+    let said = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
+    let mut numbers: Vec<u32> = said.iter().map(|text| text.parse().unwrap()).collect();
+    let together = numbers.len() - 4;
+    numbers[together..].sort_unstable();
+    assert!(numbers.is_sorted_by(|one, next| one < next) && numbers.ends_with(&[20, 21, 22, 99]), "{said:?}");
+
+    let keys = friends.file("ben", "keyring").unwrap();
+    fs::write(&keys, "{").unwrap();
+    let damaged = friends.run("ben", &["history", "@ada"]);
+    assert!(damaged.code == 2 && damaged.err.contains("move it away"), "{damaged:?}");
+    fs::remove_file(keys).unwrap();
+    friends.reads("ben", "@ada", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ada"));
+}
+
+#[test]
+fn a_room_of_a_release_is_sealed_by_its_owner_and_goes_on() {
+    let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
+    let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
+    let sealed = until("the newest rules", PATIENCE, || {
+        Some(friends.run("ben", &["seal", "circle"])).filter(|done| !done.err.contains("not yet"))
+    });
+    assert!(sealed.code == 0 && sealed.out.contains("can still read what stands before"), "{sealed:?}");
+    let mut said = history("ben");
+    assert!(!said.is_empty());
+    // Ada has not been here with this program yet.
+    friends.says("ben", "circle", "while-ada-slept");
+    friends.says("ada", "circle", "ada-is-back");
+    said.extend(["while-ada-slept".into(), "ada-is-back".into()]);
+    friends.reads("ada", "circle", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ben"));
+    assert_eq!(friends.known_to_machines(&["while-ada-slept", "ada-is-back", &said[0]]), [&said[0]]);
+    let public = friends.run("ada", &["seal", "lobby"]);
+    assert!(public.code == 2 && public.err.contains("is public"), "{public:?}");
+}
+
+// K11
+#[test]
+fn a_year_old_message_comes_back_by_the_recovery_code() {
+    let Some(library) = clock_library() else {
+        return cannot_be_done_here("a_year_old_message_comes_back_by_the_recovery_code", "libfaketime");
+    };
+    let (stage, homes) = (Stage::new(), [0, 1, 2, 3].map(|id| format!("net/replica-{id}")));
+    let [ada, ben, new, _] = &homes;
+    stage.testnet("net");
+    let command = |offset: &str, home: &str, words: &[&str]| {
+        let mut command = stage.command(&[words, &["--home", home]].concat());
+        command.env("LD_PRELOAD", &library).env("FAKETIME", offset).env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+        command
+    };
+    let start = |offset| {
+        homes
+            .each_ref()
+            .map(|home| Running::of(command(offset, home, &["start", "--with-parent"]), &stage, home))
+    };
+    // All of it may be said twice.
+    let then = |home: &str, words: &[&str]| {
+        until(words[0], PATIENCE, || {
+            Some(ended(command("-365d", home, &[&["chat"], words].concat()).output().unwrap()))
+                .filter(|done| done.code == 0)
+        })
+    };
+    let replicas = start("-365d");
+    then(ada, &["register", "ada"]);
+    then(ben, &["register", "ben"]);
+    then(ada, &["create", "attic", "--invite-only"]);
+    then(ada, &["send", "attic", "before the code"]);
+    let code: Value = serde_json::from_str(&then(ada, &["devices", "code", "--output", "json"]).out).unwrap();
+    then(ada, &["invite", "attic", "ben"]);
+    then(ben, &["send", "attic", "a year ago"]);
+    drop(replicas);
+
+    let _replicas = start("+0");
+    let secrets = || keyring(&own_file(&stage.path(ben), "ben", "keyring").unwrap())["secrets"].clone();
+    let old = secrets();
+    let back = stage.done_at_last(&["chat", "send", "attic", "today", "--home", ben]);
+    assert!(!back.err.contains("machines") && !back.err.contains("backup"), "{back:?}");
+    until("the old secret is gone", PATIENCE, || {
+        stage.run(&["chat", "rooms", "--home", ben]);
+        (secrets().as_array().unwrap().len() == 1 && secrets()[0]["secret"] != old[0]["secret"]).then_some(())
+    });
+    all_reach_each_other(&stage, "net");
+    let mut recovery = stage.command(&["chat", "recover", "--home", new]);
+    let mut recovery =
+        recovery.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    writeln!(recovery.stdin.take().unwrap(), "{}", code["code"].as_str().unwrap()).unwrap();
+    let recovered = ended(recovery.wait_with_output().unwrap());
+    assert_eq!(recovered.code, 0, "{recovered:?}");
+    let mut texts =
+        texts_in(&stage.done_at_last(&["chat", "history", "attic", "--output", "json", "--home", new]));
+    texts.dedup();
+    assert_eq!(texts, ["before the code", "a year ago", "today"]);
+
+    // A wish travels to the device that was lost, if that turns up again.
+    stage.done_at_last(&["chat", "notify", "attic", "never", "--home", new]);
+    until_is(&"never", || {
+        stage.run(&["chat", "rooms", "--home", new]);
+        stage.json(&["chat", "notify", "attic", "--home", ada])["level"].clone()
+    });
+}
