@@ -162,7 +162,12 @@ fn come(
     if keys > MAX_READERS as u64 {
         return Err(TOO_MANY_KEYS);
     }
-    sealing::seat(room, person, if first_key == FROM_NOW_ON { head.number + 1 } else { first_key }, state)?;
+    sealing::seat(
+        room,
+        (person, true),
+        if first_key == FROM_NOW_ON { head.number + 1 } else { first_key },
+        state,
+    )?;
     let has_changed = head.has_changed || !planted::is_on("came");
     state.save(&rows::head(room), &Head { has_changed, keys, ..head });
     Ok(())

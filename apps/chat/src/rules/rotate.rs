@@ -86,7 +86,7 @@ fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Write
         return Err(TOO_MANY_KEYS);
     }
     for seat in &next.roster.seats {
-        sealing::seat(&room.name, &seat.person, seat.first_key, state)?;
+        sealing::seat(&room.name, (&seat.person, seat.person != context.author), seat.first_key, state)?;
     }
     // Nobody signed these for a roster.
     invitations::end(&room.name, |_| true, state)?;

@@ -3,6 +3,7 @@
 use super::{DAY_US, LoadedRoom, Outcome};
 use crate::invitation_state::InvitationState;
 use crate::keys::{self, sealing as rows};
+use crate::names::is_direct;
 use crate::planted;
 use crate::refusal::Refusal;
 use crate::sealed::{Admission, MAX_READERS, Roster, SealRefusal, Sealed, Seat, is_drawn_name};
@@ -13,8 +14,10 @@ use outvote_types::{Digest, PublicKey, WallTime};
 
 /// A key is outdated after so long.
 const KEY_LIFE_US: u64 = 7 * DAY_US;
-/// Sealed rooms of one person at most: striking a device off visits them all.
-pub(crate) const MAX_SEALED_ROOMS: usize = 256;
+/// Sealed closed rooms of one person at most: striking a device off visits them all.
+const MAX_CLOSED_ROOMS: usize = 256;
+/// The same for direct rooms. They count apart, since nobody can leave one that another has opened.
+const MAX_DIRECT_ROOMS: usize = 2000;
 /// Admissions between two rotations at most: they have to fit into one answer.
 pub(super) const MAX_ADMISSIONS: u32 = 500;
 
@@ -79,7 +82,7 @@ impl Records<'_> {
     pub(crate) fn sealed_rooms(&self, person: &PublicKey) -> Outcome<Vec<String>> {
         let prefix = rows::seat(person, "");
         let name = |key: &[u8]| String::from_utf8(key[prefix.len()..].to_vec());
-        let found = self.0.prefix(&prefix, MAX_SEALED_ROOMS);
+        let found = self.0.prefix(&prefix, MAX_CLOSED_ROOMS + MAX_DIRECT_ROOMS);
         found.iter().map(|(key, _)| name(key).map_err(|_| Refusal::StateDamaged)).collect()
     }
 
@@ -159,15 +162,22 @@ pub(super) fn check_content(
     }
 }
 
-/// G54: notes what a member of a sealed room may read.
+/// G54: notes what a member of a sealed room may read. Others can fill only half of a person's
+/// places for direct rooms.
 pub(super) fn seat(
     room: &str,
-    person: &PublicKey,
+    (person, is_by_another): (&PublicKey, bool),
     first_key: u64,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
-    if state.read().sealed_rooms(person)?.len() == MAX_SEALED_ROOMS {
-        return Err(Refusal::TooMany("sealed rooms for one person, who has 256 at most: leave one first"));
+    let (most, too_many) = match (is_direct(room), is_by_another) {
+        (false, _) => (MAX_CLOSED_ROOMS, "sealed rooms for one person, who has 256 at most: leave one first"),
+        (true, false) => (MAX_DIRECT_ROOMS, "direct rooms for one person, who has 2,000 at most"),
+        (true, true) => (MAX_DIRECT_ROOMS / 2, "direct rooms for this person: ask them to write first"),
+    };
+    let rooms = state.read().sealed_rooms(person)?;
+    if rooms.iter().filter(|other| is_direct(other) == is_direct(room)).count() >= most {
+        return Err(Refusal::TooMany(too_many));
     }
     state.save(&rows::seat(person, room), &first_key);
     Ok(())

@@ -3,7 +3,7 @@
 use super::client::{den, drawn, refusal, submit};
 use crate::rules::town::{DAY_US, person};
 use outvote_chat::sealed::{FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES};
-use outvote_chat::{Access, ChatOperation, ChatQuestion};
+use outvote_chat::{Access, ChatOperation, ChatQuestion, direct_name};
 use outvote_crypto::KeyPair;
 use outvote_types::Blob;
 
@@ -52,6 +52,9 @@ fn a_person_has_256_sealed_rooms() {
     ben = ben.in_room("cellar");
     ben.rotate(&mut town).unwrap();
     assert_eq!(refusal(ben.admit(&mut town, &ada, FROM_NOW_ON)), "too-many");
+    // A direct room takes no such place, since Ada could not leave it.
+    town.act(&person(2), &ChatOperation::OpenDirect { person: ada.person }).unwrap();
+    ben.in_room(&direct_name(&ada.person, &ben.person)).rotate(&mut town).unwrap();
     ada.act(&mut town, &ChatOperation::Leave { room: "den".into() }).unwrap();
     ben.admit(&mut town, &ada, FROM_NOW_ON).unwrap();
 }
