@@ -1,11 +1,12 @@
 /** What a listed device does to its person's list. Each says why it was not done; else `''`. */
 
 import { toHex } from '../../lib/bytes.ts';
-import { recoveryKeys } from '../../lib/devices/codes.ts';
+import { readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
 import { letInBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
+import { keep } from '../../lib/kept.ts';
 import { pairOf } from '../../lib/sealed/hpke.ts';
 import { sentence } from '../../lib/words.ts';
 import { whyNot } from '../actions.ts';
@@ -16,6 +17,8 @@ import type { SendingState } from '../sending.svelte.ts';
 const MOST_TRIES = 4;
 
 export const TOO_MANY = `You have ${MOST_DEVICES} devices, and more cannot be. Remove one first.`;
+
+export const NO_CODE = 'That is not your code. Compare it with your paper.';
 
 export const troubleOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
 
@@ -76,6 +79,22 @@ export function strikeOff(chat: Chat, lost: string, keys: readonly string[], sho
   });
 }
 
+/** Gives a key that was just listed the keys of all rooms. */
+export function shareWith(chat: Chat, key: string): Promise<string> {
+  return chat.sealed.shareWith(key).then(() => '', troubleOf);
+}
+
+/** A code cannot ask for room keys. If the page is closed too early, the next visit goes on. */
+export async function supplyCode(chat: Chat, key: string): Promise<string> {
+  const place = chat.devices.place('code-to-supply');
+  keep(place, key);
+  const trouble = await shareWith(chat, key);
+  if (trouble === '') {
+    localStorage.removeItem(place);
+  }
+  return trouble;
+}
+
 /** Lists a recovery code in place of earlier ones, and gives it the keys of all rooms. */
 export async function listCode(chat: Chat, code: string): Promise<string> {
   const { signer, secret } = recoveryKeys(code);
@@ -84,7 +103,7 @@ export async function listCode(chat: Chat, code: string): Promise<string> {
   const trouble = await changeList(chat, (lists) =>
     lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),
   );
-  return trouble; // SHARE
+  return trouble || supplyCode(chat, listed.key);
 }
 
 /** The other device that, with this one, outvotes a code: both have votes, and are not younger. */
@@ -105,4 +124,30 @@ export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
     (await keepOnly(chat, (lists) => withoutUse(lists, use))) ||
     changeList(chat, (lists) => (isOpen(lists) ? nextList(lists, lists.keys) : null))
   );
+}
+
+/** A code that signs a list without itself has voted against itself, and ties lose: it is dead. */
+export async function endCode(chat: Chat, code: string, typed: string): Promise<string> {
+  const letters = readRecoveryCode(typed);
+  const signer = letters === null ? null : recoveryKeys(letters).signer;
+  if (signer === null || toHex(signer.publicKey) !== code) {
+    return NO_CODE;
+  }
+  const trouble = await setDevices(
+    () => chat.lists.fresh(chat.me),
+    (lists) =>
+      nextList(
+        lists,
+        lists.keys.filter(({ key }) => key !== code),
+      ),
+    async (list) => {
+      const end = await chat.order({ kind: 'set-devices', ...list }, signer);
+      if (end.kind === 'agreed') {
+        chat.devices.answer(list.number);
+      }
+      return end;
+    },
+  );
+  await chat.devices.look();
+  return trouble;
 }

@@ -8,23 +8,23 @@ import { areEqual, toHex } from '../../lib/bytes.ts';
 import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/answers.ts';
 import { digitsOf, offerKey, readOfferCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
-import { MOST_DEVICES } from '../../lib/devices/list.ts';
+import { bytesOf, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { Lists } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { keep, readKept } from '../../lib/kept.ts';
 import { makeNextKey, nextKey, type OwnKey, settleNextKey } from '../../lib/keys.ts';
 import type { Signer } from '../../lib/request.ts';
+import { pairOf } from '../../lib/sealed/hpke.ts';
 import { encryptionKeyOf } from '../../lib/sealed/secrets.ts';
 import { clearSeen } from '../../lib/seen.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Sender } from '../sending.svelte.ts';
-import { setDevices, troubleOf } from './changes.ts';
+import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 import type { Came } from './own.svelte.ts';
 
 const NO_OFFER = 'This code is not good, or not any more. Compare it, or let your other device show a new one.';
-const NO_CODE = 'That is not your code. Compare it with your paper.';
 
 const clusterOf = (chat: Chat) => toHex(chat.committee.cluster);
 
@@ -43,7 +43,8 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
 /** If a signed list has the key, the page begins anew with it. Says whether it does. */
 async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   const device = toHex(key.publicKey);
-  if ((await whose(chat, key))?.standing !== 'device' || !(await chat.lists.freshAs(key, key.person)).ever.has(device)) {
+  const mine = await whose(chat, key);
+  if (mine?.standing !== 'device' || !(await chat.lists.freshAs(key, key.person)).ever.has(device)) {
     return false;
   }
   await settleNextKey(clusterOf(chat), device, true);
@@ -53,18 +54,25 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   if (key.person !== chat.me) {
     sessionStorage.clear();
   }
+  localStorage.setItem(chat.nameSlotOf(key.person), mine.name);
   keep(chat.devices.place('replaced'), true);
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();
   return true;
 }
 
-/** At the start: adopts a key that was listed while the page was closed, or ends what came before. */
+/**
+ * At the start: adopts a key that was listed while the page was closed, or takes the room keys of
+ * the code that listed this one. The code's secret for that is kept no longer.
+ */
 export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<void> {
   if (next !== null && (await adopt(chat, next))) {
     return;
   }
-  // TAKE
+  const came = readKept(chat.devices.place('came')) as Came | null;
+  if (came?.by === 'code') {
+    await chat.sealed.takeFromCode(came.code, await pairOf(bytesOf(came.secret)));
+  }
   localStorage.removeItem(chat.devices.place('came'));
 }
 
