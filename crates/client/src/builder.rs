@@ -2,8 +2,9 @@
 
 use crate::client::Client;
 use crate::driver::Driver;
-use crate::epochs::{Files, Scout};
+use crate::epochs::{Files, Keeper, Scout};
 use crate::error::ClientError;
+use crate::latest::LatestCommittee;
 use crate::link;
 use outvote_crypto::Verifier;
 use outvote_session::{CommitteeFile, Pool, SessionKey, Tunables};
@@ -23,12 +24,14 @@ pub struct ClientBuilder {
     patience: Duration,
     seen: Sequence,
     follows_changes: bool,
+    keeper: Keeper,
 }
 
 impl ClientBuilder {
     pub(crate) fn new(committee: CommitteeFile) -> Self {
         let (tunables, patience) = (Tunables::default(), Duration::from_secs(10));
-        Self { committee, identity: None, tunables, patience, seen: Sequence(0), follows_changes: true }
+        let (seen, keeper) = (Sequence(0), Keeper::default());
+        Self { committee, identity: None, tunables, patience, seen, follows_changes: true, keeper }
     }
 
     /// The key that signs this client's requests. The replicas are asked for the nonce at which its
@@ -82,6 +85,14 @@ impl ClientBuilder {
         self
     }
 
+    /// Is told what the client has found before it goes on with that: a later committee, or new
+    /// addresses. A program that stores it finds its cluster also when all that it knew are gone.
+    #[must_use]
+    pub fn on_change(mut self, keep: impl Fn(&LatestCommittee) + Send + Sync + 'static) -> Self {
+        self.keeper = Keeper(Some(Arc::new(keep)));
+        self
+    }
+
     /// Connects: with an identity, until the session is ready; without one, until a replica is
     /// reached. As many replicas may be dead as a decision can do without.
     ///
@@ -93,14 +104,14 @@ impl ClientBuilder {
     }
 
     fn start(self) -> Result<Starting, ClientError> {
-        let Self { committee: file, identity, tunables, patience, seen, follows_changes } = self;
+        let Self { committee: file, identity, tunables, patience, seen, follows_changes, keeper } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.note_seen(seen);
         let (commands, asked) = mpsc::unbounded_channel();
         let (happened, files) = (link::serve_all(&file), Files::new(file));
-        let (scout, findings) = Scout::start(Arc::clone(&files), follows_changes);
+        let (scout, findings) = Scout::start(Arc::clone(&files), follows_changes, keeper);
         tokio::spawn(Driver::new(pool, scout).run(asked, happened, findings));
         Ok(Starting { client: Client::new(files, commands, session, patience), identity })
     }

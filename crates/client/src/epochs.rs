@@ -38,6 +38,18 @@ impl Files {
     }
 }
 
+type Keep = dyn Fn(&LatestCommittee) + Send + Sync;
+
+/// Who is told what a search has found.
+#[derive(Clone, Default)]
+pub(crate) struct Keeper(pub(crate) Option<Arc<Keep>>);
+
+impl std::fmt::Debug for Keeper {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Keeper").finish_non_exhaustive()
+    }
+}
+
 /// The driver's end of the task that searches.
 pub(crate) struct Scout {
     /// The last of them.
@@ -52,12 +64,16 @@ pub(crate) struct Scout {
 
 impl Scout {
     /// One that does not `follow` only fetches the proofs of its own committee, for receipts.
-    pub(crate) fn start(files: Arc<Files>, follows: bool) -> (Self, mpsc::Receiver<LatestCommittee>) {
+    pub(crate) fn start(
+        files: Arc<Files>,
+        follows: bool,
+        keeper: Keeper,
+    ) -> (Self, mpsc::Receiver<LatestCommittee>) {
         let ((wishes, wished), (found, findings)) = (mpsc::channel(2), mpsc::channel(1));
         if files.file.committee.epoch.0 > 0 {
             let _ = wishes.try_send(false);
         }
-        tokio::spawn(search(files.file.clone(), follows, wished, found));
+        tokio::spawn(search(files.file.clone(), follows, keeper, wished, found));
         (Self { files, wishes, progress_at: Instant(0), quiet_until: Instant(0), in_vain: 0 }, findings)
     }
 
@@ -86,6 +102,7 @@ impl Scout {
 async fn search(
     mut file: CommitteeFile,
     follows: bool,
+    keeper: Keeper,
     mut wished: mpsc::Receiver<bool>,
     found: mpsc::Sender<LatestCommittee>,
 ) {
@@ -98,6 +115,9 @@ async fn search(
             Ok(latest) if !follows && latest.file.committee != file.committee => {}
             Ok(latest) if latest.file == file && proven.is_some() => {}
             Ok(latest) => {
+                if let Some(keep) = keeper.0.as_ref().filter(|_| latest.file != file) {
+                    keep(&latest);
+                }
                 (file, proven) = (latest.file.clone(), Some(latest.lineage.clone()));
                 let _ = found.send(latest).await;
             }
