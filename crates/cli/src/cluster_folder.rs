@@ -2,6 +2,7 @@
 
 use crate::failure::Failure;
 use crate::files::{self, CONFIG_BYTES_MAX};
+use crate::home_folder::{committee_text, lineage_at};
 use crate::snapshot_source::Source;
 use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
 use outvote_chat::NEWEST_RULES;
@@ -9,9 +10,10 @@ use outvote_client::MemberEntry;
 use outvote_node::StartOver;
 use outvote_node::atomic_file::DRAFT_ENDING;
 use outvote_node::new_folder::{self, NewFolder};
+use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::machine_names;
 use outvote_session::handovers::{handovers_in, with_handovers};
-use outvote_types::{Handover, Handovers, Mode, Parameters, Quorum, marked_salt};
+use outvote_types::{Handovers, Mode, Parameters, Quorum, marked_salt};
 use std::fs::{self, File, TryLockError};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -87,6 +89,21 @@ impl ClusterFolder {
         (0..REPLICAS_MAX).map(|id| (id, self.home(id))).filter(|(_, home)| home.is_dir()).collect()
     }
 
+    /// The homes of this committee's members, each with its place there. After a change that is not
+    /// the number in its name.
+    pub(crate) fn homes_of(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
+        if file.committee.epoch.0 == 0 {
+            return self.numbered_homes();
+        }
+        let placed = |home: PathBuf| {
+            let key = Home::new(&home).keys().ok()?.consensus.public_key();
+            Some((file.committee.members.iter().position(|member| member.consensus_key == key)?, home))
+        };
+        let mut homes: Vec<_> = self.homes().into_iter().filter_map(placed).collect();
+        homes.sort();
+        homes
+    }
+
     fn home(&self, id: usize) -> PathBuf {
         self.root.join(format!("replica-{id}"))
     }
@@ -151,18 +168,17 @@ impl ClusterFolder {
         if let Some(from) = from {
             from.fill(&self.homes(), &file.committee, &handovers)?;
         }
-        self.install(&file, &[], &handovers)?;
+        self.install(&with_handovers(&file.to_toml_with_names(&[]), &handovers))?;
         Ok(file)
     }
 
     /// Writes the committee file for clients and into every home.
-    fn install(&self, file: &CommitteeFile, names: &[String], handovers: &[Handover]) -> Result<(), Failure> {
-        let text = with_handovers(&file.to_toml_with_names(names), handovers);
+    fn install(&self, text: &str) -> Result<(), Failure> {
         let own = self.homes().into_iter().map(|home| Home::new(home).committee());
         // The one by which a cluster is known comes last.
         for path in own.chain([self.committee_path()]) {
             // What is there already costs no start a flush.
-            if files::read(&path, CONFIG_BYTES_MAX).is_ok_and(|there| there == text) {
+            if committee_text(&path).is_ok_and(|there| there == text) {
                 continue;
             }
             files::replace_public(&path, text.as_bytes())?;
@@ -242,24 +258,25 @@ impl ClusterFolder {
     pub(crate) fn move_to(&self, places: &[Listens]) -> Result<(), Failure> {
         let path = self.committee_path();
         let mut file = outvote::load_committee(&path)?;
-        let text = files::read(&path, CONFIG_BYTES_MAX)?;
+        let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.homes_of(&file));
         let (mut names, handovers) = (machine_names(&text), handovers_in(&text));
         if names.iter().all(String::is_empty) {
             names = DEMO_NAMES.map(String::from).into();
         }
-        for ((id, home), place) in self.numbered_homes().into_iter().zip(places) {
+        for (home, place) in self.homes().into_iter().zip(places) {
             if configured(&home)? != *place {
                 let path = Home::new(&home).config();
                 let text = files::read(&path, CONFIG_BYTES_MAX)?;
                 // Whole or not at all: half a configuration is one with other settings.
                 files::replace_public(&path, readdressed(&text, *place).as_bytes())?;
             }
+            let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
             if let (Some(address), Some(page)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
                 *address = dialled(place.links);
                 *page = dialled(place.http);
             }
         }
-        self.install(&file, &names, &handovers)
+        self.install(&with_lineage(&with_handovers(&file.to_toml_with_names(&names), &handovers), &lineage))
     }
 }
 

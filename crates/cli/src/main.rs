@@ -10,6 +10,7 @@ mod commands;
 mod desktop;
 mod log_lines;
 mod medium;
+mod members;
 mod memory;
 mod moved;
 mod page;
@@ -24,8 +25,8 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
 use outvote_command::{
-    address, cluster_report, connection, failure, files, first_process, home_folder, identities, output,
-    sending, stopping, text_arguments, time_words,
+    address, cluster_report, connection, failure, files, first_process, following, home_folder, identities,
+    output, sending, stopping, text_arguments, time_words,
 };
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -71,7 +72,7 @@ enum Command {
     Traitor(commands::traitor::Traitor),
     /// Makes one replica's home with fresh keys and prints its public part.
     Init(commands::init::Init),
-    /// Makes a committee from the public parts of its members.
+    /// Makes a committee from the public parts of its members, and changes them later.
     #[command(
         subcommand,
         after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"

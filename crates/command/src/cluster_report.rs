@@ -2,6 +2,7 @@
 
 use crate::address::is_here;
 use crate::failure::Failure;
+use crate::members_report;
 use crate::time_words::now_us;
 use outvote::{Client, Committee, CommitteeFile, ReplicaId};
 use outvote_chat::terminal::escape;
@@ -30,9 +31,9 @@ pub fn name_machines(report: &mut Value, names: &[String]) {
     }
 }
 
-/// Asks every replica for its own entry and joins the answers.
+/// Asks every member of this very committee for its own entry, and joins the answers.
 pub async fn gather(file: CommitteeFile) -> Result<Value, Failure> {
-    match Client::builder(file.clone()).patience(PATIENCE).connect().await {
+    match Client::builder(file.clone()).patience(PATIENCE).follow_changes(false).connect().await {
         Ok(client) => gather_with(&client).await,
         // No replica can be reached: that is a status, too.
         Err(_) => join(&file, Vec::new()),
@@ -71,12 +72,14 @@ fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Fai
         replica["clock_wrong"] = (has_majority && found.is_some_and(|clock| clock.is_off)).into();
     }
     dethrone(&mut replicas, quorum.f());
-    Ok(json!({
+    let mut report = json!({
         "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(), "demo": committee.demo,
         "n": quorum.n(), "f": quorum.f(), "quorum": quorum.quorum(), "epoch": committee.epoch.0,
         "clocks_agree": has_majority, "dated_us": dated(reports, quorum.f()),
         "replicas": replicas, "evidence": proofs(committee, reports)?,
-    }))
+    });
+    members_report::add(&mut report, committee, reports, quorum.f());
+    Ok(report)
 }
 
 /// The proofs that hold, one for each lie. A replica may show anything against anybody: the signed
@@ -162,9 +165,12 @@ fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Valu
     // It has the key and the address that this file names, and another file: what it says is about
     // others.
     let other_cluster = report["cluster"].as_str().filter(|theirs| *theirs != here).unwrap_or_default();
-    if let (true, Value::Object(mut own)) = (other_cluster.is_empty(), report["replicas"][id.index()].clone())
-    {
-        let others = report["replicas"].as_array().into_iter().flatten();
+    // In another epoch it may have another place.
+    let is_elsewhen = report["epoch"].as_u64().is_some_and(|epoch| epoch != file.committee.epoch.0);
+    let place = report["me"].as_u64().filter(|_| is_elsewhen).and_then(|me| usize::try_from(me).ok());
+    let own = report["replicas"][place.unwrap_or(id.index())].clone();
+    if let (true, Value::Object(mut own)) = (other_cluster.is_empty(), own) {
+        let others = report["replicas"].as_array().filter(|_| !is_elsewhen).into_iter().flatten();
         let missed = others.filter(|other| other["reachable"] == false).map(|other| other["id"].clone());
         for said in own.values_mut() {
             if let Value::String(text) = said {

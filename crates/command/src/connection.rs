@@ -2,7 +2,7 @@
 
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
-use crate::seen;
+use crate::{following, seen};
 use outvote::{Client, ClientError, Committed, Finished, SessionKey};
 use outvote_client::{Outcome, Ticket, Tunables};
 use std::io::ErrorKind;
@@ -24,7 +24,9 @@ pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<
     let file = folder.committee()?;
     let demo = file.committee.demo.then(|| file.addresses.clone());
     let seen = seen::load(folder, &file);
-    let builder = Client::builder(file).tunables(tunables()?).seen(seen);
+    let (follows, place) = (following::may_follow(folder).await?, folder.clone());
+    let builder = Client::builder(file).tunables(tunables()?).seen(seen).follow_changes(follows);
+    let builder = builder.on_change(move |latest| following::keep_if_possible(&place, latest));
     let builder = match signer {
         Some(signer) => builder.identity(signer),
         None => builder,

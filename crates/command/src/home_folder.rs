@@ -1,7 +1,7 @@
 //! Which folder a command works on: a replica's home, or the folder of a whole cluster.
 
 use crate::failure::Failure;
-use crate::files::{self, CONFIG_BYTES_MAX};
+use crate::files;
 use clap::Args;
 use outvote::{CommitteeFile, Home, load_committee};
 use outvote_crypto::Lineage;
@@ -12,12 +12,16 @@ use outvote_types::handover::origin_of;
 use outvote_types::{Handovers, Origin};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 /// Where the demo lives unless something else is said.
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// Where the committee file lies in the folder of a cluster, and in a replica's home.
 const OF_CLUSTER: &str = "committee.toml";
 const OF_REPLICA: &str = "config/committee.toml";
+/// Where a replica keeps a later one, and where commands do.
+const KEPT_BY_REPLICA: &str = "data/committee.toml";
+const KEPT_BY_COMMANDS: &str = "client/committee.toml";
 
 /// The folder to work on.
 #[derive(Clone, Debug, Args)]
@@ -49,14 +53,14 @@ pub fn expanded(path: PathBuf) -> PathBuf {
 }
 
 impl HomeFolder {
-    /// The committee that this folder belongs to.
+    /// The latest committee that is proven in this folder.
     pub fn committee(&self) -> Result<CommitteeFile, Failure> {
         Ok(load_committee(&self.committee_path()?)?)
     }
 
     /// The committees before this one, the latest first; none for a cluster's first committee.
     pub fn handovers(&self) -> Handovers {
-        let text = self.committee_path().and_then(|path| files::read(&path, CONFIG_BYTES_MAX));
+        let text = self.given_path().and_then(|path| committee_text(&path));
         text.map(|text| handovers_in(&text)).unwrap_or_default()
     }
 
@@ -67,12 +71,45 @@ impl HomeFolder {
 
     /// Whose machine each member is, as far as the committee file says.
     pub fn machine_names(&self) -> Vec<String> {
-        let text = self.committee_path().and_then(|path| files::read(&path, CONFIG_BYTES_MAX));
+        let text = self.committee_path().and_then(|path| committee_text(&path));
         text.map(|text| machine_names(&text)).unwrap_or_default()
     }
 
-    /// The committee file of a cluster's folder or of a replica's home.
+    /// The file of the latest committee whose proofs lead through the one that was put here (H12).
+    /// Of two files of one committee the newer has the addresses.
     pub fn committee_path(&self) -> Result<PathBuf, Failure> {
+        let given = self.given_path()?;
+        let of_replicas = self.homes().into_iter().map(|home| home.join(KEPT_BY_REPLICA));
+        let kept: Vec<_> = of_replicas.chain([self.kept_path()]).filter(|path| path.is_file()).collect();
+        if kept.is_empty() {
+            return Ok(given);
+        }
+        // Whoever reads it says what is wrong with it.
+        let Ok(known) = lineage_at(&given) else { return Ok(given) };
+        let proven = kept.into_iter().filter_map(|path| {
+            let lineage = lineage_at(&path).ok()?;
+            let is_later = lineage.committee(known.epoch()) == Some(known.present());
+            is_later.then(|| (lineage.epoch(), written_at(&path), path))
+        });
+        Ok(proven.fold((known.epoch(), written_at(&given), given), Ord::max).2)
+    }
+
+    /// Where commands keep a committee to which they have followed.
+    pub fn kept_path(&self) -> PathBuf {
+        self.home.join(KEPT_BY_COMMANDS)
+    }
+
+    /// What may be replicas' homes: this folder, and those of a demo or a trial network in it.
+    pub fn homes(&self) -> Vec<PathBuf> {
+        let entries = std::fs::read_dir(&self.home).into_iter().flatten().flatten();
+        let within = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("replica-"));
+        let mut homes: Vec<_> = within.map(|entry| entry.path()).chain([self.home.clone()]).collect();
+        homes.sort();
+        homes
+    }
+
+    /// The committee file that was put into a cluster's folder or a replica's home.
+    fn given_path(&self) -> Result<PathBuf, Failure> {
         for path in [self.home.join(OF_CLUSTER), self.home.join(OF_REPLICA)] {
             if files::is_there(&path)? {
                 return Ok(path);
@@ -144,7 +181,7 @@ impl HomeFolder {
 /// Where the application's numbering of blocks begins, by a committee file or the folder with it.
 pub fn origin_in(committee: &Path) -> Origin {
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    origin_of(&files::read(path, CONFIG_BYTES_MAX).map(|text| handovers_in(&text)).unwrap_or_default())
+    origin_of(&committee_text(path).map(|text| handovers_in(&text)).unwrap_or_default())
 }
 
 /// All committees that this file, or the one in this folder, proves.
@@ -155,8 +192,18 @@ pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
     // It names the usual mistakes with such a file.
     load_committee(committee)?;
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    let text = files::read(path, borders::MAX_CHARACTERS as u64)?;
+    let text = committee_text(path)?;
     borders::lineage_in(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
+}
+
+/// The text of a committee file, whose proofs grow with each change.
+pub fn committee_text(path: &Path) -> Result<String, Failure> {
+    files::read(path, borders::MAX_CHARACTERS as u64)
+}
+
+/// When a file was last written, if there is one.
+pub(crate) fn written_at(path: &Path) -> Option<SystemTime> {
+    std::fs::metadata(path).and_then(|file| file.modified()).ok()
 }
 
 /// How a command is told that one of these homes is meant.

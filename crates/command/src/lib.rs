@@ -22,6 +22,8 @@ pub mod stopping;
 // How it talks to a cluster.
 pub mod cluster_report;
 pub mod connection;
+pub mod following;
 pub mod identities;
+pub mod members_report;
 pub mod seen;
 pub mod sending;

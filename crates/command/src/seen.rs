@@ -2,7 +2,7 @@
 //! state from before that (R7): who looks finds what they have just said, and an import what the
 //! one before it brought in.
 
-use crate::home_folder::HomeFolder;
+use crate::home_folder::{HomeFolder, written_at};
 use outvote::{CommitteeFile, Sequence};
 use std::fs;
 use std::path::PathBuf;
@@ -11,6 +11,20 @@ use std::time::Duration;
 /// For so long slow replicas may be behind. Later their word counts, also where they have less: a
 /// cluster that was put back from copies would otherwise give no answer.
 const BEHIND_MAX: Duration = Duration::from_secs(60);
+
+/// H23: after so long, the keys of the members that are known here may lie on a scrap heap.
+const UNHEARD_MAX: Duration = Duration::from_secs(180 * 86_400);
+
+/// H23: whether in the last 180 days a command here saw a block, a replica here stored one, or the
+/// committee file came.
+pub fn is_recent(folder: &HomeFolder) -> bool {
+    let states = folder.homes().into_iter().map(|home| home.join("data/state.redb"));
+    let signs = [path(folder)]
+        .into_iter()
+        .chain(states)
+        .chain(std::iter::once_with(|| folder.committee_path().ok()).flatten());
+    signs.filter_map(|sign| written_at(&sign)).any(|at| at.elapsed().unwrap_or_default() < UNHEARD_MAX)
+}
 
 fn path(folder: &HomeFolder) -> PathBuf {
     folder.path().join("client/seen")

@@ -21,6 +21,11 @@ pub fn is_to_come(time_us: u64) -> bool {
     time_us > now_us().saturating_add(60 * SECOND_US)
 }
 
+/// The day of a time, in UTC.
+pub fn day(time_us: u64) -> String {
+    LogTime::of_agreed(time_us).day.map(|day| day.to_string()).unwrap_or_default()
+}
+
 /// How long something lasts, in the unit that suits it.
 pub fn span(us: u64) -> String {
     let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);

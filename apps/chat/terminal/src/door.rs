@@ -3,12 +3,13 @@
 use crate::answers::not_invited;
 use crate::invitations::status;
 use crate::speaker::Speaker;
-use outvote::{Home, KeyPair};
+use outvote::{Committee, Home, KeyPair};
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, LOBBY, Opens, ReadMark,
     seat_opening,
 };
 use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
 use outvote_command::identities::Identities;
 use outvote_command::output::note;
 use outvote_command::time_words::now_us;
@@ -30,17 +31,17 @@ pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
     }
 }
 
-/// The consensus keys of the replicas whose home is this folder, or lies in it.
-pub(super) fn machines(folder: &Path, members: usize) -> impl Iterator<Item = KeyPair> {
-    let within = (0..members).map(|id| folder.join(format!("replica-{id}")));
+/// The consensus keys of the members whose home is this folder, or lies in it.
+pub(super) fn machines(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
     // Mostly it is no replica's home, or somebody else's.
-    let homes = [folder.to_path_buf()].into_iter().chain(within);
-    homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus))
+    let homes = HomeFolder { home: folder.into() }.homes().into_iter();
+    let keys = homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus));
+    keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
 }
 
 async fn link_of_machine(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> {
     let committee = speaker.folder.committee()?.committee;
-    for member in machines(speaker.folder.path(), committee.members.len()).collect::<Vec<_>>() {
+    for member in machines(speaker.folder.path(), &committee) {
         let Some(opening) = seat_opening(&committee, &member, WallTime(now_us())) else { continue };
         let link = Invitation::of_machine(committee.cluster_id(), &member).ticket;
         match status(speaker, &link).await?.state {

@@ -42,7 +42,7 @@ impl Reader {
         if self.keys.is_some() || !self.is_by_invitation().await? {
             return Ok(self);
         }
-        let machine = machines(folder, self.client.committee().committee.members.len()).next();
+        let machine = machines(folder, &self.client.committee().committee).into_iter().next();
         Ok(Self { machine: machine.map(Arc::new), ..self })
     }
 

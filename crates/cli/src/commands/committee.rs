@@ -1,215 +1,113 @@
-//! `outvote committee create`: a committee of people who never share a private key.
+//! `outvote committee`: who the members are, at first and later.
 
-use crate::address::{Reached, is_here, page_for_others};
-use crate::cluster_folder::salt;
-use crate::commands::init::{PublicPart, shown};
+mod change;
+mod create;
+mod picture;
+mod show;
+
 use crate::failure::Failure;
-use crate::files;
-use crate::output::{Output, note};
-use crate::parameters::Agreed;
-use crate::snapshot_source::Source;
+use crate::output::Output;
 use crate::trust::Trust;
-use clap::{Args, Subcommand};
-use outvote::{CommitteeFile, Member, PublicKey};
-use outvote_chat::NEWEST_RULES;
-use outvote_client::MemberEntry;
-use outvote_session::committee_file::is_machine_name;
-use outvote_session::handovers::with_handovers;
-use outvote_types::Handovers;
-use serde_json::json;
-use std::io::{IsTerminal as _, stderr, stdin};
-use std::num::NonZeroU16;
-use std::path::{Path, PathBuf};
+use change::{Announce, Signing, Wanted};
+use clap::Subcommand;
 
-/// Work on committee files.
+/// Work on a committee.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Committee {
     /// Makes a committee file from the members' public parts.
-    Create(Create),
-}
-
-/// Makes a committee file; every member checks it and installs it as `config/committee.toml`.
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
-)]
-pub(crate) struct Create {
-    /// What each member's `outvote init` printed, or files that hold it, in the order in which they
-    /// lead.
-    #[arg(required = true)]
-    public_parts: Vec<String>,
-    /// The file to write.
-    #[arg(short = 'o', long = "file")]
-    file: PathBuf,
-    /// The kind of trust among the members.
-    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
-    mode: Trust,
-    /// Begins the chat with these rules, and not with the newest that all members know. With 1,
-    /// older programs can read the file.
-    #[arg(long, value_name = "N")]
-    rules: Option<NonZeroU16>,
-    /// Goes on from this snapshot, with its names, rooms and rules.
-    #[arg(long, value_name = "FILE", conflicts_with = "rules")]
-    from: Option<PathBuf>,
-    #[command(flatten)]
-    agreed: Agreed,
+    Create(create::Create),
+    Show(show::Show),
+    /// Proposes that a new machine takes a member's place, and says yes to that.
+    #[command(after_help = "Example: outvote committee replace 3 eve.json")]
+    Replace {
+        /// Who leaves, by the number that `outvote status` shows.
+        id: u16,
+        /// What the new machine's `outvote init` printed, or a file that holds it.
+        public_part: String,
+        /// The kind of trust afterwards; it stays unless told otherwise.
+        #[arg(long, value_enum)]
+        mode: Option<Trust>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Proposes that new machines become members, and says yes to that.
+    #[command(after_help = "Example: outvote committee add dee.json --mode byzantine")]
+    Add {
+        /// What each new machine's `outvote init` printed, or files that hold it.
+        #[arg(required = true)]
+        public_parts: Vec<String>,
+        /// The kind of trust afterwards; it stays unless told otherwise.
+        #[arg(long, value_enum)]
+        mode: Option<Trust>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Proposes that members leave, and says yes to that.
+    #[command(after_help = "Example: outvote committee remove 4")]
+    Remove {
+        /// Who leaves, by the numbers that `outvote status` shows.
+        #[arg(required = true)]
+        ids: Vec<u16>,
+        /// The kind of trust afterwards; it stays unless told otherwise.
+        #[arg(long, value_enum)]
+        mode: Option<Trust>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Proposes another kind of trust among the same members, and says yes to that.
+    #[command(after_help = "Example: outvote committee mode byzantine")]
+    Mode {
+        /// The kind of trust afterwards.
+        #[arg(value_enum)]
+        mode: Trust,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Shows a change that another member has proposed, and says yes to it.
+    #[command(after_help = "Example: outvote committee approve 7c41")]
+    Approve {
+        /// Its first digits, as `outvote committee show` lists them.
+        #[arg(value_parser = change::digits)]
+        change: String,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Has the members stop counting this one's yes to a change.
+    ///
+    /// The signature is out, though: in a liar's hands it holds until the change lapses.
+    #[command(after_help = "Example: outvote committee withdraw 7c41")]
+    Withdraw {
+        /// Its first digits, as `outvote committee show` lists them.
+        #[arg(value_parser = change::digits)]
+        change: String,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    Fetch(show::Fetch),
+    Address(Announce),
 }
 
 impl Committee {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let Self::Create(mut create) = self;
-        if create.file.is_dir() {
-            create.file.push("committee.toml");
-        }
-        let parts =
-            create.public_parts.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
-        let members = parts.iter().map(entry).collect::<Result<Vec<_>, _>>()?;
-        check_distinct(&create.public_parts, &parts)?;
-        let pages = parts.iter().map(|part| page_for_others(&part.http, &part.address).unwrap_or_default());
-        let names: Vec<String> =
-            create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
-        let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
-        let (rules, (file, handovers)) = match &create.from {
-            // The state says which rules hold.
-            Some(from) => (None, Source::open(from)?.successor(mode, members, false, agreed)?),
-            None => {
-                let rules = initial_rules(create.rules, &parts)?;
-                let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed);
-                (Some(rules), (file.map_err(Failure::usage)?, Handovers::default()))
+        match self {
+            Self::Create(create) => create.run(output),
+            Self::Show(show) => show.run(output),
+            Self::Fetch(fetch) => fetch.run(output),
+            Self::Address(announce) => announce.run(output),
+            Self::Replace { id, public_part, mode, signing } => {
+                signing.propose(&Wanted { mode, leave: vec![id], come: vec![public_part] }, output)
             }
-        };
-        let file = file.with_http(pages.map(String::from));
-        if create.file.exists() {
-            let path = create.file.display();
-            return Err(Failure::usage(format!(
-                "{path} exists, and a committee file is never overwritten: name another one with -o, or remove it if no member has it"
-            )));
-        }
-        files::replace_public(
-            &create.file,
-            with_handovers(&file.to_toml_with_names(&names), &handovers).as_bytes(),
-        )?;
-        warn_of_own_addresses(&file.addresses);
-        if create.rules.is_none() && create.from.is_none() {
-            warn_of_older_programs(&parts);
-        }
-        let cluster = file.committee.cluster_id().to_hex();
-        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": parts.len(), "names": names, "rules": rules});
-        output.print(&result, |_| {
-            let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
-            let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
-            let names = if named.is_empty() { String::new() } else { format!("machines: {}\n", named.join(", ")) };
-            let restore = create.from.as_ref().map(|from| format!("`outvote snapshot restore {}`, then ", from.display()));
-            format!(
-                "cluster {cluster}\n{names}wrote {}: each member compares the cluster's name, installs the file as config/committee.toml, and runs {}`outvote start`",
-                create.file.display(),
-                restore.unwrap_or_default()
-            )
-        })
-    }
-}
-
-/// G1: the newest rules that all members know, or older ones if those are wanted.
-fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16, Failure> {
-    let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
-    match wanted.map(NonZeroU16::get) {
-        Some(wanted) if wanted > known => Err(Failure::usage(format!(
-            "--rules {wanted}: not every member's program can begin with them. Give at most {known}, or ask for public parts from newer \
-             programs"
-        ))),
-        wanted => Ok(wanted.unwrap_or(known)),
-    }
-}
-
-/// One older program costs the whole chat its newer rules, until every member has approved them.
-fn warn_of_older_programs(parts: &[PublicPart]) {
-    let newest = parts.iter().map(PublicPart::newest_rules).fold(NEWEST_RULES, u16::max);
-    for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
-        note(&format!(
-            "member {id} ({}) has an older program, so the chat begins with older rules. Newer ones begin once all members run and know \
-             them. To begin with those, upgrade there, and make the file anew with what `outvote init --again --address {0}` prints",
-            part.address
-        ));
-    }
-}
-
-/// Whose machine this is: as its part says, otherwise as the file with the part is called. At a
-/// terminal a person is asked about what came as a line.
-fn name_of(given: &str, part: &PublicPart) -> String {
-    if !part.name.is_empty() {
-        return part.name.clone();
-    }
-    let path = Path::new(given);
-    let stem = path.file_stem().filter(|_| path.is_file()).and_then(|stem| stem.to_str());
-    let name = stem.map(String::from).unwrap_or_else(|| ask(&part.address));
-    // `1.json` says nothing of whose it is.
-    let is_word = name.chars().any(char::is_alphabetic);
-    if is_word && is_machine_name(&name) { name } else { String::new() }
-}
-
-fn ask(address: &str) -> String {
-    let mut name = String::new();
-    if stdin().is_terminal() && stderr().is_terminal() {
-        note(&format!("whose machine is {address}? (a name, or nothing)"));
-        // Without an answer it has no name.
-        let _ = stdin().read_line(&mut name);
-    }
-    name.trim().into()
-}
-
-/// Friends send a file twice, or copy each other's command: the person who gave the parts knows
-/// them by what was given, not by a number.
-fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(), Failure> {
-    for (later, part) in parts.iter().enumerate() {
-        for (earlier, other) in parts[..later].iter().enumerate() {
-            let what = if part.consensus_key == other.consensus_key || part.link_key == other.link_key {
-                "a key in common: each member runs `outvote init` on its own machine, and its public part is given once".to_string()
-            } else if part.address.eq_ignore_ascii_case(&other.address) {
-                format!(
-                    "the address {} in common: ask whose it is, and correct `address` in the other one's public part",
-                    part.address
-                )
-            } else {
-                continue;
-            };
-            let (earlier_part, later_part) = (shown(&given[earlier]), shown(&given[later]));
-            return Err(Failure::usage(format!(
-                "member {earlier} (`{earlier_part}`) and member {later} (`{later_part}`) have {what}"
-            )));
+            Self::Add { public_parts, mode, signing } => {
+                signing.propose(&Wanted { mode, leave: Vec::new(), come: public_parts }, output)
+            }
+            Self::Remove { ids, mode, signing } => {
+                signing.propose(&Wanted { mode, leave: ids, come: Vec::new() }, output)
+            }
+            Self::Mode { mode, signing } => {
+                signing.propose(&Wanted { mode: Some(mode), leave: Vec::new(), come: Vec::new() }, output)
+            }
+            Self::Approve { change, signing } => signing.approve(&change, output),
+            Self::Withdraw { change, signing } => signing.withdraw(&change, output),
         }
     }
-    Ok(())
-}
-
-/// `localhost` is another machine for each of them. Only a cluster that is on one machine as a
-/// whole can do with that.
-fn warn_of_own_addresses(addresses: &[String]) {
-    if addresses.iter().all(|address| is_here(address)) {
-        return;
-    }
-    for (id, address) in addresses.iter().enumerate() {
-        if is_here(address) {
-            note(&format!(
-                "member {id} is not reached by the others: {address} leads each machine to itself. Correct its `address` in the file \
-                 before anybody installs it"
-            ));
-        }
-    }
-}
-
-fn entry(part: &PublicPart) -> Result<MemberEntry, Failure> {
-    let key = |text: &str, which: &str| {
-        PublicKey::from_hex(text).ok_or_else(|| {
-            Failure::usage(format!(
-                "the {which} key `{text}` is not 64 hexadecimal characters: copy the whole line again"
-            ))
-        })
-    };
-    let member = Member {
-        consensus_key: key(&part.consensus_key, "consensus")?,
-        link_key: key(&part.link_key, "link")?,
-    };
-    let address = Reached::parse(&part.address)
-        .map_err(|error| Failure::usage(format!("the address `{}` cannot be used: {error}", part.address)))?;
-    Ok(MemberEntry { member, address: address.as_str().into() })
 }

@@ -188,7 +188,7 @@ impl Demo {
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         leave_to_command();
         let file = self.folder.committee()?;
-        let homes = folder.numbered_homes();
+        let homes = folder.homes_of(&file);
         note(&format!("starting {} replicas; their logs are {}", homes.len(), self.logs()));
         for id in (0..file.http.len()).filter(|id| homes.iter().all(|(there, _)| there != id)) {
             note(&format!("the home of replica {id} is gone: the others run without it"));

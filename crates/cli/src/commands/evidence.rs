@@ -1,10 +1,11 @@
 //! `outvote evidence`: proofs that a replica lied, for anybody to check.
 
-use crate::cluster_report::{self, checker, proven};
+use crate::cluster_report::{checker, proven};
 use crate::connection::runtime;
 use crate::failure::Failure;
 use crate::files;
-use crate::home_folder::HomeFolder;
+use crate::following;
+use crate::home_folder::{HomeFolder, lineage_at};
 use crate::output::Output;
 use crate::proof_file;
 use clap::{Args, Subcommand};
@@ -80,7 +81,7 @@ impl Evidence {
 
 /// What the replicas that answer hold, one entry for each lie.
 fn held(folder: &HomeFolder) -> Result<Vec<Value>, Failure> {
-    let report = runtime()?.block_on(cluster_report::gather(folder.committee()?))?;
+    let (_, report) = runtime()?.block_on(following::survey(folder))?;
     let is_reached =
         report["replicas"].as_array().into_iter().flatten().any(|replica| replica["reachable"] == true);
     if !is_reached {
@@ -128,12 +129,17 @@ impl Show {
 
 impl Verify {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let committee = match &self.committee {
-            Some(path) => outvote::load_committee(path)?.committee,
-            None => self.folder.committee()?.committee,
+        let lineage = match &self.committee {
+            Some(path) => lineage_at(path)?,
+            None => lineage_at(&self.folder.committee_path()?)?,
         };
-        let proof = self.read()?;
-        let Some(mut entry) = proven(&checker(committee)?, &proof) else {
+        let (proof, mut found) = (self.read()?, None);
+        // Signatures hold for one committee, which may be an earlier one.
+        for (_, committee) in lineage.committees() {
+            let epoch = committee.epoch.0;
+            found = found.or(proven(&checker(committee)?, &proof).map(|entry| (epoch, entry)));
+        }
+        let Some((epoch, mut entry)) = found else {
             if output == Output::Json {
                 output.print(&json!({"valid": false, "id": proof.id().to_hex()}), |_| String::new())?;
             }
@@ -144,7 +150,9 @@ impl Verify {
             )));
         };
         entry["valid"] = true.into();
-        output.print(&entry, |entry| format!("the proof holds: {}", in_words(entry)))
+        entry["epoch"] = epoch.into();
+        let then = if epoch == lineage.epoch().0 { "" } else { ", as the members were numbered then" };
+        output.print(&entry, |entry| format!("the proof holds: {}{then}", in_words(entry)))
     }
 
     fn read(&self) -> Result<Proof, Failure> {

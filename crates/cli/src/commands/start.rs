@@ -10,7 +10,7 @@ use crate::medium::{data_of, unfit};
 use crate::moved::Moved;
 use crate::output::{Output, line, note};
 use clap::Args;
-use outvote::{Home, Node};
+use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
 use outvote_node::{LogFormat, RunningNode};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
@@ -72,13 +72,18 @@ impl Start {
 
     async fn serve(self, node: Node, app: App, output: Output) -> Result<(), Failure> {
         let http = node.config().network.http;
+        // Beforehand: a machine that has left deletes its key. The node says better what is wrong.
+        let own = self.own();
         let mut running = node.start().await?;
         // Before anybody hears that it runs: a signal that comes then must find it listening.
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         leave_to_command();
-        let me = running.handle().me();
-        tracing::info!("replica {me} serves http://{http}");
+        let (handle, own) = (running.handle().clone(), own?);
+        match handle.place() {
+            Some(me) => tracing::info!("replica {me} serves http://{http}"),
+            None => note(&standing(&handle, &own)),
+        }
         if let Some(found) = open_demo(running.handle().committee()) {
             tracing::warn!("this cluster is for trials alone; {found}");
         }
@@ -88,7 +93,7 @@ impl Start {
         };
         let link = link.map(|link| format!("http://{}/#{link}", to_open(http)));
         if output == Output::Json {
-            self.greet(&running, http, link.as_deref())?;
+            self.greet(&running, &own, http, link.as_deref())?;
         } else if let Some(link) = link {
             note(&format!(
                 "This machine lets you in, once. Keep the link to yourself, and open it when most machines run:\n  {link}"
@@ -103,20 +108,58 @@ impl Start {
             _ = interrupt.recv() => note("stopping"),
             _ = terminate.recv() => note("stopping"),
             () = parent => {}
+            () = tell_changes(&handle, &own) => {}
         }
         running.stop().await;
         Ok(())
     }
 
+    /// This home's public keys.
+    fn own(&self) -> Result<Member, Failure> {
+        let keys = Home::new(self.folder.path()).keys()?;
+        Ok(Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() })
+    }
+
     /// The line for a program that started this one and waits until it serves.
-    fn greet(&self, running: &RunningNode, http: SocketAddr, link: Option<&str>) -> Result<(), Failure> {
+    fn greet(
+        &self,
+        running: &RunningNode,
+        own: &Member,
+        http: SocketAddr,
+        link: Option<&str>,
+    ) -> Result<(), Failure> {
         let (handle, committee) = (running.handle(), running.handle().committee());
         let greeting = json!({
-            "id": handle.me().0, "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
+            "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
-            "http": format!("http://{http}"), "link": link,
+            "http": format!("http://{http}"), "link": link, "code": newcomer_code(own),
         });
         line(&greeting.to_string())
+    }
+}
+
+/// What this machine is to its cluster.
+fn standing(handle: &NodeHandle, own: &Member) -> String {
+    match handle.place() {
+        Some(me) => format!("The members have changed: this machine is member {me}."),
+        None if handle.lineage().base().former_keys.contains(&own.consensus_key) => {
+            "This machine is no member any more, and only shows others the way to the present ones. Once these are ready, stop it and \
+             delete its home."
+                .into()
+        }
+        None => format!(
+            "This machine is no member yet: it waits to be proposed (`outvote committee add` or `replace`, on a member's machine, with \
+             what `outvote init` printed here).\nRead its code out to each who approves: {}",
+            newcomer_code(own)
+        ),
+    }
+}
+
+/// Says what each change of the members makes of this machine. It never ends.
+async fn tell_changes(handle: &NodeHandle, own: &Member) {
+    loop {
+        handle.until_after(handle.lineage().epoch()).await;
+        note(&standing(handle, own));
     }
 }
 

@@ -1,12 +1,13 @@
 //! `outvote status`: the cluster as seen from here, each replica asked for itself.
 
-use crate::cluster_report::{gather, name_machines};
+use crate::connection::runtime;
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
 use crate::output::Output;
 use crate::split::Split;
 use crate::time_words::{clocks_apart, wrong_clock, wrong_date};
 use crate::votes::{VoteSupply, Votes};
+use crate::{following, members};
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_types::{Mode, Quorum};
@@ -22,11 +23,8 @@ pub(crate) struct Status {
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let file = self.folder.committee()?;
-        let runtime =
-            tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let mut report = runtime.block_on(gather(file))?;
-        name_machines(&mut report, &self.folder.machine_names());
+        let (latest, report) = runtime()?.block_on(following::survey(&self.folder))?;
+        following::keep_if_possible(&self.folder, &latest);
         output.print(&report, in_words)
     }
 }
@@ -46,6 +44,7 @@ fn in_words(report: &Value) -> String {
     for replica in report["replicas"].as_array().into_iter().flatten() {
         let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {
             (Some(true), Some(true)) => "leader",
+            (Some(true), _) if replica["standing"] == "behind" => "copies",
             (Some(true), _) if replica["observer"] == true => "observes",
             (Some(true), _) if replica["repairing"] == true => "repairs",
             (Some(true), _) if replica["disk_stuck"] == true => "disk hung",
@@ -90,6 +89,7 @@ fn remarks(report: &Value) -> Vec<String> {
     };
     let split = Split::found(report).map(|split| format!("{}; see `outvote doctor`", split.in_words()));
     remarks.extend(split.or_else(shortage));
+    remarks.extend(members::remarks(report));
     remarks.extend(
         list("replicas")
             .filter(|replica| replica["clock_wrong"] == true)

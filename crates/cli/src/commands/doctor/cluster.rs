@@ -4,6 +4,7 @@ use super::Finding;
 use crate::address::open_demo;
 use crate::cluster_report;
 use crate::commands::status;
+use crate::members::{self, list, replacing};
 use crate::split::{Sides, Split};
 use crate::time_words::{clocks_apart, wrong_clock, wrong_date};
 use crate::votes::{VoteSupply, Votes};
@@ -16,38 +17,46 @@ use std::path::Path;
 /// Blocks behind the others that are a finding.
 const LAG_MAX: u64 = 256;
 
-/// Asks every replica and compares what they say.
-pub(super) async fn examine(file: CommitteeFile, home: &Path, findings: &mut Vec<Finding>) {
-    if let Some(found) = open_demo(&file) {
+/// Compares what the replicas say.
+pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, findings: &mut Vec<Finding>) {
+    if let Some(found) = open_demo(file) {
         let cure = "unless this is a trial, stop, and make another with `outvote committee create`";
         findings.push(Finding::ill("committee", found, cure));
     }
-    let report = match cluster_report::gather(file).await {
-        Ok(report) => report,
-        Err(failure) => {
-            findings.push(Finding::ill("cluster", failure.to_string(), "see the message"));
-            return;
-        }
-    };
-    findings.push(trust(&report));
+    findings.push(trust(report));
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
-    let top = cluster_report::furthest(&report, "executed");
+    let top = cluster_report::furthest(report, "executed");
     for replica in &replicas {
         findings.push(one(replica, top));
     }
     findings.extend(replicas.iter().filter_map(|replica| cut_off(replica, &replicas)));
     findings.extend(replicas.iter().filter_map(runs_twice));
-    match Split::found(&report) {
+    match Split::found(report) {
         Some(split) => {
             let cure = Split::cure(report["demo"] == true, home);
             findings.push(Finding::ill("histories", split.in_words(), cure));
         }
-        None => findings.extend([quorum(&report, home), divergence(&report)]),
+        None => findings.extend([quorum(report, home), divergence(report)]),
     }
-    findings.extend(report["evidence"].as_array().into_iter().flatten().map(|proof| caught(proof, &report)));
-    clocks(&report, &replicas, findings);
-    findings.extend(wrong_date(&report).map(|found| {
+    findings.extend(report["evidence"].as_array().into_iter().flatten().map(|proof| caught(proof, report)));
+    changes(report, findings);
+    clocks(report, &replicas, findings);
+    findings.extend(wrong_date(report).map(|found| {
         Finding::note("dates", found, "keep the clocks right (NTP); this ends by itself, and neither the messages nor their order are touched")
+    }));
+}
+
+/// What the next failure would mean, and what is under way against it.
+fn changes(report: &Value, findings: &mut Vec<Finding>) {
+    let cure = "bring back or replace what is named here, while the others run";
+    findings.extend(members::next_failure(report).map(|found| Finding::note("next failure", found, cure)));
+    findings.extend(list(report, "changes").map(|change| {
+        let cure = "see to what it waits for; otherwise it lapses a week after it was proposed";
+        Finding::note("members", members::change_in_words(change, report), cure)
+    }));
+    findings.extend(list(report, "forks").map(|fork| {
+        let cure = "compare by telephone what `outvote committee show` prints on each member's machine, and find those keys";
+        Finding::ill("members", members::fork_in_words(fork), cure)
     }));
 }
 
@@ -59,7 +68,7 @@ fn trust(report: &Value) -> Finding {
         return Finding::note(
             "trust",
             found,
-            "have an odd number of replicas in the next cluster: one fewer, or one more",
+            "have an odd number of replicas: one fewer, or one more (`outvote committee remove`, `add`)",
         );
     }
     Finding::well("trust", survives)
@@ -75,7 +84,10 @@ fn caught(proof: &Value, report: &Value) -> Finding {
     Finding::ill(
         format!("replica {}", proof["accused"]),
         format!("it was caught: {} (view {})", proof["rule"].as_str().unwrap_or_default(), proof["view"]),
-        format!("find out who controls it; `outvote evidence show` prints the proof. {meanwhile}"),
+        format!(
+            "find out who controls it; `outvote evidence show` prints the proof. {meanwhile}; {}",
+            replacing(&proof["accused"])
+        ),
     )
 }
 
@@ -119,9 +131,8 @@ fn quorum(report: &Value, home: &Path) -> Finding {
     Finding::ill("quorum", shortage, cure)
 }
 
-/// What each member does when another one has moved.
-const NEW_ADDRESS: &str =
-    "enter the new one in the committee file here, and restart the replica if one runs here";
+/// What is done when a member has moved.
+const NEW_ADDRESS: &str = "its owner runs `outvote committee address HOST:PORT`";
 
 /// Why a replica is none of those here.
 fn absent(about: String, replica: &Value) -> Finding {
@@ -139,8 +150,12 @@ fn absent(about: String, replica: &Value) -> Finding {
                 format!("a firewall stands between the two, or its address has changed: then {NEW_ADDRESS}");
             return Finding::ill(about, found, cure);
         }
-        let cure = format!("start it, or see its log; if its address has changed, {NEW_ADDRESS}");
-        return Finding::ill(about, format!("it does not answer at {address}"), cure);
+        let cure = format!(
+            "start it, or see its log; if its address has changed, {NEW_ADDRESS}. If it is gone for good, {}",
+            replacing(&replica["id"])
+        );
+        let since = members::absence(replica).map(|since| format!(", and {since}")).unwrap_or_default();
+        return Finding::ill(about, format!("it does not answer at {address}{since}"), cure);
     }
     Finding::ill(
         about,
@@ -157,14 +172,20 @@ fn one(replica: &Value, top: u64) -> Finding {
     if replica["reachable"] != true {
         return absent(about, replica);
     }
+    if replica["standing"] == "behind" {
+        let found = "it has missed a change of the members, and votes once it has copied what it lacks";
+        return Finding::ill(about, found, "wait; if it stays so, see its log");
+    }
     if replica["observer"] == true {
         let found = "it follows, and may never vote with its key again: its disk lost promises that it made, or the key signed \
              what excludes each other (see its log)";
         return Finding::ill(
             about,
             found,
-            "put its own latest disk back if it was a mix-up; otherwise leave it as it is: it follows and serves, and this \
-             version cannot give a member another key",
+            format!(
+                "put its own latest disk back if it was a mix-up; otherwise {}",
+                replacing(&replica["id"])
+            ),
         );
     }
     if replica["disk_stuck"] == true {
@@ -232,8 +253,8 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
             format!("replica {id}: keys"),
             format!("a second process with the keys of replica {id} was met by replica {}", met.join(" and ")),
             "the one that was started later has ended by itself. Find it and leave one home with these keys; if it was not started here, \
-             the keys were copied, and the thief can vote in its name: stop the replica, and begin a new \
-             cluster without them, since this version cannot give a member another key. The replica that met it says so until its next start",
+             the keys were copied, and the thief can vote in its name: stop the replica, and give it new keys with \
+             `outvote committee replace`. The replica that met it says so until its next start",
         )
     })
 }

@@ -2,7 +2,7 @@
 
 use super::Finding;
 use crate::medium::{data_of, unfit};
-use outvote::{CommitteeFile, Home, NodeConfig, PublicKey};
+use outvote::{Home, Member, NodeConfig, PublicKey, newcomer_code};
 use outvote_crypto::shell::shell_word;
 use outvote_crypto::{KeyFile, KeyFileError, KeyRole};
 use rustix::fs::statvfs;
@@ -36,6 +36,10 @@ pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
     // Root may look at what belongs to another user, who then is the one that has to get along with
     // it.
     let user = if geteuid().is_root() { owner_of(path) } else { geteuid().as_raw() };
+    if has_left(&home, user) {
+        let cure = "once the present members are ready, stop it and delete it; to come back takes a new home";
+        return findings.push(Finding::note(format!("{name}: committee"), "it is no member any more", cure));
+    }
     for (file, role) in keys {
         match KeyFile::load_as(file, role, user) {
             Ok(pair) => public.push(pair.public_key()),
@@ -73,6 +77,13 @@ pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
     disk(&name, path, findings);
 }
 
+/// By its link key: the other one is deleted then (H21).
+fn has_left(home: &Home, user: u32) -> bool {
+    let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
+    let (Ok(link), Ok(lineage)) = (link, home.lineage()) else { return false };
+    lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
+}
+
 /// The user whose replica this is.
 fn owner_of(home: &Path) -> u32 {
     let key = fs::metadata(Home::new(home).consensus_key()).or_else(|_| fs::metadata(home));
@@ -87,22 +98,21 @@ fn as_owner(home: &Path) -> String {
 
 fn membership(name: &str, home: &Home, consensus: PublicKey, link: PublicKey, findings: &mut Vec<Finding>) {
     let about = format!("{name}: committee");
-    let file: CommitteeFile = match home.load_committee() {
-        Ok(file) => file,
+    let lineage = match home.lineage() {
+        Ok(lineage) => lineage,
         Err(error) => {
             let cure = "install the committee file that all members agreed on as config/committee.toml";
             return findings.push(Finding::ill(about, error.to_string(), cure));
         }
     };
-    let members = &file.committee.members;
-    let found =
-        members.iter().position(|member| member.consensus_key == consensus && member.link_key == link);
-    findings.push(match found {
+    let (members, own) = (&lineage.present().members, Member { consensus_key: consensus, link_key: link });
+    findings.push(match members.iter().position(|member| *member == own) {
         Some(id) => Finding::well(about, format!("its keys are those of member {id} of {}", members.len())),
         None => Finding::ill(
             about,
-            "its keys are not in its committee file",
-            "install the committee file that names them, or restore the keys that belong here",
+            format!("its keys are not in its committee file: it is no member yet, and its code is {}", newcomer_code(&own)),
+            "a new machine runs, and a member proposes it (`outvote committee add`, `replace`); otherwise install the committee file that \
+             names them, or restore the keys that belong here",
         ),
     });
 }

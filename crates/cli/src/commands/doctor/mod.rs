@@ -6,6 +6,7 @@ mod home;
 use crate::cluster_folder::ClusterFolder;
 use crate::connection::runtime;
 use crate::failure::Failure;
+use crate::following;
 use crate::home_folder::HomeFolder;
 use crate::output::Output;
 use clap::Args;
@@ -69,16 +70,19 @@ impl Doctor {
         for path in &homes {
             home::examine(path, &mut findings);
         }
-        match self.folder.committee() {
-            Ok(file) => runtime()?.block_on(cluster::examine(file, self.folder.path(), &mut findings)),
+        let mut names = Vec::new();
+        match runtime()?.block_on(following::survey(&self.folder)) {
+            Ok((latest, report)) => {
+                cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
+                names = latest.names;
+            }
             // The one home has said so already.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
             Err(failure) => findings.push(Finding::ill("committee", failure.to_string(), "see the message")),
         }
         let ills = findings.iter().filter(|finding| !finding.ok).count();
-        output.print(&json!({"ok": ills == 0, "findings": findings}), |_| {
-            in_words(&findings, ills, &self.folder.machine_names())
-        })?;
+        output
+            .print(&json!({"ok": ills == 0, "findings": findings}), |_| in_words(&findings, ills, &names))?;
         if ills == 0 {
             Ok(())
         } else {

@@ -7,7 +7,7 @@ use crate::cluster_folder::ClusterFolder;
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::files;
-use crate::home_folder::DEFAULT_HOME;
+use crate::home_folder::{DEFAULT_HOME, HomeFolder};
 use crate::moved::Moved;
 use crate::output::{Output, note};
 use crate::snapshot_source::with_bar;
@@ -108,7 +108,11 @@ impl Save {
                 homes.push(place.clone());
             } else {
                 held.push(folder.hold().map_err(|_| still_runs(place))?);
-                homes.extend(own);
+                // Those who have left sign nothing.
+                match (HomeFolder { home: place.clone() }).committee() {
+                    Ok(file) => homes.extend(folder.homes_of(&file).into_iter().map(|(_, home)| home)),
+                    Err(_) => homes.extend(own),
+                }
             }
         }
         // One that is named twice is one.

@@ -39,6 +39,7 @@ pub(super) fn in_json(snapshot: &Snapshot) -> Value {
     json!({
         "valid": true, "application": snapshot.application(),
         "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(),
+        "epoch": committee.epoch.0, "committee": committee.config_digest().to_hex(),
         "replicas": committee.members.len(), "signed_by": signers,
         "block": record.origin.sequence.0, "time_us": record.origin.time.0,
         "state_digest": record.checkpoint.state_root.to_hex(),
@@ -51,8 +52,17 @@ pub(super) fn in_words(shown: &Value) -> String {
     let signers = shown["signed_by"].as_array().map_or(0, Vec::len);
     let day = LogTime::of_agreed(shown["time_us"].as_u64().unwrap_or_default()).day;
     let day = day.map(|day| day.to_string()).unwrap_or_default();
+    // H12: a later committee only claims its cluster's name.
+    let later = if shown["epoch"] == 0 {
+        String::new()
+    } else {
+        format!(
+            "\nits members had changed, so compare their committee with `outvote committee show`: {}",
+            word("committee")
+        )
+    };
     format!(
-        "it holds the state of the application `{}` after block {} ({day})\n{signers} of {} replicas of the {} cluster {} signed it",
+        "it holds the state of the application `{}` after block {} ({day})\n{signers} of {} replicas of the {} cluster {} signed it{later}",
         word("application"),
         shown["block"],
         shown["replicas"],

@@ -1,0 +1,261 @@
+//! What a member's operator signs: a change of the members, a yes to one, a new address.
+
+use super::create::{check_distinct, entry, name_of};
+use super::picture::Picture;
+use crate::address::{Reached, page_for_others};
+use crate::cluster_folder::ClusterFolder;
+use crate::cluster_report::{gather, name_machines};
+use crate::commands::init::PublicPart;
+use crate::connection::runtime;
+use crate::failure::Failure;
+use crate::following;
+use crate::home_folder::HomeFolder;
+use crate::members::short;
+use crate::output::{Output, confirm, note};
+use crate::trust::Trust;
+use clap::Args;
+use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
+use outvote_crypto::shell::shell_word;
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+
+/// Whose key signs, and whether a person is asked.
+#[derive(Debug, Args)]
+pub(crate) struct Signing {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// Signs without asking.
+    #[arg(long)]
+    yes: bool,
+}
+
+/// A change as it was typed.
+pub(super) struct Wanted {
+    pub(super) mode: Option<Trust>,
+    pub(super) leave: Vec<u16>,
+    pub(super) come: Vec<String>,
+}
+
+/// A member's operator who has heard what is open.
+struct Desk {
+    runtime: Runtime,
+    operator: Operator,
+    me: u16,
+    open: Vec<OpenChange>,
+}
+
+impl Desk {
+    fn open(folder: &HomeFolder) -> Result<Self, Failure> {
+        let (runtime, operator) = (runtime()?, operator_of(folder)?);
+        runtime.block_on(following::may_follow(folder))?;
+        let open = runtime.block_on(operator.changes()).map_err(refused)?;
+        let (key, file) = (Home::new(folder.path()).keys()?.consensus.public_key(), operator.committee());
+        let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
+        let me = own.ok_or_else(|| refused(ChangeRefusal::NoMember))?.0;
+        Ok(Self { runtime, operator, me, open })
+    }
+
+    /// What the members say of themselves.
+    fn report(&self) -> Result<Value, Failure> {
+        let file = self.operator.committee();
+        let name =
+            |member: &Member| self.operator.place_of(member).map(|place| place.name).unwrap_or_default();
+        let names: Vec<String> = file.committee.members.iter().map(name).collect();
+        let mut report = self.runtime.block_on(gather(file))?;
+        name_machines(&mut report, &names);
+        Ok(report)
+    }
+
+    /// The open change that begins with these digits, and its picture.
+    fn find(&self, digits: &str) -> Result<(&OpenChange, Picture), Failure> {
+        let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
+        let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+            [open] => open,
+            [] => {
+                return Err(Failure::usage(format!(
+                    "no open change begins with `{digits}`: it has taken effect, was withdrawn or has lapsed. `outvote committee show` \
+                     lists the open ones"
+                )));
+            }
+            _ => {
+                return Err(Failure::usage(format!(
+                    "more than one open change begins with `{digits}`: give more digits, from `outvote committee show --output json`"
+                )));
+            }
+        };
+        let place = |member: &Member| {
+            let (address, http, name) = Default::default();
+            self.operator.place_of(member).unwrap_or(Newcomer { member: *member, address, http, name })
+        };
+        let come: Vec<Newcomer> = open.change.come.iter().map(place).collect();
+        let mut picture = Picture::of(&open.change, &come, &self.operator.committee(), &self.report()?)?;
+        let stands = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
+        picture.approved_by =
+            open.approvals.iter().map(|(id, _)| *id).filter(stands).map(|id| id.0).collect();
+        Ok((open, picture))
+    }
+}
+
+impl Signing {
+    pub(super) fn propose(&self, wanted: &Wanted, output: Output) -> Result<(), Failure> {
+        let come = newcomers(&wanted.come)?;
+        let desk = Desk::open(&self.folder)?;
+        let file = desk.operator.committee();
+        let n = file.addresses.len();
+        if let Some(id) = wanted.leave.iter().find(|id| usize::from(**id) >= n) {
+            return Err(Failure::usage(format!(
+                "there is no replica {id}: they are numbered 0 to {}",
+                n - 1
+            )));
+        }
+        for (id, address) in (0..).zip(&file.addresses).filter(|(id, _)| !wanted.leave.contains(id)) {
+            if come.iter().any(|new| new.address.eq_ignore_ascii_case(address)) {
+                return Err(Failure::usage(format!(
+                    "{address} is the address of replica {id}, which stays: correct `address` in the new machine's public part"
+                )));
+            }
+        }
+        let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
+        let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
+        let proposal = desk.operator.draft(wish).map_err(refused)?;
+        // Each would lapse at another time, so the yeses to two such would not add up.
+        let new = &proposal.change;
+        let mut others = desk.open.iter().map(|open| &open.change);
+        if let Some(same) =
+            others.find(|old| (old.mode, &old.leave, &old.come) == (new.mode, &new.leave, &new.come))
+        {
+            return Err(Failure::usage(format!(
+                "this is proposed already: say yes to it with `outvote committee approve {}`",
+                short(&same.id().to_hex())
+            )));
+        }
+        let picture = Picture::of(new, &come, &file, &desk.report()?)?;
+        self.ask(&picture, "Propose this, and say yes to it?")?;
+        desk.runtime.block_on(desk.operator.propose(&proposal)).map_err(refused)?;
+        said_yes(picture, desk.me, output)
+    }
+
+    pub(super) fn approve(&self, digits: &str, output: Output) -> Result<(), Failure> {
+        let desk = Desk::open(&self.folder)?;
+        let (open, picture) = desk.find(digits)?;
+        self.ask(&picture, "Say yes to this?")?;
+        desk.runtime.block_on(desk.operator.approve(open.change.id())).map_err(refused)?;
+        said_yes(picture, desk.me, output)
+    }
+
+    pub(super) fn withdraw(&self, digits: &str, output: Output) -> Result<(), Failure> {
+        let desk = Desk::open(&self.folder)?;
+        let (open, mut picture) = desk.find(digits)?;
+        if !picture.approved_by.contains(&desk.me) {
+            return Err(refused(ChangeRefusal::NotApproved));
+        }
+        picture.warnings.clear();
+        self.ask(&picture, "Take your yes back? It cannot be given to this change again.")?;
+        desk.runtime.block_on(desk.operator.withdraw(open.change.id())).map_err(refused)?;
+        picture.approved_by.retain(|id| *id != desk.me);
+        output.print(&picture, |picture| {
+            format!(
+                "your yes to change {} counts no more. Its signature is out, though: in a liar's hands it holds until the change lapses",
+                short(&picture.id)
+            )
+        })
+    }
+
+    /// The picture is what counts, so scripts leave it in their logs, too.
+    fn ask(&self, picture: &Picture, question: &str) -> Result<(), Failure> {
+        note(&picture.in_words());
+        match if self.yes { Some(true) } else { confirm(question) } {
+            Some(true) => Ok(()),
+            Some(false) => Err(Failure::failed("nothing was signed")),
+            None => Err(Failure::usage("nothing was signed: run this at a terminal, or add --yes")),
+        }
+    }
+}
+
+fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure> {
+    picture.approved_by.push(me);
+    picture.approved_by.sort_unstable();
+    picture.approved_by.dedup();
+    output.print(&picture, |picture| {
+        let (id, given, needed) = (short(&picture.id), picture.approved_by.len(), picture.needed);
+        if given < needed {
+            format!("{given} of the {needed} members that it takes have said yes. The others run, each at home: outvote committee approve {id}")
+        } else {
+            format!("change {id} is agreed, and takes effect by itself: `outvote status` says if it waits for anything")
+        }
+    })
+}
+
+fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
+    let parts = given.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
+    check_distinct(given, &parts)?;
+    let newcomer = |(given, part): (&String, &PublicPart)| {
+        let (entry, http) = (entry(part)?, page_for_others(&part.http, &part.address).unwrap_or_default());
+        Ok(Newcomer {
+            member: entry.member,
+            address: entry.address,
+            http: http.into(),
+            name: name_of(given, part),
+        })
+    };
+    given.iter().zip(&parts).map(newcomer).collect()
+}
+
+fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
+    folder.committee_path()?;
+    let home = Home::new(folder.path());
+    if !home.config().exists() {
+        let homes = ClusterFolder::new(folder.path()).homes();
+        let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
+        return Err(Failure::usage(format!(
+            "this takes a member's key, and {} is no replica's home: name one{}",
+            folder.path().display(),
+            such.unwrap_or_default()
+        )));
+    }
+    Ok(Operator::of(&home)?)
+}
+
+fn refused(refusal: ChangeRefusal) -> Failure {
+    match refusal {
+        ChangeRefusal::Unheard(_) | ChangeRefusal::TooSoon => Failure::failed(refusal),
+        _ => Failure::usage(refusal),
+    }
+}
+
+/// The beginning of a change's identity.
+pub(super) fn digits(text: &str) -> Result<String, String> {
+    if (4..=64).contains(&text.len()) && text.chars().all(|sign| sign.is_ascii_hexdigit()) {
+        return Ok(text.to_ascii_lowercase());
+    }
+    Err("a change is named by at least four of its first digits, as `outvote committee show` lists them"
+        .into())
+}
+
+/// Tells the members and their clients where this member is reached from now on.
+///
+/// For another port, also change `network.listen` in config/config.toml, and restart.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee address ada.example.net:4100")]
+pub(crate) struct Announce {
+    /// Where the others reach this replica from outside.
+    #[arg(value_name = "HOST:PORT", value_parser = Reached::parse)]
+    address: Reached,
+    /// Where others reach its page; that stays unless told otherwise.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
+    http: Option<Reached>,
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Announce {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (runtime, operator, address) = (runtime()?, operator_of(&self.folder)?, self.address.as_str());
+        runtime.block_on(following::may_follow(&self.folder))?;
+        let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
+        let told = runtime.block_on(announcing).map_err(refused)?;
+        output.print(&json!({"address": address, "told": told}), |_| {
+            format!("this member is at {address} from now on: {told} of the members know, and pass it on")
+        })
+    }
+}

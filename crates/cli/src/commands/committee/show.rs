@@ -1,0 +1,147 @@
+//! `outvote committee show` and `fetch`: the present committee, for people and as a file.
+
+use crate::address::Reached;
+use crate::cluster_report::gather;
+use crate::commands::status::survives;
+use crate::connection::runtime;
+use crate::failure::Failure;
+use crate::home_folder::{HomeFolder, lineage_at};
+use crate::members::{self, called, list};
+use crate::output::Output;
+use crate::{files, following};
+use clap::Args;
+use outvote::{LatestCommittee, newcomer_code};
+use outvote_command::seen;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// Digits of a name that must be compared: who holds old keys can try many committees.
+const NAME_DIGITS_MIN: usize = 32;
+
+/// Shows the present members, their committee's name to compare by telephone, and open changes.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee show --home ./ada")]
+pub(crate) struct Show {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Show {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (latest, report) = runtime()?.block_on(following::survey(&self.folder))?;
+        following::keep_if_possible(&self.folder, &latest);
+        let file = &latest.file;
+        let members = file.committee.members.iter().zip(&file.addresses).enumerate();
+        let members = members.map(|(id, (member, address))| {
+            json!({"id": id, "name": latest.names.get(id), "address": address, "code": newcomer_code(member)})
+        });
+        let mut shown = json!({"members": members.collect::<Vec<_>>(), "answered": has_answered(&report)});
+        for field in ["cluster", "committee", "epoch", "mode", "n", "f", "quorum", "changes"] {
+            shown[field] = report[field].clone();
+        }
+        output.print(&shown, |shown| in_words(shown, &report))
+    }
+}
+
+fn has_answered(report: &Value) -> bool {
+    list(report, "replicas").any(|replica| replica["reachable"] == true)
+}
+
+fn in_words(shown: &Value, report: &Value) -> String {
+    let word = |of: &Value, name: &str| of[name].as_str().unwrap_or_default().to_owned();
+    let mut lines = vec![
+        format!("cluster    {}", word(shown, "cluster")),
+        format!("committee  {} (epoch {})", word(shown, "committee"), shown["epoch"]),
+        format!("{}: {}\n", word(shown, "mode"), survives(report)),
+    ];
+    let member =
+        |one: &Value| format!("{} at {}, code {}", called(one), word(one, "address"), word(one, "code"));
+    lines.extend(list(shown, "members").map(member));
+    lines.push(String::new());
+    lines.extend(list(report, "changes").map(|change| members::change_in_words(change, report)));
+    if !has_answered(report) {
+        lines.push("no member answers: this is the last that is known here".into());
+    } else if list(report, "changes").next().is_none() {
+        lines.push("no change is open".into());
+    }
+    lines.join("\n")
+}
+
+/// Follows the proofs from the committee that is known here to the present one, and keeps that.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee fetch --from eve.example.org:4100 -o committee.toml")]
+pub(crate) struct Fetch {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// Writes its file there, and not into the folder.
+    #[arg(short = 'o', long)]
+    file: Option<PathBuf>,
+    /// A machine to ask besides the members that are known; it need not be trusted.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
+    from: Vec<Reached>,
+    /// Takes only the committee of this name, as a member's `outvote committee show` prints it.
+    /// Needed where nothing was heard of the cluster for 180 days.
+    #[arg(long, value_name = "NAME", value_parser = name)]
+    committee: Option<String>,
+}
+
+impl Fetch {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (runtime, known) = (runtime()?, self.folder.committee()?);
+        let also: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
+        let latest = runtime.block_on(following::find(&self.folder, &also))?;
+        let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
+        if !is_later && !has_answered(&runtime.block_on(gather(latest.file.clone()))?) {
+            return Err(Failure::failed(
+                "no member that is known here answers: name a present one with --from HOST:PORT",
+            ));
+        }
+        let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.folder));
+        // H23
+        match &self.committee {
+            Some(wanted) if !name.starts_with(wanted) => {
+                return Err(Failure::failed(
+                    "the machines that answered lead to a committee of another name, and nothing was kept: compare the name again, and \
+                     name a present member with --from HOST:PORT",
+                ));
+            }
+            None if is_later && !is_recent => return Err(Failure::usage(following::UNHEARD)),
+            _ => {}
+        }
+        let path = match &self.file {
+            Some(path) => self.write(path, &latest)?,
+            // H23: nobody has vouched for it, so the folder stays as old as it is.
+            None if !is_recent && self.committee.is_none() => self.folder.committee_path()?,
+            None => following::keep(&self.folder, &latest).map(|()| self.folder.kept_path())?,
+        };
+        let (epoch, n) = (committee.epoch.0, committee.members.len());
+        let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});
+        output.print(&result, |_| format!("committee {name} (epoch {epoch}) is in {}", path.display()))
+    }
+
+    /// Over nothing but a file from which this committee came.
+    fn write(&self, path: &Path, latest: &LatestCommittee) -> Result<PathBuf, Failure> {
+        let path = if path.is_dir() { path.join("committee.toml") } else { path.into() };
+        let is_earlier = || {
+            lineage_at(&path).is_ok_and(|old| latest.lineage.committee(old.epoch()) == Some(old.present()))
+        };
+        if path.exists() && !is_earlier() {
+            return Err(Failure::usage(format!(
+                "{} exists, and is no earlier committee file of this cluster: name another one with -o",
+                path.display()
+            )));
+        }
+        files::replace_public(&path, following::text_of(&self.folder, latest).as_bytes())?;
+        Ok(path)
+    }
+}
+
+fn name(text: &str) -> Result<String, String> {
+    let name = text.split_whitespace().collect::<String>().to_ascii_lowercase();
+    if (NAME_DIGITS_MIN..=64).contains(&name.len()) && name.chars().all(|sign| sign.is_ascii_hexdigit()) {
+        return Ok(name);
+    }
+    Err(format!(
+        "give at least the first {NAME_DIGITS_MIN} digits of the line `committee` that a member's `outvote committee show` prints"
+    ))
+}

@@ -1,0 +1,114 @@
+//! What a report says of the members, in a friend's words: who is away, what the next failure would
+//! mean, and which changes are open.
+
+use crate::time_words::{DAY_US, day, now_us, span};
+use crate::votes::{VoteSupply, Votes};
+use outvote_chat::terminal::{escape, escape_name};
+use serde_json::Value;
+
+/// Digits of a change that people type.
+const SHORT_DIGITS: usize = 8;
+
+/// The entries of a list in a report.
+pub(crate) fn list<'a>(report: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    report[name].as_array().into_iter().flatten()
+}
+
+/// As much of a change's identity as finds it.
+pub(crate) fn short(id: &str) -> String {
+    id.chars().filter(char::is_ascii_hexdigit).take(SHORT_DIGITS).collect()
+}
+
+/// Such as `replica 3 (dee's machine)`.
+pub(crate) fn called(replica: &Value) -> String {
+    match replica["name"].as_str().filter(|name| !name.is_empty()) {
+        Some(name) => format!("replica {} ({}'s machine)", replica["id"], escape_name(name)),
+        None => format!("replica {}", replica["id"]),
+    }
+}
+
+/// Whether neither this machine nor another member reaches it.
+pub(crate) fn is_away(replica: &Value) -> bool {
+    replica["reachable"] != true && list(replica, "reached_by").next().is_none()
+}
+
+/// Such as `has been away for 3 days, since 2027-01-04`, if the others say so.
+pub(crate) fn absence(replica: &Value) -> Option<String> {
+    let since = replica["away_since_us"].as_u64()?;
+    let long = now_us().saturating_sub(since);
+    let date = if long > DAY_US { format!(", since {}", day(since)) } else { String::new() };
+    Some(format!("has been away for {}{date}", span(long)))
+}
+
+/// What gives a member's place to a new machine.
+pub(crate) fn replacing(id: &Value) -> String {
+    format!("`outvote committee replace {id} NEW.json` gives its place to a new home (docs/members.md)")
+}
+
+/// What the next failure would mean, while a vote is missing and the others go on.
+pub(crate) fn next_failure(report: &Value) -> Option<String> {
+    let votes = Votes::count(report);
+    let voting = votes.there + votes.hidden;
+    let spare = voting.checked_sub(votes.needed).filter(|_| voting < votes.n)?;
+    Some(match spare {
+        0 => {
+            "if one more machine fails, nothing is agreed on and no member can be replaced until one is back"
+                .into()
+        }
+        _ => format!("the others go on, also if {spare} more of them should fail"),
+    })
+}
+
+/// An open change: what it does, and what it waits for.
+pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
+    let text = |of: &Value, name: &str| escape(of[name].as_str().unwrap_or_default()).into_owned();
+    let leaving = list(report, "replicas").filter(|one| list(change, "leave").any(|id| *id == one["id"]));
+    let mut parts: Vec<String> = leaving.map(|replica| format!("{} leaves", called(replica))).collect();
+    let comes = |new: &Value| format!("{} comes (code {})", text(new, "address"), text(new, "code"));
+    parts.extend(list(change, "come").map(comes));
+    if change["mode"] != report["mode"] {
+        parts.push(format!("the mode becomes {}", text(change, "mode")));
+    }
+    let (id, waits_for) = (short(&text(change, "id")), text(change, "waits_for"));
+    let state = match (waits_for.is_empty(), change["copied_percent"].as_u64()) {
+        (true, _) => format!(
+            "{} of the {} members that it takes have said yes: `outvote committee approve {id}`",
+            list(change, "approved_by").count(),
+            report["quorum"]
+        ),
+        (false, Some(percent @ 1..100)) => format!("It is agreed, and waits: {waits_for} ({percent} %)"),
+        (false, _) => format!("It is agreed, and waits: {waits_for}"),
+    };
+    format!("change {id}: {}. {state}", parts.join(", "))
+}
+
+/// H20: two borders of one epoch.
+pub(crate) fn fork_in_words(fork: &Value) -> String {
+    let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
+    format!(
+        "two different changes are proven for epoch {}: more of its keys lie than can be outvoted. Its members {} signed both",
+        fork["epoch"],
+        signers.join(" and ")
+    )
+}
+
+/// All of it, a line each.
+pub(crate) fn remarks(report: &Value) -> Vec<String> {
+    let mut remarks = Vec::new();
+    let can_change = Votes::count(report).supply() == VoteSupply::Enough;
+    for replica in list(report, "replicas") {
+        let (found, when) = match absence(replica) {
+            Some(absence) if is_away(replica) => (absence, "If it is gone for good"),
+            None if is_away(replica) && can_change => ("is away".into(), "If it is gone for good"),
+            _ if replica["observer"] == true => ("has lost its vote".into(), "For a new one"),
+            _ => continue,
+        };
+        let cure =
+            if can_change { format!(". {when}, {}", replacing(&replica["id"])) } else { String::new() };
+        remarks.push(format!("{} {found}{cure}", called(replica)));
+    }
+    remarks.extend(next_failure(report));
+    remarks.extend(list(report, "changes").map(|change| change_in_words(change, report)));
+    remarks.extend(list(report, "forks").map(fork_in_words));
+    remarks
+}
