@@ -1,13 +1,15 @@
 //! One good value of every word between clients and replicas.
 
-use crate::samples::{blob, certificate, few, header, request, signed};
+use crate::samples::{blob, certificate, committee, fetches, few, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
+use outvote_types::news::{Address, Copied, CopyQuestion, News, OpenChange, SignedAddress, Tidings};
 use outvote_types::{
-    Answer, Digest, Nonce, Outcome, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, ResultKind, ResultLeaf,
-    Sequence, Signed, ToClient, ToReplica, View, merkle,
+    Answer, BorderProof, Change, Digest, Epoch, Nonce, Outcome, PayloadLeaf, Phase, PublicKey, ReplicaId,
+    Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient, ToReplica, View, WallTime, merkle,
 };
 
 const SESSION: PublicKey = PublicKey([1; 32]);
+const SIGNATURE: Signature = Signature([2; 64]);
 const NONCE: Nonce = Nonce(7);
 
 /// A word of each kind from a client.
@@ -25,7 +27,44 @@ pub fn to_replica() -> Vec<ToReplica> {
         ToReplica::More { upto: Sequence(2) },
         ToReplica::Inspect { id: 1, what: blob(b"status") },
         ToReplica::Behave { id: 1, behaviour: blob(b"mute") },
+        ToReplica::AskNews { from: Epoch(1) },
+        ToReplica::Bring(Box::new(tidings())),
+        ToReplica::Copy(Box::new(CopyQuestion {
+            asker: SESSION,
+            fetch: fetches().pop(),
+            signature: SIGNATURE,
+        })),
     ]
+}
+
+fn tidings() -> Tidings {
+    let (committee, time, by_one) = (committee(), WallTime(5), || few(vec![(ReplicaId(1), SIGNATURE)]));
+    let (leave, come) = (few(vec![ReplicaId(0)]), few(committee.members[..1].to_vec()));
+    let change = Change { mode: committee.mode, expires: time, leave, come };
+    let change = OpenChange {
+        change,
+        approvals: by_one(),
+        withdrawals: by_one(),
+        consents: few(vec![(SESSION, SIGNATURE)]),
+    };
+    let body = Address {
+        of: SESSION,
+        by: SESSION,
+        time,
+        address: blob(b"dee:1"),
+        http: blob(b""),
+        name: blob(b"dee"),
+    };
+    Tidings {
+        committee: committee.config_digest(),
+        borders: few(vec![BorderProof {
+            headers: few(vec![header().body]),
+            certificate: certificate(Phase::Commit),
+        }]),
+        changes: few(vec![change]),
+        addresses: few(vec![SignedAddress { body, signature: SIGNATURE }]),
+        stable: Some(stable()),
+    }
 }
 
 fn leaf() -> (ResultLeaf, Answer) {
@@ -103,5 +142,7 @@ pub fn to_client() -> Vec<ToClient> {
         ToClient::Behaved { id: 1, refusal: blob(b"no demo") },
         ToClient::Welcome { cluster: Digest([4; 32]), hint, executed: sequence },
         ToClient::NotYet(hint),
+        ToClient::News(Box::new(News { first: Some(committee()), tidings: tidings(), ..News::default() })),
+        ToClient::Copied(Box::new(Copied::Digest(sequence, Digest([4; 32])))),
     ]
 }

@@ -7,4 +7,4 @@ pub use outvote_node::{
     newcomer_code,
 };
 pub use outvote_types::news::OpenChange;
-pub use outvote_types::{Change, ChangeError, Epoch};
+pub use outvote_types::{Change, ChangeError, Committee, Epoch, Member, Mode};

@@ -1,6 +1,7 @@
 //! A whole cluster in this process, for trying out and for users' own tests.
 
-use crate::ports::Ports;
+pub(crate) mod ports;
+
 use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
@@ -9,6 +10,7 @@ use outvote_node::{
 };
 use outvote_session::borders::with_lineage;
 use outvote_types::{Member, Mode, Parameters, Quorum, ReplicaId, marked_salt};
+use ports::Ports;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,7 +1,7 @@
 //! One replica inside a program, in a folder, as an embedded database is.
 
+use crate::cluster::ports::{Ports, bound};
 use crate::cluster::{ClusterError, entry, salt};
-use crate::ports::{Ports, bound};
 use crate::snapshot::{Snapshot, SnapshotError};
 use outvote_client::{Client, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;

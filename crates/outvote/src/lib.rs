@@ -122,7 +122,6 @@
 mod changes;
 mod cluster;
 mod embedded;
-mod ports;
 mod snapshot;
 
 pub use changes::*;
@@ -144,9 +143,8 @@ pub use outvote_node::{
     ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
 };
 pub use outvote_types::{
-    Author, Blob, BoundedVec, Challenge, Committee, DecodeError, Digest, Domain, Handover, Header, Member,
-    Mode, Nonce, Operation, Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind,
-    Sequence, Signature, StatusStatement, View, WallTime, client::StreamedOperation, decode, encode,
-    marked_salt,
+    Author, Blob, BoundedVec, Challenge, DecodeError, Digest, Domain, Handover, Header, Nonce, Operation,
+    Origin, Parameters, PublicKey, ReplicaId, Request, RequestBody, ResultKind, Sequence, Signature,
+    StatusStatement, View, WallTime, client::StreamedOperation, decode, encode, marked_salt,
 };
 pub use snapshot::{Consent, Saving, Snapshot, SnapshotError};

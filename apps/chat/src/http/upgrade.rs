@@ -40,15 +40,15 @@ pub(crate) fn start(handle: &NodeHandle) {
     tokio::spawn(async move {
         // Approvals end with their epoch, and a newcomer has none to give before its own.
         loop {
-            let epoch = handle.committee().committee.epoch();
+            let (epoch, place) = (handle.committee().committee.epoch(), handle.place());
             let gathering = async {
                 for version in 2..=NEWEST_RULES {
                     if let Some(gathering) = Gathering::new(version, &handle) {
                         gathering.run(&handle).await;
                     }
                 }
-                // Rules that hold stay.
-                if handle.place().is_none() {
+                // A member is done: rules that hold stay.
+                if place.is_none() {
                     let mut blocks = handle.executed();
                     while blocks.next().await.is_some() {}
                 }

@@ -4,6 +4,7 @@
 mod answer_vectors;
 mod anything;
 #[cfg(feature = "routes")]
+mod changed_members;
 mod closed;
 #[cfg(feature = "routes")]
 #[path = "common/cluster.rs"]

@@ -34,6 +34,7 @@ mod receipt_vectors;
 mod receipts;
 mod released;
 mod released_blocks;
+mod released_members;
 mod snapshots;
 mod strangers;
 mod supervision;

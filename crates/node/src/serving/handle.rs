@@ -88,8 +88,8 @@ impl NodeHandle {
         self.state.changes.approve(self.key()?, change)
     }
 
-    /// Has the members stop counting this one's yes, for good. The signature is out, though: who has
-    /// kept it can use it until the change lapses.
+    /// Has the members stop counting this one's yes, for good. The signature is out, though: who
+    /// has kept it can use it until the change lapses.
     ///
     /// # Errors
     /// When no such change is open, or this member has not approved it.
@@ -120,8 +120,8 @@ impl NodeHandle {
         self.state.changes.known().addresses.file_of(&self.committee().committee).1
     }
 
-    /// Waits until this node has followed the members beyond this epoch: [`NodeHandle::committee`] is
-    /// a later one then. Never ends once the node has stopped.
+    /// Waits until this node has followed the members beyond this epoch: [`NodeHandle::committee`]
+    /// is a later one then. Never ends once the node has stopped.
     pub async fn until_after(&self, epoch: Epoch) {
         // The sender is this handle's own.
         let _ = self.reports().wait_for(|report| report.epoch > epoch.0).await;

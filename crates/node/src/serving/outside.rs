@@ -39,14 +39,17 @@ async fn serve(
     desk: &Desk,
 ) -> Option<()> {
     loop {
+        let frame = reader.next().await.ok()??;
+        let (message, bytes) = (decode(&frame).ok()?, frame.len());
+        drop(frame);
         // H21: nothing but proofs, and how this node itself stands. Otherwise two former members
         // could keep a client in the past.
-        let answer = match decode(&reader.next().await.ok()??).ok()? {
+        let answer = match message {
             ToReplica::Inspect { id, what } if *what == *b"status" => {
                 let json = serde_json::to_vec(&state.status.report()).ok().and_then(Blob::new);
                 Ok(json.map(|json| ToClient::Report { id, json }))
             }
-            other => desk.answer(other).await,
+            other => desk.answer(other, bytes).await,
         };
         match answer {
             Ok(Some(answer)) => writer.send(&[encode(&answer)]).await.ok()?,

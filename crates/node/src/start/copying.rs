@@ -1,41 +1,32 @@
-//! Copies blocks and states over the clients' port, and executes them outside of the protocol (H18):
-//! for a newcomer, which consents once it has what the members have (H3), and for a member that
-//! lacks the border.
+//! Copies blocks and states over the clients' port, and executes them outside of the protocol
+//! (H18): for a newcomer, which consents once it has what the members have (H3), and for a member
+//! that lacks the border.
 //!
 //! Blocks are taken as far back as anybody has them. So the archive, from which receipts are made,
 //! outlives all of the first members.
 
 use super::copied::Judge;
 use super::epochs::ledger;
-use super::term::Seat;
+use super::source::{Fetched, Position, Source};
+use super::stint::Seat;
 use crate::execution::{Asker, ExecutionJob};
 use crate::ordering::EpochEvent;
 use crate::process::NO_PLACE;
-use crate::serving::Line;
 use outvote_ledger::{ExecutionError, Ledger};
-use outvote_types::news::{Copied, CopyQuestion, Word};
-use outvote_types::{
-    Base, Data, Digest, Domain, Fetch, FromLedger, Member, Ordered, PublicKey, Quorum, Sequence, ToClient,
-    ToLedger, ToReplica,
-};
-use std::collections::BTreeMap;
+use outvote_types::{Base, Data, Digest, FromLedger, Member, Ordered, PublicKey, Quorum, Sequence, ToLedger};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::sync::{Mutex, mpsc};
+use std::time::Duration;
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-/// How long an answer is waited for: a megabyte or two, on a slow line.
-const PATIENCE: Duration = Duration::from_secs(20);
-/// Who takes longer has the next one asked first from then on.
-const SLOW: Duration = Duration::from_secs(1);
+/// After so long without an answer the next member is asked as well. So a liar that keeps silent
+/// does not hold up the newcomer that is to replace it.
+const ASK_NEXT_AFTER: Duration = Duration::from_millis(100);
 /// The pause when nobody has more, while a border is near or past.
 const PAUSE_SHORT: Duration = Duration::from_millis(10);
 /// And otherwise: a change may wait for its approvals for days.
 const PAUSE_LONG: Duration = Duration::from_millis(250);
-/// Blocks that are fetched one by one at most, below one that is known to be committed.
-const BRIDGE_BLOCKS: u64 = 4096;
-/// Bytes of those at most.
-const BRIDGE_BYTES: u64 = 256 << 20;
 
 /// H13: up to which block the state is durable, once one that stands at this border is. One that
 /// is being replaced, or has come another way, counts for nothing.
@@ -51,13 +42,6 @@ pub(super) fn durable_state(ledger: &mut Ledger<Asker>, base: &Base) -> Result<S
     Ok(ledger.executor().restarts_at())
 }
 
-/// Where the ledger stands.
-#[derive(Clone, Copy)]
-struct Position {
-    sequence: Sequence,
-    id: Digest,
-}
-
 /// H3: how a member's digest compares with this node's.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shown {
@@ -67,53 +51,72 @@ enum Shown {
     Different,
 }
 
-/// What came of asking one member for blocks.
-enum Fetched {
-    Blocks(Vec<Ordered>),
-    /// It has none that follow this node's, and a state instead.
-    Gone,
-    /// What it has is committed, and does not go on from this node's.
-    Astray,
-    Nothing,
+/// What one member has answered.
+struct Visit {
+    member: PublicKey,
+    /// Where the ledger stood when it was asked.
+    at: Position,
+    digest: Option<(Sequence, Digest)>,
+    fetched: Option<Fetched>,
 }
 
 pub(super) struct Copier {
     seat: Arc<Seat>,
-    judge: Judge,
+    judge: Arc<Judge>,
     /// The border, for a member: it copies no further.
     goal: Option<Base>,
     /// What the ledger says of a state that it fetches.
     told: mpsc::UnboundedReceiver<FromLedger>,
-    lines: BTreeMap<PublicKey, Arc<Mutex<Line>>>,
-    /// Which of the sources is asked first.
+    sources: BTreeMap<PublicKey, Source>,
+    visits: JoinSet<Visit>,
+    /// Those whose answers are awaited.
+    visited: BTreeSet<PublicKey>,
+    /// Members take turns.
     turn: usize,
+    /// Answers without blocks since the last ones came.
+    misses: usize,
+    /// A state that was offered since then.
+    offer: Option<ToLedger>,
     shown: BTreeMap<PublicKey, Shown>,
+    /// Whether the state was replaced for its digest; that is tried once.
     has_repaired: bool,
 }
 
 impl Copier {
     pub(super) fn new(seat: Arc<Seat>, told: mpsc::UnboundedReceiver<FromLedger>) -> Self {
         let identity = seat.state.identity();
-        let (judge, goal) = (
-            Judge::new(Arc::clone(&identity.lineage)),
-            (identity.me != NO_PLACE).then(|| identity.lineage.base()),
-        );
-        let (lines, shown) = Default::default();
-        Self { seat, judge, goal, told, lines, turn: 0, shown, has_repaired: false }
+        let judge = Arc::new(Judge::new(Arc::clone(&identity.lineage)));
+        let goal = (identity.me != NO_PLACE).then(|| identity.lineage.base());
+        let (sources, visits, visited, shown) = Default::default();
+        Self {
+            seat,
+            judge,
+            goal,
+            told,
+            sources,
+            visits,
+            visited,
+            turn: 0,
+            misses: 0,
+            offer: None,
+            shown,
+            has_repaired: false,
+        }
     }
 
     /// Until a member has the border. A newcomer goes on until the epoch ends.
     pub(super) async fn run(mut self, events: mpsc::UnboundedSender<EpochEvent>) {
         loop {
-            let goal = self.goal.clone();
-            let (at, last, is_fetching, is_done) = ledger(&self.seat, move |ledger| {
+            let (goal, judge) = (self.goal.clone(), Arc::clone(&self.judge));
+            let (at, is_at_end, is_fetching, is_done) = ledger(&self.seat, move |ledger| {
                 let is_done = match &goal {
                     Some(base) => durable_state(ledger, base)? >= base.sequence,
                     None => false,
                 };
                 let executor = ledger.executor();
                 let at = Position { sequence: executor.executed(), id: executor.executed_id() };
-                Ok((at, executor.executed_header().cloned(), ledger.transfer().is_some(), is_done))
+                let is_at_end = executor.executed_header().is_some_and(|last| judge.is_open_end(&last.body));
+                Ok((at, is_at_end, ledger.transfer().is_some(), is_done))
             })
             .await;
             if is_done {
@@ -121,130 +124,105 @@ impl Copier {
             }
             if is_fetching {
                 self.fetch_state().await;
-                continue;
-            }
-            let (sources, is_at_end) =
-                (self.sources(), last.is_some_and(|last| self.judge.is_open_end(&last.body)));
-            if self.goal.is_none() {
-                self.compare(&sources).await;
-            }
-            if is_at_end || !self.go_on(&sources, at).await {
-                let is_near = self.goal.is_some() || self.seat.state.changes.known().has_agreed_change();
-                tokio::time::sleep(if is_near { PAUSE_SHORT } else { PAUSE_LONG }).await;
+            } else if is_at_end {
+                tokio::time::sleep(PAUSE_LONG).await;
+            } else {
+                self.go_on(at).await;
             }
         }
     }
 
     /// Those who may have blocks and have answered of late; nobody for a home that is not proposed.
-    fn sources(&self) -> Vec<Member> {
+    fn members(&self) -> Vec<Member> {
         let (known, own) = (self.seat.state.changes.known(), self.seat.own());
-        if self.goal.is_none() && known.newcomers().all(|newcomer| *newcomer != own) {
+        let is_newcomer = |member: &Member| known.newcomers().any(|newcomer| newcomer == member);
+        if self.goal.is_none() && !is_newcomer(&own) {
             return Vec::new();
         }
-        let is_newcomer = |member: &Member| known.newcomers().any(|newcomer| newcomer == member);
-        let is_source = |member: &Member| {
-            *member != own && !is_newcomer(member) && known.heard(&member.consensus_key).is_some()
-        };
+        let is_source =
+            |member: &Member| *member != own && !is_newcomer(member) && known.heard(member).is_some();
         known.peers().into_values().filter(is_source).collect()
     }
 
-    /// H18: the question is signed, for this one member.
-    fn ask(&mut self, member: Member, fetch: Option<Fetch>) -> impl Future<Output = Option<Copied>> + use<> {
-        let Seat { state, scheme, .. } = &*self.seat;
-        let address =
-            state.changes.known().addresses.place(&member.consensus_key).map(|place| place.address.clone());
-        let clients = Domain::clients(&state.identity().committee.committee.cluster_id());
-        let signature = scheme
-            .sign(&Word::Question { to: member.link_key, fetch: fetch.clone() }.signing_bytes(&clients));
-        let question =
-            [ToReplica::Copy(Box::new(CopyQuestion { asker: scheme.public_key(), fetch, signature }))];
-        let line = Arc::clone(self.lines.entry(member.consensus_key).or_default());
-        async move {
-            match line.lock().await.ask_of(&address?, member.link_key, &question, PATIENCE).await {
-                Ok(ToClient::Copied(copied)) => Some(*copied),
-                _ => None,
+    fn source(&mut self, member: Member) -> Source {
+        let new = || Source::new(&self.seat, &self.judge, member);
+        self.sources.entry(member.consensus_key).or_insert_with(new).clone()
+    }
+
+    /// Asks the next member, and takes an answer if one comes soon.
+    async fn go_on(&mut self, at: Position) {
+        let members = self.members();
+        self.turn = self.turn.wrapping_add(1);
+        let in_turn = members.iter().cycle().skip(self.turn % members.len().max(1)).take(members.len());
+        if let Some(member) = in_turn.copied().find(|member| !self.visited.contains(&member.consensus_key)) {
+            self.visit(member, at);
+        }
+        match tokio::time::timeout(ASK_NEXT_AFTER, self.visits.join_next()).await {
+            Ok(Some(Ok(visit))) => self.take(visit, at).await,
+            Ok(Some(Err(error))) => std::panic::resume_unwind(Box::new(error)),
+            Ok(None) => self.misses += 1,
+            Err(_) => return,
+        }
+        self.consent().await;
+        // A state leaves a hole in the archive, so all have their turn first.
+        if self.misses >= members.len().max(1) {
+            self.misses = 0;
+            if let Some(offer) = self.offer.take() {
+                return self.tell(offer);
             }
+            let is_near = self.goal.is_some() || self.seat.state.changes.known().has_agreed_change();
+            tokio::time::sleep(if is_near { PAUSE_SHORT } else { PAUSE_LONG }).await;
         }
     }
 
-    async fn data(&mut self, member: Member, fetch: Fetch) -> Option<Data> {
-        match self.ask(member, Some(fetch)).await? {
-            Copied::Data(data) => Some(data),
-            Copied::Digest(..) | Copied::Refused => None,
-        }
+    fn visit(&mut self, member: Member, at: Position) {
+        let (source, key) = (self.source(member), member.consensus_key);
+        let is_present = self.seat.state.identity().place_of(&key).is_some();
+        let wants_digest = self.goal.is_none()
+            && is_present
+            && !self.shown.contains_key(&key)
+            && !self.is_shown(Shown::Equal);
+        let repair = !self.has_repaired && self.is_shown(Shown::Different) && !self.is_shown(Shown::Equal);
+        // What this node would not keep it need not execute. Once: while a state is fetched the
+        // members go on, and it would be that far behind each time.
+        let retained = self.seat.config.limits.retain_blocks;
+        let stable = self.seat.state.changes.known().stable.as_ref().map(|stable| stable.sequence);
+        let is_far = retained > 0
+            && at.sequence == Sequence(0)
+            && stable.is_some_and(|stable| stable.since(at.sequence) > retained);
+        let last = self.goal.as_ref().map_or(Sequence(u64::MAX), |base| base.sequence);
+        self.visited.insert(key);
+        self.visits.spawn(async move {
+            let digest = if wants_digest { source.digest().await } else { None };
+            let state = if repair || is_far { source.state(at, repair).await } else { None };
+            let fetched = if state.is_some() { state } else { source.blocks(at, last).await };
+            Visit { member: key, at, digest, fetched }
+        });
     }
 
-    /// Executes the next blocks, or begins to fetch a state. Whether anybody had either.
-    async fn go_on(&mut self, sources: &[Member], at: Position) -> bool {
-        let (retained, stable) =
-            (self.seat.config.limits.retain_blocks, self.seat.state.changes.known().stable.clone());
-        // What this node would not keep it need not execute.
-        let is_far =
-            retained > 0 && stable.is_some_and(|stable| stable.sequence.since(at.sequence) > retained);
-        if is_far && self.begin_state(sources, Some(at.sequence)).await {
-            return true;
+    /// The ledger stands here now. Others may have been quicker.
+    async fn take(&mut self, visit: Visit, at: Position) {
+        self.visited.remove(&visit.member);
+        self.misses += 1;
+        if let Some((sequence, digest)) = visit.digest {
+            self.shown.insert(visit.member, Shown::At(sequence, digest));
+            self.judge_digests().await;
         }
-        let (mut gone, mut astray) = (Vec::new(), Vec::new());
-        for _ in 0..sources.len() {
-            let (source, begun) = (sources[self.turn % sources.len()], Instant::now());
-            match self.blocks_of(source, at).await {
-                Fetched::Blocks(blocks) => {
-                    self.turn += usize::from(begun.elapsed() > SLOW);
+        match visit.fetched {
+            Some(Fetched::Blocks(mut blocks)) => {
+                blocks.retain(|block| block.sequence() > at.sequence);
+                let goes_on = |first: &Ordered| {
+                    (first.sequence(), first.header().parent) == (at.sequence.next(), at.id)
+                };
+                if blocks.first().is_some_and(goes_on) {
+                    (self.misses, self.offer) = (0, None);
                     self.execute(blocks).await;
-                    return true;
                 }
-                Fetched::Gone => gone.push(source),
-                Fetched::Astray => astray.push(source),
-                Fetched::Nothing => {}
             }
-            self.turn += 1;
-        }
-        // H20: former keys can sign another past, but none that leads to the proven border.
-        self.begin_state(&astray, None).await || self.begin_state(&gone, Some(at.sequence)).await
-    }
-
-    async fn blocks_of(&mut self, source: Member, at: Position) -> Fetched {
-        let (first, last) =
-            (at.sequence.next(), self.goal.as_ref().map_or(Sequence(u64::MAX), |base| base.sequence));
-        if first > last {
-            return Fetched::Astray;
-        }
-        let mut blocks = match self.data(source, Fetch::Range { first, last, replica: NO_PLACE }).await {
-            Some(Data::Range { blocks, certificate }) => self.judge.range(blocks.into_inner(), certificate),
-            Some(Data::Gone { oldest }) if oldest > first => return Fetched::Gone,
-            Some(_) => None,
-            None => return Fetched::Nothing,
-        }
-        .unwrap_or_default();
-        blocks.retain(|block| (first..=last).contains(&block.sequence()));
-        // Blocks below a border may have no certificate but its proof.
-        let below = blocks.first().map(|lowest| (Sequence(lowest.sequence().0 - 1), lowest.header().parent));
-        let Some((mut sequence, mut id)) = below
-            .or_else(|| self.judge.border_above(at.sequence).map(|border| (border.sequence, border.id())))
-        else {
-            return Fetched::Nothing;
-        };
-        let (mut bridge, mut bytes) = (Vec::new(), 0);
-        while sequence > at.sequence {
-            if sequence.since(at.sequence) > BRIDGE_BLOCKS || bytes > BRIDGE_BYTES {
-                return Fetched::Gone;
+            Some(Fetched::State { certificate, repair }) if visit.at == at => {
+                self.offer = Some(ToLedger::FetchState { certificate, repair });
             }
-            let Some(Data::Block(block)) = self.data(source, Fetch::Block { id, replica: NO_PLACE }).await
-            else {
-                return Fetched::Nothing;
-            };
-            let block = self.judge.block(id, *block).filter(|block| block.sequence() == sequence);
-            let Some(block) = block.filter(|block| !self.judge.is_open_end(block.header())) else {
-                return Fetched::Nothing;
-            };
-            (sequence, id, bytes) =
-                (Sequence(sequence.0 - 1), block.header().parent, bytes + block.header().block_bytes());
-            bridge.push(block);
-        }
-        if id == at.id {
-            Fetched::Blocks(bridge.into_iter().rev().chain(blocks).collect())
-        } else {
-            Fetched::Astray
+            _ => {}
         }
     }
 
@@ -263,88 +241,47 @@ impl Copier {
         let _ = self.seat.execution.send(ExecutionJob::Step(told.into()));
     }
 
-    fn is_manifest(&self, manifest: &outvote_types::Snapshot) -> bool {
-        self.judge.is_manifest(manifest, self.seat.state.changes.known().is_settled())
-    }
-
-    /// Has the ledger fetch a state that one of these offers: one above this block, or any in the
-    /// place of a wrong one.
-    async fn begin_state(&mut self, sources: &[Member], above: Option<Sequence>) -> bool {
-        for source in sources {
-            if let Some(Data::Manifest(manifest)) =
-                self.data(*source, Fetch::Manifest { replica: NO_PLACE }).await
-                && Some(manifest.certificate.sequence) > above
-                && self.is_manifest(&manifest)
-            {
-                self.tell(ToLedger::FetchState {
-                    certificate: manifest.certificate,
-                    repair: above.is_none(),
-                });
-                return true;
-            }
-        }
-        false
-    }
-
     /// C6: carries the ledger's questions to the members, and their answers back, until it is done.
     async fn fetch_state(&mut self) {
-        let mut asked = JoinSet::new();
+        self.has_repaired |= self.is_shown(Shown::Different);
+        (self.visits, self.visited, self.shown) = Default::default();
+        let (mut asked, mut awaited) = (JoinSet::new(), BTreeMap::new());
         loop {
             tokio::select! {
                 told = self.told.recv() => {
                     let Some(FromLedger::FetchState { to, fetch }) = told else { return };
                     if let Some(member) = self.seat.state.identity().committee.committee.member(to).copied() {
-                        let answer = self.ask(member, Some(fetch));
-                        asked.spawn(async move { (to, answer.await) });
+                        let source = self.source(member);
+                        // B1: the ledger has given up the question before.
+                        let before = awaited.insert(to, asked.spawn(async move { (to, source.data(fetch).await) }));
+                        before.iter().for_each(tokio::task::AbortHandle::abort);
                     }
                 }
-                Some(Ok((from, answer))) = asked.join_next() => {
-                    let data = match answer {
-                        Some(Copied::Data(Data::Manifest(manifest))) if !self.is_manifest(&manifest) => None,
-                        Some(Copied::Data(data)) => Some(data),
-                        _ => None,
-                    };
+                Some(answer) = asked.join_next() => if let Ok((from, data)) = answer {
                     self.tell(ToLedger::StateData { from, data: data.unwrap_or(Data::Gone { oldest: Sequence(0) }) });
-                }
+                },
             }
         }
     }
 
-    /// H3: consents once `w` members have shown the digest that this program comes to. Under load
-    /// each stands at another block, so each is compared at its own.
-    async fn compare(&mut self, sources: &[Member]) {
-        let present = self.seat.state.identity().committee.committee.clone();
-        let weak = present.quorum().map_or(usize::MAX, Quorum::weak);
-        let count =
-            |shown: &BTreeMap<_, _>, verdict| shown.values().filter(|shown| **shown == verdict).count();
-        for source in sources.iter().filter(|source| present.members.contains(source)) {
-            if count(&self.shown, Shown::Equal) < weak
-                && !self.shown.contains_key(&source.consensus_key)
-                && let Some(Copied::Digest(at, digest)) = self.ask(*source, None).await
-            {
-                self.shown.insert(source.consensus_key, Shown::At(at, digest));
-            }
-        }
+    /// Whether so many members are of this verdict that one of them is correct.
+    fn is_shown(&self, verdict: Shown) -> bool {
+        let weak = self.seat.state.identity().committee.committee.quorum().map_or(usize::MAX, Quorum::weak);
+        self.shown.values().filter(|shown| **shown == verdict).count() >= weak
+    }
+
+    /// H3: a newcomer consents once `f + 1` members have shown the digest that this program comes
+    /// to. Under load each stands at another block, so each is compared at its own.
+    async fn consent(&mut self) {
         self.judge_digests().await;
-        let may_vote = self.seat.state.changes.known().own.may_vote;
-        if count(&self.shown, Shown::Equal) >= weak {
-            // H14: with lost promises it would be a member without a vote.
-            if may_vote {
-                self.seat.state.changes.consent(&*self.seat.scheme, self.seat.own());
-            }
-        } else if count(&self.shown, Shown::Different) >= weak && !self.has_repaired {
-            self.has_repaired = true;
-            tracing::error!(
-                "the copied blocks lead to another state here than at the members: no consent is given. Is this program their version?"
-            );
-            if self.begin_state(sources, None).await {
-                self.shown.clear();
-                self.fetch_state().await;
-            }
+        // H14: with lost promises it would be a member without a vote.
+        if self.is_shown(Shown::Equal) && self.seat.state.changes.known().own.may_vote {
+            self.seat.state.changes.consent(&*self.seat.scheme, self.seat.own());
         }
     }
 
-    /// Compares what was shown of the block that was executed last, and forgets what lies before it.
+    /// Compares what was shown of the block that was executed last, and forgets what lies before
+    /// it.
     async fn judge_digests(&mut self) {
         let wanted: Vec<Sequence> = self
             .shown
@@ -359,6 +296,7 @@ impl Copier {
             Ok((executed, wanted.contains(&executed).then(|| ledger.state_digest()).flatten()))
         })
         .await;
+        let was_different = self.is_shown(Shown::Different);
         self.shown.retain(|_, shown| {
             if let (Shown::At(at, digest), Some(own)) = (*shown, own)
                 && at == own.0
@@ -367,5 +305,10 @@ impl Copier {
             }
             !matches!(shown, Shown::At(at, _) if *at <= executed)
         });
+        if !was_different && self.is_shown(Shown::Different) {
+            tracing::error!(
+                "the copied blocks lead to another state here than at the members: no consent is given for it. Is this program their version?"
+            );
+        }
     }
 }

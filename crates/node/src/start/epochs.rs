@@ -4,7 +4,7 @@
 use super::copying::{Copier, durable_state};
 use super::logs::{OpenLog, executed_in};
 use super::roster::{Away, identity_in, save_present};
-use super::term::{Seat, Term};
+use super::stint::{Seat, Stint};
 use super::upkeep::Upkeep;
 use crate::execution::{Asker, ExecutionJob, with_ledger};
 use crate::ordering::{CoreEvent, EpochEvent};
@@ -54,12 +54,12 @@ impl Role {
     }
 }
 
-/// The task that ends and starts terms.
+/// The task that ends and starts stints.
 pub(super) struct Epochs {
     seat: Arc<Seat>,
     /// The newest log, while no replica has it.
     log: Option<OpenLog>,
-    /// What the present term says.
+    /// What the present stint says.
     events: mpsc::UnboundedReceiver<EpochEvent>,
     upkeep: Upkeep,
     /// How a demonstration's replica was told to behave.
@@ -72,18 +72,18 @@ impl Epochs {
         Self { upkeep: Upkeep::new(&seat, away), seat, log: Some(log), events, behaviour: None }
     }
 
-    /// Runs from the first term on, until the node ends.
+    /// Runs from the first stint on, until the node ends.
     pub(super) async fn run(mut self) {
         let error = loop {
-            if let Err(error) = self.next_term().await {
+            if let Err(error) = self.next_stint().await {
                 break error;
             }
         };
         self.seat.ends.fail(error);
     }
 
-    async fn next_term(&mut self) -> Result<(), NodeError> {
-        let later = self.until_term_ends().await?;
+    async fn next_stint(&mut self) -> Result<(), NodeError> {
+        let later = self.until_stint_ends().await?;
         let seat = Arc::clone(&self.seat);
         if let Some((identity, names)) = later.clone() {
             // The proof first: it is what the next start goes by. Meanwhile the replica's last
@@ -94,7 +94,7 @@ impl Epochs {
             })
             .await?;
         }
-        self.stop_term().await?;
+        self.stop_stint().await?;
         if let Some((identity, _)) = later {
             tracing::info!(epoch = identity.lineage.epoch().0, "the members have changed");
             let standing = Role::outside(&seat, &identity).name();
@@ -106,12 +106,12 @@ impl Epochs {
                 true
             });
         }
-        self.begin_term(false).await
+        self.begin_stint(false).await
     }
 
-    /// Looks after the present term. Tells who this node is next, and the names of the machines,
+    /// Looks after the present stint. Tells who this node is next, and the names of the machines,
     /// unless that stays.
-    async fn until_term_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
+    async fn until_stint_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
         let seat = Arc::clone(&self.seat);
         let (board, epoch) = (&seat.state.changes, seat.state.identity().lineage.epoch());
         let (mut versions, mut hearings) = (board.versions(), board.hearings());
@@ -146,10 +146,10 @@ impl Epochs {
     }
 
     /// H13: nothing of the old epoch leaves after this.
-    async fn stop_term(&mut self) -> Result<(), NodeError> {
+    async fn stop_stint(&mut self) -> Result<(), NodeError> {
         let Seat { state, ends, .. } = &*self.seat;
-        let log = match ends.take_term() {
-            Some(term) => term.stop().await,
+        let log = match ends.take_stint() {
+            Some(stint) => stint.stop().await,
             None => None,
         };
         state.policy.rest();
@@ -169,7 +169,7 @@ impl Epochs {
     }
 
     /// Starts what the home is to run.
-    pub(super) async fn begin_term(&mut self, is_first: bool) -> Result<(), NodeError> {
+    pub(super) async fn begin_stint(&mut self, is_first: bool) -> Result<(), NodeError> {
         let (seat, Some(log)) = (Arc::clone(&self.seat), self.log.take()) else { return Ok(()) };
         let lineage = Arc::clone(&seat.state.identity().lineage);
         let (epoch, base, key) = (lineage.epoch(), lineage.base(), seat.own().consensus_key);
@@ -185,7 +185,7 @@ impl Epochs {
         .await;
         let (events, told) = mpsc::unbounded_channel();
         self.events = told;
-        let mut term = Term::default();
+        let mut stint = Stint::default();
         let started = loop {
             let found = Found { state, log: Some(log.epoch), may_vote: log.may_vote() };
             match entry(lineage.present(), &base, &key, found) {
@@ -194,20 +194,24 @@ impl Epochs {
                     log =
                         blocking(&seat, move |seat| seat.logs.enter(log, (epoch, promise), executed)).await?;
                 }
-                Entry::Run { .. } => break self.run_replica(&mut term, log, events),
+                Entry::Run { .. } => break self.run_replica(&mut stint, log, events),
                 other => {
-                    break self.stay_outside(&mut term, log, (other != Entry::LacksProofs).then_some(events));
+                    break self.stay_outside(
+                        &mut stint,
+                        log,
+                        (other != Entry::LacksProofs).then_some(events),
+                    );
                 }
             }
         };
         // Also what has started only in part is ended with the node.
-        seat.ends.set_term(term);
+        seat.ends.set_stint(stint);
         started
     }
 
     fn run_replica(
         &mut self,
-        term: &mut Term,
+        stint: &mut Stint,
         log: OpenLog,
         events: mpsc::UnboundedSender<EpochEvent>,
     ) -> Result<(), NodeError> {
@@ -217,8 +221,8 @@ impl Epochs {
             }
         }
         self.take_role(Role::Member, log.may_vote(), Some(log.epoch));
-        self.seat.start_replica(term, log, events)?;
-        if let Some((behaviour, core)) = self.behaviour.take().zip(term.core()) {
+        self.seat.start_replica(stint, log, events)?;
+        if let Some((behaviour, core)) = self.behaviour.take().zip(stint.core()) {
             core.send(CoreEvent::Behave { behaviour, answer: Box::new(drop) });
         }
         Ok(())
@@ -227,7 +231,7 @@ impl Epochs {
     /// Without `events` nothing is copied: the state may be further than the proofs.
     fn stay_outside(
         &mut self,
-        term: &mut Term,
+        stint: &mut Stint,
         log: OpenLog,
         events: Option<mpsc::UnboundedSender<EpochEvent>>,
     ) -> Result<(), NodeError> {
@@ -248,11 +252,11 @@ impl Epochs {
         self.log = Some(log);
         self.take_role(role, may_vote, None);
         let Some(events) = events.filter(|_| role != Role::Former) else {
-            return seat.start_outside(term, None);
+            return seat.start_outside(stint, None);
         };
         let (copier, told) = mpsc::unbounded_channel();
-        seat.start_outside(term, Some(copier))?;
-        term.add_task(&seat.ends, Copier::new(Arc::clone(&seat), told).run(events));
+        seat.start_outside(stint, Some(copier))?;
+        stint.add_task(&seat.ends, Copier::new(Arc::clone(&seat), told).run(events));
         Ok(())
     }
 

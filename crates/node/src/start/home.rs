@@ -49,8 +49,8 @@ impl Home {
         self.root.join("config/committee.toml")
     }
 
-    /// The file that has the present committee and its proofs: `data/committee.toml` once the members
-    /// or their addresses have changed, and [`Home::committee`] before.
+    /// The file that has the present committee and its proofs: `data/committee.toml` once the
+    /// members or their addresses have changed, and [`Home::committee`] before.
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
         Roster::load(self).map_or_else(|_| self.committee(), |roster| roster.path)

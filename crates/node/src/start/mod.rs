@@ -20,9 +20,10 @@ mod only_copy;
 mod operator;
 mod roster;
 mod running;
+mod source;
 mod start_over;
+mod stint;
 mod stopped;
-mod term;
 pub mod text_file;
 mod upkeep;
 
@@ -34,5 +35,5 @@ pub use node::{Listeners, Node};
 pub use operator::Operator;
 pub use running::RunningNode;
 pub use start_over::{START_OVER_FILE, StartOver};
+pub(crate) use stint::{Ports, queues};
 pub use stopped::StoppedReplica;
-pub(crate) use term::{Ports, queues};

@@ -6,7 +6,7 @@ use super::epochs::Epochs;
 use super::home::{Home, HomeKeys};
 use super::roster::Roster;
 use super::running::{EndOnDrop, Ends, RunningNode};
-use super::term::Seat;
+use super::stint::Seat;
 use crate::execution::{Asker, ExecutionJob, ExecutionThread, LeadingQuestions, NoReplica};
 use crate::http::{self, AppRoutes};
 use crate::process::{Clock, DiskWatch, Identity, NO_PLACE, NodeError, Workers};
@@ -168,7 +168,7 @@ impl Node {
             };
             start_execution(&seat, ledger, executed, jobs)?;
             let mut epochs = Epochs::new(seat, log, roster.away);
-            epochs.begin_term(true).await.map(|()| epochs)
+            epochs.begin_stint(true).await.map(|()| epochs)
         };
         let started = tokio::select! {
             biased;

@@ -1,6 +1,6 @@
 //! A node that runs, and how all of it ends: in order, or at the first failure.
 
-use super::term::Term;
+use super::stint::Stint;
 use crate::execution::ExecutionJob;
 use crate::http::HttpRuntime;
 use crate::ordering::{CoreEvent, CoreSender};
@@ -36,7 +36,7 @@ pub(super) struct Ends {
 struct Parts {
     /// `None` once it ends.
     port: Option<Port>,
-    term: Option<Term>,
+    stint: Option<Stint>,
     http: Option<HttpRuntime>,
     workers: Option<Workers>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
@@ -118,32 +118,32 @@ impl Ends {
     }
 
     /// This runs from now on, unless the node has ended meanwhile.
-    pub(super) fn set_term(&self, mut term: Term) {
+    pub(super) fn set_stint(&self, mut stint: Stint) {
         let mut parts = self.parts();
         if parts.port.is_none() {
-            term.end();
+            stint.end();
         }
-        parts.term = Some(term);
+        parts.stint = Some(stint);
     }
 
-    pub(super) fn take_term(&self) -> Option<Term> {
-        self.parts().term.take()
+    pub(super) fn take_stint(&self) -> Option<Stint> {
+        self.parts().stint.take()
     }
 
     /// The core, if a replica runs.
     pub(super) fn core(&self) -> Option<CoreSender> {
-        self.parts().term.as_ref()?.core()
+        self.parts().stint.as_ref()?.core()
     }
 
     pub(super) fn links(&self) -> Option<PeerSender> {
-        self.parts().term.as_ref()?.links()
+        self.parts().stint.as_ref()?.links()
     }
 
     /// Nothing comes in and nothing goes out from here on. The tasks that were told to end stay,
     /// for a caller that waits for them.
     fn close(&self) -> MutexGuard<'_, Parts> {
         let mut parts = self.parts();
-        parts.term.iter_mut().for_each(Term::close);
+        parts.stint.iter_mut().for_each(Stint::close);
         drop(parts.port.take());
         if let Some(workers) = parts.workers.take() {
             workers.end();
@@ -157,7 +157,7 @@ impl Ends {
     /// and nothing that was sent rests on it. A later stop can still wait until the sockets are
     /// closed.
     pub(super) fn end(&self) {
-        self.close().term.iter_mut().for_each(Term::end);
+        self.close().stint.iter_mut().for_each(Stint::end);
         // A thread that is gone already needs no telling.
         let _ = self.execution.send(ExecutionJob::Stop);
     }
@@ -169,8 +169,8 @@ impl Ends {
             // It was told to end; how it ended does not matter.
             let _ = task.await;
         }
-        if let Some(term) = self.take_term() {
-            term.stop().await;
+        if let Some(stint) = self.take_stint() {
+            stint.stop().await;
         }
         let _ = self.execution.send(ExecutionJob::Stop);
         let thread = self.parts().execution.take();

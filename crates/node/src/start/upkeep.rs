@@ -3,7 +3,7 @@
 
 use super::epochs::{Role, blocking};
 use super::roster::{Away, Notes, save_present};
-use super::term::Seat;
+use super::stint::Seat;
 use crate::ordering::CoreEvent;
 use crate::process::{Clock, Identity, NodeError};
 use outvote_crypto::check_control;
@@ -55,7 +55,7 @@ impl Upkeep {
         }
     }
 
-    /// A term begins. Who was away before it still is, until it is heard.
+    /// A stint begins. Who was away before it still is, until it is heard.
     pub(super) fn begin(&mut self, seat: &Seat, role: Role) {
         (self.role, self.given, self.is_cleared) = (role, None, false);
         self.filed = seat.state.identity().committee.clone();
@@ -119,9 +119,8 @@ impl Upkeep {
         let changes = known.change_reports(&seat.own().consensus_key, executed);
         let forks: Vec<_> = known.fork.iter().map(|fork| fork.report.clone()).collect();
         let (committee, epoch) = (&self.filed.committee, Some(self.filed.committee.epoch()));
-        let has_entered = |key| known.heard(key).is_some_and(|heard| heard.standing.entered == epoch);
-        let entered =
-            (0..).zip(committee.members.iter()).filter(|(_, member)| has_entered(&member.consensus_key));
+        let has_entered = |member| known.heard(member).is_some_and(|heard| heard.standing.entered == epoch);
+        let entered = (0..).zip(committee.members.iter()).filter(|(_, member)| has_entered(member));
         let entered: Vec<u16> = entered.map(|(id, _)| id).collect();
         drop(known);
         state.status.change(|report| {

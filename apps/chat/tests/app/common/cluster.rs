@@ -21,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub struct Cluster {
     pub committee: CommitteeFile,
     pub pages: Vec<SocketAddr>,
-    replicas: outvote::Cluster,
+    pub replicas: outvote::Cluster,
 }
 
 impl Cluster {
@@ -42,7 +42,7 @@ impl Cluster {
         cluster
     }
 
-    async fn of(builder: outvote::ClusterBuilder) -> Self {
+    pub async fn of(builder: outvote::ClusterBuilder) -> Self {
         let replicas = builder.routes(routes).start(|| Chat).await.unwrap();
         let committee = replicas.committee().clone();
         // By it the folder of a demonstration is known.

@@ -27,7 +27,8 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// Whether a committee file could hold it. Addresses of pages go into headers for browsers, too.
+    /// Whether a committee file could hold it. Addresses of pages go into headers for browsers,
+    /// too.
     pub(super) fn is_sound(&self) -> bool {
         let Self { address, http, name } = self;
         let is_plain = |sign: char| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign);

@@ -60,6 +60,7 @@ pub(crate) struct Known {
     /// The present committee's latest stable checkpoint.
     pub(crate) stable: Option<CheckpointCertificate>,
     pub(crate) own: Standing,
+    /// By link key.
     heard: BTreeMap<PublicKey, Heard>,
 }
 
@@ -84,13 +85,12 @@ impl Known {
         let previous = self.previous().filter(|_| !self.is_settled());
         let committees = [Some(self.lineage.present()), self.lineage.committee(self.followed), previous];
         let members = committees.into_iter().flatten().flat_map(|committee| committee.members.iter());
-        // A member's own link key counts, whatever a change says.
         self.newcomers().chain(members).map(|member| (member.consensus_key, *member)).collect()
     }
 
     /// What this one said of itself a moment ago.
-    pub(crate) fn heard(&self, of: &PublicKey) -> Option<&Heard> {
-        self.heard.get(of).filter(|heard| heard.at.elapsed() < HEARD_FOR)
+    pub(crate) fn heard(&self, of: &Member) -> Option<&Heard> {
+        self.heard.get(&of.link_key).filter(|heard| heard.at.elapsed() < HEARD_FOR)
     }
 
     /// What is known, with the proofs that end the epochs from this one on.
@@ -270,8 +270,8 @@ impl Board {
         outcome
     }
 
-    /// Takes what is new and holds of what anybody has brought. What is known already is not checked
-    /// again, so a stranger costs one bad signature at most.
+    /// Takes what is new and holds of what anybody has brought. What is known already is not
+    /// checked again, so a stranger costs one bad signature at most.
     pub(crate) fn take(&self, told: &Tidings) -> Result<(), Forged> {
         self.change(|known, is_news| known.take(&self.verifier, told, is_news))
     }
@@ -306,7 +306,7 @@ impl Board {
             *is_news = known.open.lapse(now);
             let peers = known.peers();
             known.addresses.retain(|key| peers.contains_key(key));
-            known.heard.retain(|key, _| peers.contains_key(key));
+            known.heard.retain(|_, heard| heard.at.elapsed() < HEARD_FOR);
         });
     }
 }

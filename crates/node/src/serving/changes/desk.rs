@@ -3,21 +3,31 @@
 use super::Forged;
 use crate::execution::{ExecutionJob, with_ledger};
 use crate::serving::ServingState;
+use outvote_bounds::Budget;
 use outvote_crypto::Check;
 use outvote_ledger::{Archive, ExecutionError};
 use outvote_types::news::{Copied, CopyQuestion, News, Word};
 use outvote_types::{Data, Domain, Fetch, PublicKey, ToClient, ToReplica, encode};
 use std::collections::BTreeMap;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 
-/// Bytes that one asker gets per second while blocks are executed, as a member that catches up does.
+/// Bytes that one asker gets per second while blocks are executed, as a member that catches up
+/// does.
 const BYTES_PER_SECOND: u64 = 8 << 20;
 /// How long a range of blocks is read at most.
 const RANGE_TIME_MAX: Duration = Duration::from_millis(100);
+
+/// B1: bytes that were brought and wait to be checked at most.
+const BROUGHT_BYTES_MAX: usize = 32 << 20;
+/// A message of so many bytes always has room: a connection has one waiting at a time.
+const SMALL_BYTES: usize = 32 << 10;
+
+/// Held while one asker is answered: from when on it may be.
+type Turn = Arc<tokio::sync::Mutex<Instant>>;
 
 /// What all connections share for it.
 pub(crate) struct Desk {
@@ -27,8 +37,9 @@ pub(crate) struct Desk {
     link_key: PublicKey,
     /// B3: signatures that strangers bring are checked for one of them at a time.
     checking: Arc<Semaphore>,
+    brought: Budget,
     /// B3: each asker has one question answered at a time, on however many connections.
-    turns: Mutex<BTreeMap<PublicKey, Weak<Semaphore>>>,
+    turns: Mutex<BTreeMap<PublicKey, Turn>>,
 }
 
 impl Desk {
@@ -39,12 +50,20 @@ impl Desk {
         link_key: PublicKey,
     ) -> Self {
         let (state, checking) = (Arc::clone(state), Arc::new(Semaphore::new(1)));
-        Self { state, execution, archive, link_key, checking, turns: Mutex::default() }
+        Self {
+            state,
+            execution,
+            archive,
+            link_key,
+            checking,
+            brought: Budget::new(BROUGHT_BYTES_MAX),
+            turns: Mutex::default(),
+        }
     }
 
-    /// The answer, if the message is about changes and has one. After an error the connection is to
-    /// end.
-    pub(crate) async fn answer(&self, message: ToReplica) -> Result<Option<ToClient>, Forged> {
+    /// The answer, if a message of so many bytes is about changes and has one. After an error the
+    /// connection is to end.
+    pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         match message {
             ToReplica::AskNews { from } => {
                 let known = self.state.changes.known();
@@ -58,7 +77,14 @@ impl Desk {
                     tidings: known.tidings(from),
                 }))))
             }
-            ToReplica::Bring(told) => self.check(move |state| state.changes.take(&told)).await.map(|()| None),
+            ToReplica::Bring(told) => {
+                // Without room it is dropped. Members tell again for as long as it matters.
+                let room = self.brought.take(bytes);
+                if room.is_some() || bytes <= SMALL_BYTES {
+                    self.check(move |state| (state.changes.take(&told), drop(room)).0).await?;
+                }
+                Ok(None)
+            }
             ToReplica::Copy(question) => Ok(Some(ToClient::Copied(Box::new(self.copy(*question).await?)))),
             _ => Ok(None),
         }
@@ -95,23 +121,22 @@ impl Desk {
         let check = Check { key: asker, bytes, signature };
         self.check(move |state| state.changes.verifier.verify_one(&check).then_some(()).ok_or(Forged))
             .await?;
-        let turn = self.turn_of(asker).acquire_owned().await;
+        let mut due = self.turn_of(asker).lock_owned().await;
+        tokio::time::sleep_until((*due).into()).await;
         let found = self.find(fetch).await.unwrap_or(Copied::Refused);
         if self.state.activity.is_at_work() {
-            let rest = Duration::from_micros(encode(&found).len() as u64 * 1_000_000 / BYTES_PER_SECOND);
             // The answer leaves now, and the next one waits.
-            tokio::spawn(async move { (tokio::time::sleep(rest).await, drop(turn)) });
+            *due = Instant::now()
+                + Duration::from_micros(encode(&found).len() as u64 * 1_000_000 / BYTES_PER_SECOND);
         }
         Ok(found)
     }
 
-    fn turn_of(&self, asker: PublicKey) -> Arc<Semaphore> {
+    fn turn_of(&self, asker: PublicKey) -> Turn {
         // Entries are put in and taken out whole.
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
-        turns.retain(|_, turn| turn.strong_count() > 0);
-        let turn = turns.get(&asker).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(Semaphore::new(1)));
-        turns.insert(asker, Arc::downgrade(&turn));
-        turn
+        let (mut turns, now) = (self.turns.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+        turns.retain(|_, turn| Arc::strong_count(turn) > 1 || turn.try_lock().is_ok_and(|due| *due > now));
+        Arc::clone(turns.entry(asker).or_insert_with(|| Arc::new(now.into())))
     }
 
     /// Nothing where the database fails: the node's own threads find that out, and end it.

@@ -36,8 +36,7 @@ impl Known {
     /// H6: why a change has to wait, approvals aside.
     fn hindrance(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<String> {
         let (present, change) = (self.lineage.present(), &entry.change);
-        let is_there =
-            |member: &&Member| member.consensus_key == *me || self.heard(&member.consensus_key).is_some();
+        let is_there = |member: &&Member| member.consensus_key == *me || self.heard(member).is_some();
         if let Some(newcomer) = change.come.iter().find(|member| !entry.has_consent(&member.consensus_key)) {
             let what =
                 if is_there(&newcomer) { "copies the state" } else { "does not answer at its address" };
@@ -59,9 +58,7 @@ impl Known {
         };
         let is_ready = |member: &&Member| match member.consensus_key == *me {
             true => self.own.may_vote,
-            false => self
-                .heard(&member.consensus_key)
-                .is_some_and(|heard| heard.standing.may_vote && heard.has_caught_up),
+            false => self.heard(member).is_some_and(|heard| heard.standing.may_vote && heard.has_caught_up),
         };
         let (ready, needed) =
             (members.iter().filter(is_ready).count(), if quorum.n() == 1 { next.n() } else { next.quorum() });
@@ -73,14 +70,14 @@ impl Known {
     /// The open changes, for people. `executed` is how far this node has come.
     pub(crate) fn change_reports(&self, me: &PublicKey, executed: Sequence) -> Vec<ChangeReport> {
         let Ok(quorum) = self.lineage.present().quorum() else { return Vec::new() };
-        let members =
-            self.lineage.present().members.iter().filter_map(|member| self.heard(&member.consensus_key));
+        let members = self.lineage.present().members.iter().filter_map(|member| self.heard(member));
         let goal = if self.own.entered.is_some() { None } else { members.map(|heard| heard.executed).max() };
-        let percent = |entry: &Entry, key: &PublicKey| {
+        let percent = |entry: &Entry, member: &Member| {
+            let key = &member.consensus_key;
             let copied = if key == me {
                 executed
             } else {
-                self.heard(key).map_or(Sequence(0), |heard| heard.executed)
+                self.heard(member).map_or(Sequence(0), |heard| heard.executed)
             };
             let share = copied.0.saturating_mul(100) / goal.unwrap_or(executed).0.max(1);
             if entry.has_consent(key) { 100 } else { u8::try_from(share.min(99)).unwrap_or(0) }
@@ -99,12 +96,7 @@ impl Known {
                 approved_by,
                 needed: quorum.quorum(),
                 expires_us: change.expires.0,
-                copied_percent: change
-                    .come
-                    .iter()
-                    .map(|member| percent(entry, &member.consensus_key))
-                    .min()
-                    .unwrap_or(100),
+                copied_percent: change.come.iter().map(|member| percent(entry, member)).min().unwrap_or(100),
                 waits_for: waits_for.unwrap_or_default(),
             }
         };

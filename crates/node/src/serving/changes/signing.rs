@@ -1,4 +1,5 @@
-//! What a member's operator says, and a newcomer: each is signed here, and taken like anybody's word.
+//! What a member's operator says, and a newcomer: each is signed here, and taken like anybody's
+//! word.
 
 use super::open::{OPEN_FOR_US, withdrawal_bytes};
 use super::{Board, Place};

@@ -5,7 +5,7 @@ use super::board::Heard;
 use super::{Board, Line, Standing};
 use crate::serving::ServingState;
 use outvote_types::news::News;
-use outvote_types::{Epoch, Member, PublicKey, Sequence, ToClient, ToReplica};
+use outvote_types::{Epoch, PublicKey, Sequence, ToClient, ToReplica};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -92,8 +92,8 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
     loop {
         let peers = state.changes.known().peers();
         running.extract_if(.., |key, _| !peers.contains_key(key)).for_each(|(_, task)| task.abort());
-        for (key, peer) in peers.into_iter().filter(|(key, _)| *key != me) {
-            running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), peer, is_first)));
+        for key in peers.into_keys().filter(|key| *key != me) {
+            running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), key, is_first)));
         }
         is_first = false;
         tokio::select! {
@@ -105,8 +105,8 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
     }
 }
 
-async fn tell(state: Arc<ServingState>, peer: Member, is_start: bool) {
-    let (board, key) = (&state.changes, peer.consensus_key);
+async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
+    let board = &state.changes;
     let (mut teller, mut versions) = (Teller::default(), board.versions());
     let (mut told, mut news_at, mut before) = (None, Instant::now(), Sequence(0));
     if is_start && board.known().own.entered.is_some() && *versions.borrow() == 0 {
@@ -129,16 +129,15 @@ async fn tell(state: Arc<ServingState>, peer: Member, is_start: bool) {
                 tokio::time::timeout(2 * PATIENCE, teller.exchange(board, &address)).await
             {
                 told = Some(version);
-                if shown == peer.link_key {
-                    let standing =
-                        Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
-                    let goal = if before == Sequence(0) { executed } else { before };
-                    let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
-                    board.on_heard(
-                        key,
-                        Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
-                    );
-                }
+                let standing =
+                    Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
+                let goal = if before == Sequence(0) { executed } else { before };
+                let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
+                // It is the word of who has answered, whoever was meant.
+                board.on_heard(
+                    shown,
+                    Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
+                );
             }
             before = executed;
         } else {

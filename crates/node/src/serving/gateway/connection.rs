@@ -162,6 +162,8 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
         }
         // B4: bytes that are no message end the connection; nothing else follows from them.
         let Ok(message) = decode::<ToReplica>(&frame) else { return };
+        let bytes = frame.len();
+        drop(frame);
         match message {
             // What became of a request is asked by the impatient, as often as they like: never
             // waited for, and paced like repeating.
@@ -171,12 +173,12 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             }
             about @ (ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_)) => {
                 wait = pace.charge(Instant::now(), LOOKUP_COST);
-                let Ok(answer) = context.ports.desk.answer(about).await else {
+                let Ok(answer) = context.ports.desk.answer(about, bytes).await else {
                     return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
                 };
-                let _ = answer.map(|answer| {
-                    context.ports.gateway.send(GatewayJob::Send { id, message: answer.into() })
-                });
+                if let Some(answer) = answer {
+                    let _ = context.ports.gateway.send(GatewayJob::Send { id, message: answer.into() });
+                }
             }
             other => {
                 if matches!(other, ToReplica::Watch(_) | ToReplica::Follow { .. }) {

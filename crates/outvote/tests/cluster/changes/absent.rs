@@ -1,7 +1,8 @@
 //! Whoever was away finds the way, and who must not come back does not.
 
 use super::fleet::{Fleet, copy_folder};
-use outvote::{Cluster, Mode};
+use crate::support::Counter;
+use outvote::{Cluster, Home, Mode, Node, ReplicaId};
 
 // H19, H20, H25: it knows none of the present members, and they find it.
 // Faults: F-T05
@@ -54,5 +55,40 @@ async fn a_wiped_disk_and_an_old_copy_get_no_vote_from_a_border_and_are_replaced
     assert!(fleet.members().iter().all(|machine| fleet.report(*machine).evidence.is_empty()));
     let new = fleet.change(None, &[3], 1).await[0];
     assert_eq!(fleet.may_vote(new), Some(true));
+    fleet.assert_nothing_lost().await;
+}
+
+// H3
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newcomer_whose_program_comes_to_another_state_does_not_consent() {
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    fleet.kill(new).await;
+    fleet.write(3).await;
+    let home = Home::new(fleet.cluster.home(ReplicaId(new)).unwrap());
+    let other = Node::open(home, Counter::default()).unwrap().start().await.unwrap();
+    let epoch = fleet.agree(None, &[], vec![newcomer]).await;
+    // It has compared digests by the time that it has copied twice more.
+    for _ in 0..3 {
+        fleet.write(1).await;
+        let executed = *fleet.handle(0).last_executed().borrow();
+        fleet.until("it copies", || *other.handle().last_executed().borrow() >= executed).await;
+    }
+    assert_eq!((other.handle().changes()[0].come[0].consented, fleet.report(0).epoch), (false, 0));
+    other.stop().await;
+    std::fs::remove_file(fleet.data(new).join("state.redb")).unwrap();
+    fleet.restart(new).await;
+    fleet.until_changed(epoch).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H18
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newcomer_fetches_a_state_where_the_first_blocks_are_gone() {
+    let cluster = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(8);
+    let mut fleet = Fleet::start(1, cluster.configure(|config| config.limits.retain_blocks = 8)).await;
+    fleet.write(60).await;
+    fleet.change(None, &[], 1).await;
+    fleet.write(3).await;
     fleet.assert_nothing_lost().await;
 }

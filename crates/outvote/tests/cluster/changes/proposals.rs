@@ -1,1 +1,277 @@
-//! x
+//! What operators, strangers and the holders of former keys can and cannot do about changes.
+
+use super::fleet::{Fleet, Journal, copy_folder};
+use crate::wire::{connect_to, hear, say};
+use outvote::{
+    BoundedVec, ChangeError, ChangeRefusal, Committee, Epoch, Home, KeyPair, Listeners, Mode, Newcomer, Node,
+    Operator, ReplicaId, Sequence, Sign as _, WallTime, Wish,
+};
+use outvote_crypto::sign_body;
+use outvote_types::news::{Copied, CopyQuestion, OpenChange, Tidings, Word};
+use outvote_types::{BorderProof, Certificate, Change, Data, Domain, Fetch, ToClient, ToReplica};
+use std::net::SocketAddr;
+
+fn home(fleet: &Fleet, machine: u16) -> Home {
+    Home::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
+}
+
+fn key(fleet: &Fleet, machine: u16) -> KeyPair {
+    home(fleet, machine).keys().unwrap().consensus
+}
+
+/// The answer of the member in this place to the last of these; `None` if it hangs up.
+async fn ask(fleet: &Fleet, place: u16, messages: &[ToReplica]) -> Option<ToClient> {
+    let (mut reader, mut writer) = connect_to(&fleet.cluster, ReplicaId(place)).await;
+    for message in messages {
+        say(&mut writer, message).await;
+    }
+    loop {
+        match hear(&mut reader).await? {
+            ToClient::Welcome { .. } | ToClient::NotYet(_) => {}
+            answer => return Some(answer),
+        }
+    }
+}
+
+/// Whether that member goes on listening after this.
+async fn bring(fleet: &Fleet, place: u16, tidings: Tidings) -> bool {
+    ask(fleet, place, &[ToReplica::Bring(tidings.into()), ToReplica::AskNews { from: Epoch(0) }])
+        .await
+        .is_some()
+}
+
+/// The change with an approval by this key, given in one committee and brought as of another.
+fn approved(
+    change: &Change,
+    (key, place): (&KeyPair, u16),
+    given: &Committee,
+    brought: &Committee,
+) -> Tidings {
+    let signature = sign_body(key, &given.domain(), change.approval_of(ReplicaId(place))).signature;
+    let (approvals, (withdrawals, consents)) =
+        (BoundedVec::truncated(vec![(ReplicaId(place), signature)]), Default::default());
+    let changes =
+        BoundedVec::truncated(vec![OpenChange { change: change.clone(), approvals, withdrawals, consents }]);
+    Tidings { committee: brought.config_digest(), changes, ..Tidings::default() }
+}
+
+/// Asks member 0 for the first block, with a signature that is meant for the member in this place.
+async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<Copied> {
+    let committee = &fleet.cluster.committee().committee;
+    let fetch = Some(Fetch::Range { first: Sequence(1), last: Sequence(1), replica: ReplicaId(0) });
+    let word = Word::Question { to: committee.members[meant_for].link_key, fetch: fetch.clone() };
+    let signature = key.sign(&word.signing_bytes(&Domain::clients(&committee.cluster_id())));
+    let question = CopyQuestion { asker: key.public_key(), fetch, signature };
+    match ask(fleet, 0, &[ToReplica::Copy(question.into())]).await? {
+        ToClient::Copied(copied) => Some(*copied),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn replacing(place: u16, newcomer: &Newcomer) -> Wish {
+    Wish { mode: None, leave: vec![ReplicaId(place)], come: vec![newcomer.clone()] }
+}
+
+// H1, H2, H3, H4, H6, H18
+// Faults: F-O07
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(3).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    fleet.kill(new).await;
+    let [ada, ben, cy] = [0, 1, 2].map(|machine| Operator::of(&home(&fleet, machine)).unwrap());
+    let refusal = |wish| ada.draft(wish).unwrap_err();
+    let two = Wish { mode: Some(Mode::Federated), leave: vec![ReplicaId(2), ReplicaId(3)], come: Vec::new() };
+    assert_eq!(refusal(two), ChangeError::TooManyLeave { count: 2, most: 1 }.into());
+    let member = ada.committee().committee.members[1];
+    assert_eq!(
+        refusal(replacing(3, &Newcomer { member, ..newcomer.clone() })),
+        ChangeError::UsedKey(member.consensus_key).into()
+    );
+    let no_address = Newcomer { address: "dee; script-src *:1".into(), ..newcomer.clone() };
+    assert!(matches!(refusal(replacing(3, &no_address)), ChangeRefusal::BadAddress(_)));
+    assert_eq!(copy(&fleet, &key(&fleet, new), 0).await, Some(Copied::Refused), "not proposed yet");
+
+    let proposal = ada.draft(replacing(3, &newcomer)).unwrap();
+    let id = proposal.change.id();
+    assert_eq!(ada.propose(&proposal).await, Ok(4));
+    assert!(matches!(copy(&fleet, &key(&fleet, new), 0).await, Some(Copied::Data(Data::Range { .. }))));
+    assert_eq!(copy(&fleet, &key(&fleet, new), 1).await, None, "a question that was put to another");
+    assert_eq!(Operator::of(&home(&fleet, new)).unwrap().approve(id).await, Err(ChangeRefusal::NoMember));
+    assert_eq!((ben.approve(id).await, cy.approve(id).await), (Ok(4), Ok(4)));
+    let waiting = |fleet: &Fleet| {
+        fleet.report(3).changes.first().map(|change| (change.approved_by.clone(), change.waits_for.clone()))
+    };
+    let why = format!(
+        "the new machine {} does not answer at its address",
+        outvote::newcomer_code(&newcomer.member)
+    );
+    fleet.until("it says for what it waits", || waiting(&fleet) == Some((vec![0, 1, 2], why.clone()))).await;
+
+    assert_eq!(cy.withdraw(id).await, Ok(4));
+    assert_eq!(cy.approve(id).await, Err(ChangeRefusal::Withdrawn));
+    fleet.restart(new).await;
+    let has_consent =
+        |machine| fleet.report(machine).changes.first().is_some_and(|change| change.copied_percent == 100);
+    fleet.until("the newcomer consents", || (0..4).all(has_consent)).await;
+    // It outlives a restart of all.
+    let has_noted = |machine| {
+        std::fs::read(fleet.data(machine).join("changes")).is_ok_and(|notes| {
+            let consent = outvote_types::decode::<Tidings>(&notes[..notes.len() - 8]);
+            consent.is_ok_and(|tidings| tidings.changes.iter().any(|change| change.consents.len() == 1))
+        })
+    };
+    fleet.until("it is on a disk", || (0..4).any(has_noted)).await;
+    for machine in 0..=new {
+        fleet.kill(machine).await;
+    }
+    for machine in 0..=new {
+        fleet.restart(machine).await;
+    }
+    fleet.write(3).await;
+    fleet
+        .until("two approvals are not enough", || waiting(&fleet) == Some((vec![0, 1], String::new())))
+        .await;
+    assert_eq!(fleet.report(0).epoch, 0);
+    fleet.handle(3).approve_change(id).unwrap();
+    fleet.until_changed(1).await;
+    assert_eq!(ada.changes().await, Ok(Vec::new()));
+    assert_eq!(ada.propose(&proposal).await, Err(ChangeRefusal::Outdated));
+
+    // B1: a member has its own few places, and has them back.
+    let propose = || fleet.handle(0).propose_change(Wish { mode: Some(Mode::Federated), ..Wish::default() });
+    let open: Vec<_> = (0..4).map(|_| propose().unwrap()).collect();
+    assert_eq!(propose(), Err(ChangeRefusal::TooMany));
+    fleet.handle(0).withdraw_change(open[0]).unwrap();
+    assert_eq!((propose().is_ok(), fleet.handle(0).changes().len()), (true, 4));
+    fleet.assert_nothing_lost().await;
+}
+
+/// Another border of the same epoch, committed by these keys.
+fn forged(real: &BorderProof, committee: &Committee, keys: &[(KeyPair, u16)]) -> BorderProof {
+    let mut border = real.border().unwrap().clone();
+    border.time = WallTime(border.time.0 + 1);
+    let (view, sequence, id) = (border.view, border.sequence, border.id());
+    let mut certificate = Certificate { view, sequence, id, ..real.certificate.clone() };
+    let vote = |(key, place): &(KeyPair, u16)| {
+        (
+            ReplicaId(*place),
+            sign_body(key, &committee.domain(), certificate.vote_of(ReplicaId(*place))).signature,
+        )
+    };
+    certificate.votes = BoundedVec::truncated(keys.iter().map(vote).collect());
+    BorderProof { headers: BoundedVec::truncated(vec![border]), certificate }
+}
+
+fn borders(proofs: &[&BorderProof]) -> Tidings {
+    Tidings {
+        borders: BoundedVec::truncated(proofs.iter().copied().cloned().collect()),
+        ..Tidings::default()
+    }
+}
+
+// H1, H2, H10, H18, H19, H20
+// Faults: F-R23
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_past() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(3).await;
+    let (first, keys) =
+        (fleet.cluster.committee().committee.clone(), [0, 1, 3].map(|place| (key(&fleet, place), place)));
+    let (stolen, asleep) = (&keys[2].0, tempfile::tempdir().unwrap());
+    fleet.kill(2).await;
+    copy_folder(&fleet.data(2), asleep.path());
+    fleet.restart(2).await;
+    fleet.cluster.behave(ReplicaId(3), "mute").unwrap();
+    fleet.change(None, &[3], 1).await;
+    fleet.until("who has left deletes its key", || !fleet.has_key(3)).await;
+    let (present, real) =
+        (fleet.cluster.committee().committee.clone(), fleet.handle(0).lineage().proofs()[0].clone());
+
+    let ada = Operator::of(&home(&fleet, 0)).unwrap();
+    let back = Newcomer {
+        member: first.members[3],
+        address: "127.0.0.1:1".into(),
+        http: String::new(),
+        name: String::new(),
+    };
+    assert_eq!(ada.draft(replacing(2, &back)).unwrap_err(), ChangeError::UsedKey(stolen.public_key()).into());
+    assert_eq!(copy(&fleet, stolen, 0).await, Some(Copied::Refused));
+    let change = ada.draft(Wish { mode: Some(Mode::Federated), ..Wish::default() }).unwrap().change;
+    let (by_thief, of_before) = (
+        approved(&change, (stolen, 3), &present, &present),
+        approved(&change, (&keys[0].0, 0), &first, &present),
+    );
+    let short = borders(&[&forged(&real, &first, &keys[..2])]);
+    let heard =
+        tokio::join!(bring(&fleet, 0, by_thief), bring(&fleet, 0, of_before), bring(&fleet, 0, short));
+    assert_eq!(
+        (heard, fleet.handle(0).changes(), fleet.report(0).forks),
+        ((false, false, false), Vec::new(), Vec::new())
+    );
+    assert!(bring(&fleet, 0, approved(&change, (&keys[0].0, 0), &present, &present)).await);
+    assert_eq!(fleet.handle(0).changes().len(), 1, "the same from a member");
+
+    // Who has followed the real border shows both, and goes on.
+    let other = forged(&real, &first, &keys);
+    assert!(bring(&fleet, 0, borders(&[&other])).await);
+    fleet.until("the fork is shown", || !fleet.report(0).forks.is_empty()).await;
+    let signed_real = |place: &u16| real.certificate.votes.iter().any(|(id, _)| id.0 == *place);
+    assert_eq!(
+        fleet.report(0).forks[0].signed_both,
+        [0, 1, 3].into_iter().filter(signed_real).collect::<Vec<_>>()
+    );
+    fleet.write(3).await;
+
+    // Who is behind follows neither, until a person gives it the right file.
+    for machine in 0..5 {
+        fleet.kill(machine).await;
+    }
+    copy_folder(asleep.path(), &fleet.data(2));
+    fleet.restart(2).await;
+    assert!(bring(&fleet, 2, borders(&[&other, &real])).await);
+    fleet.until("the fork is shown", || !fleet.report(2).forks.is_empty()).await;
+    let Some(ToClient::News(news)) =
+        ask(&fleet, 2, &[ToReplica::Bring(borders(&[&real]).into()), ToReplica::AskNews { from: Epoch(0) }])
+            .await
+    else {
+        panic!("no news");
+    };
+    assert_eq!((news.epoch, fleet.report(2).epoch), (Epoch(0), 0));
+    std::fs::copy(home(&fleet, 0).present_committee(), home(&fleet, 2).committee()).unwrap();
+    for machine in [0, 1, 2, 4] {
+        fleet.restart(machine).await;
+    }
+    fleet.until_entered(&[2], 1).await;
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H25
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_moves_is_dialled_at_the_address_that_it_announces() {
+    let mut fleet = Fleet::of(2, Mode::Federated).await;
+    fleet.write(1).await;
+    fleet.kill(1).await;
+    let any = SocketAddr::from(([127, 0, 0, 1], 0));
+    let listeners = Listeners {
+        links: outvote_transport::bind(any).unwrap(),
+        http: tokio::net::TcpListener::bind(any).await.unwrap(),
+    };
+    let address = listeners.links.local_addr().unwrap().to_string();
+    let moved = Node::open(home(&fleet, 1), Journal).unwrap().listeners(listeners).start().await.unwrap();
+    assert!(Operator::of(&home(&fleet, 1)).unwrap().announce(&address, None).await.unwrap() >= 1);
+    // The lower number dials.
+    let is_linked = |fleet: &Fleet| {
+        fleet.report(0).replicas[1].address == address && fleet.report(0).replicas[1].reachable
+    };
+    fleet.until("there is a link", || is_linked(&fleet)).await;
+    assert_eq!(fleet.handle(0).committee().addresses[1], address);
+    fleet.write(3).await;
+    moved.stop().await;
+    fleet.restart(0).await;
+    assert_eq!(fleet.handle(0).committee().addresses[1], address, "also after a restart");
+    assert_eq!(std::fs::read_to_string(fleet.data(0).join("VERSION")).unwrap(), "outvote data 1\n");
+    fleet.cluster.stop().await;
+}

@@ -69,12 +69,11 @@ async fn all_four_are_replaced_and_the_cluster_grows_to_seven_and_shrinks_to_fou
     fleet.assert_nothing_lost().await;
 }
 
-// H4, H6, H18: the newcomers find no first blocks here, and fetch a state.
+// H4, H6, H15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar() {
-    let cluster = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(8);
-    let mut fleet = Fleet::start(1, cluster.configure(|config| config.limits.retain_blocks = 8)).await;
-    fleet.write(60).await;
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    fleet.write(10).await;
     fleet.begin_writing(2);
     fleet.change(None, &[], 2).await;
     assert_eq!((fleet.report(1).mode, fleet.report(1).quorum), ("federated", 2));
@@ -83,10 +82,23 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
     fleet.until_written(10).await;
     println!("the longest pause of a writer: {:?}", fleet.end_writing().await);
     assert_eq!((fleet.report(3).mode, fleet.report(3).f), ("byzantine", 1));
-    fleet.cluster.behave(ReplicaId(0), "corrupt-answers").unwrap();
-    fleet.write(5).await;
+    let view = fleet.report(0).replicas[0].view;
+    let liar = *fleet
+        .members()
+        .iter()
+        .find(|machine| u64::from(fleet.handle(**machine).me().0) == view % 4)
+        .unwrap();
+    let other = (liar + 1) % 4;
+    fleet.cluster.behave(ReplicaId(liar), "equivocate").unwrap();
+    fleet.begin_writing(2);
+    fleet.until("the liar is caught", || !fleet.report(other).evidence.is_empty()).await;
+    fleet.until_written(5).await;
+    fleet.end_writing().await;
+    let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id);
     // And back, without the liar.
-    fleet.change(Some(Mode::Federated), &[0], 0).await;
+    fleet.change(Some(Mode::Federated), &[liar], 0).await;
+    // H15: it counts for nothing now, and is kept for people.
+    assert!(fleet.report(other).evidence.is_empty() && fleet.data(other).join(evidence).is_file());
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;
 }

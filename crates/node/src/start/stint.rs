@@ -1,5 +1,5 @@
-//! What runs from one border to the next: a replica with its log, links and clients, or the clients'
-//! port alone.
+//! What runs from one border to the next: a replica with its log, links and clients, or the
+//! clients' port alone.
 
 use super::config::NodeConfig;
 use super::home::Home;
@@ -76,7 +76,7 @@ pub(crate) fn queues() -> (Ports, Receivers) {
 
 /// All of it is told to end when this is dropped.
 #[derive(Default)]
-pub(super) struct Term {
+pub(super) struct Stint {
     links: Option<Links>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
     ports: Option<Ports>,
@@ -86,7 +86,7 @@ pub(super) struct Term {
     log: Option<oneshot::Receiver<ReplicaLog<RealDisk>>>,
 }
 
-impl Term {
+impl Stint {
     pub(super) fn core(&self) -> Option<CoreSender> {
         self.ports.as_ref().map(|ports| ports.core.clone())
     }
@@ -139,7 +139,7 @@ impl Term {
     }
 }
 
-impl Drop for Term {
+impl Drop for Stint {
     fn drop(&mut self) {
         self.end();
     }
@@ -151,18 +151,18 @@ impl Seat {
         Member { consensus_key: self.scheme.public_key(), link_key: self.link.public_key() }
     }
 
-    /// Where the system has no thread left for one part, `term` holds those that were started.
+    /// Where the system has no thread left for one part, `stint` holds those that were started.
     pub(super) fn start_replica(
         &self,
-        term: &mut Term,
+        stint: &mut Stint,
         log: OpenLog,
         epoch: mpsc::UnboundedSender<EpochEvent>,
     ) -> Result<(), NodeError> {
         let Self { state, scheme, ends, .. } = self;
         let (ports, receivers) = queues();
-        term.ports = Some(ports.clone());
+        stint.ports = Some(ports.clone());
         let runtime = CoreRuntime::new()?;
-        let (links, clients) = self.listen(term, Some((ports.core.clone(), runtime.handle())))?;
+        let (links, clients) = self.listen(stint, Some((ports.core.clone(), runtime.handle())))?;
         let pace = self.config.limits.client_signatures_per_second;
         let context = ConnectionContext::new(
             self.client_ports(&ports),
@@ -191,42 +191,42 @@ impl Seat {
         let Receivers { core: inbox, log: log_jobs, gateway, lookups } = receivers;
         let (supervisor, folder, (give_back, given_back)) =
             (ends.supervisor(), Arc::clone(&self.logs.folder), oneshot::channel());
-        term.log = Some(given_back);
-        term.threads.push(supervisor.thread("answers", move || answer_thread.run())?);
-        term.threads.push(supervisor.thread("lookups", move || lookup_thread.run(&lookups))?);
-        term.threads.push(supervisor.thread("log", move || {
+        stint.log = Some(given_back);
+        stint.threads.push(supervisor.thread("answers", move || answer_thread.run())?);
+        stint.threads.push(supervisor.thread("lookups", move || lookup_thread.run(&lookups))?);
+        stint.threads.push(supervisor.thread("log", move || {
             // Each writer holds the lock: the next process that opens the folder finds all gone.
             let _locked = folder;
             log_thread.run(&log_jobs).map(|log| drop(give_back.send(log)))
         })?);
         // Last: the others hear of this replica only when all that it needs is there.
-        term.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
-        term.add_task(ends, gateway_task.run(gateway));
-        term.add_task(ends, accept(clients, context));
-        term.add_task(ends, ask_members(Arc::clone(state)));
+        stint.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
+        stint.add_task(ends, gateway_task.run(gateway));
+        stint.add_task(ends, accept(clients, context));
+        stint.add_task(ends, ask_members(Arc::clone(state)));
         Ok(())
     }
 
     /// The clients' port without a replica. Tells what the ledger says of a state that it fetches.
     pub(super) fn start_outside(
         &self,
-        term: &mut Term,
+        stint: &mut Stint,
         copier: Option<mpsc::UnboundedSender<FromLedger>>,
     ) -> Result<(), NodeError> {
-        let (_, clients) = self.listen(term, None)?;
-        term.add_task(&self.ends, serve_outside(clients, Arc::clone(&self.state), Arc::clone(&self.desk)));
+        let (_, clients) = self.listen(stint, None)?;
+        stint.add_task(&self.ends, serve_outside(clients, Arc::clone(&self.state), Arc::clone(&self.desk)));
         self.begin_run(Box::new(NoReplica(copier)), Arc::default())
     }
 
     fn listen(
         &self,
-        term: &mut Term,
+        stint: &mut Stint,
         core: Option<(CoreSender, Option<Handle>)>,
     ) -> Result<(PeerSender, mpsc::Receiver<ClientConnection>), NodeError> {
         let (identity, clients_max) = (self.state.identity(), self.config.limits.client_connections);
         let started =
             self.ends.with_port(|port| start_links(identity, &self.link, clients_max, port, core))?;
-        Ok((term.links.insert(started.links).sender(), started.clients))
+        Ok((stint.links.insert(started.links).sender(), started.clients))
     }
 
     fn begin_run(&self, outlets: Box<dyn Outlets>, questions: Arc<Questions>) -> Result<(), NodeError> {

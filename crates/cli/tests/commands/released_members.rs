@@ -1,0 +1,81 @@
+//! What a release has stored opens, and can then change its members.
+
+use crate::released::{releases, second_release, unpacked};
+use outvote::{Home, Listeners, Member, Newcomer, Node, ReplicaId, RunningNode, Wish};
+use outvote_chat::Chat;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+async fn listeners() -> Listeners {
+    let any = SocketAddr::from(([127, 0, 0, 1], 0));
+    Listeners {
+        links: outvote_transport::bind(any).unwrap(),
+        http: tokio::net::TcpListener::bind(any).await.unwrap(),
+    }
+}
+
+async fn until(what: &str, mut holds: impl FnMut() -> bool) {
+    let begun = Instant::now();
+    while !holds() {
+        assert!(begun.elapsed() < Duration::from_secs(120), "not in time: {what}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+async fn start(home: &Home, listeners: Listeners) -> RunningNode {
+    Node::open(home.clone(), Chat).unwrap().listeners(listeners).start().await.unwrap()
+}
+
+/// A new machine takes the place of the first one.
+async fn replace_one(folder: &Path) {
+    let home = |name: String| Home::new(folder.join(name));
+    let mut file = home("replica-0".into()).load_committee().unwrap();
+    let mut sockets = Vec::new();
+    for address in &mut file.addresses {
+        sockets.push(listeners().await);
+        *address = sockets.last().unwrap().links.local_addr().unwrap().to_string();
+    }
+    // The pages' ports may be anybody's here.
+    file.http.fill(String::new());
+    let mut nodes = Vec::new();
+    for (place, listeners) in sockets.into_iter().enumerate() {
+        let home = home(format!("replica-{place}"));
+        home.install(&file).unwrap();
+        nodes.push(start(&home, listeners).await);
+    }
+    let listeners = listeners().await;
+    let (links, http) = (listeners.links.local_addr().unwrap(), listeners.http.local_addr().unwrap());
+    let (new, keys) = Home::init(folder.join("new"), links, http).unwrap();
+    new.install(&file).unwrap();
+    let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+    let come = vec![Newcomer { member, address: links.to_string(), http: String::new(), name: "dee".into() }];
+    let stored = *nodes[1].handle().last_executed().borrow();
+    nodes.push(start(&new, listeners).await);
+    let id = nodes[1].handle().propose_change(Wish { mode: None, leave: vec![ReplicaId(0)], come }).unwrap();
+    for node in &nodes[2..=file.committee.quorum().unwrap().quorum()] {
+        until("the change is known", || node.handle().approve_change(id).is_ok()).await;
+    }
+    // A stable checkpoint of the next committee shows that a quorum has one state.
+    let has_state = |node: &RunningNode| {
+        let report = node.handle().report();
+        let own = report.replicas.get(usize::from(report.me));
+        report.epoch == 1 && own.is_some_and(|own| own.stable_checkpoint > stored.0 && !own.repairing)
+    };
+    until("all have entered", || nodes[1..].iter().all(has_state)).await;
+    assert_eq!(nodes[1].handle().machine_names()[0], "dee");
+    for node in nodes {
+        node.stop().await;
+    }
+}
+
+#[test]
+fn a_released_cluster_replaces_a_member() {
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+    let stored =
+        releases().into_iter().map(|release| (release, "demo")).chain([(second_release(), "federated")]);
+    for (release, name) in stored {
+        let stage = unpacked(&release, name);
+        runtime.block_on(replace_one(&stage.path("demo")));
+    }
+}
