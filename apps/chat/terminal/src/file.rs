@@ -62,7 +62,11 @@ async fn is_to_be_sealed(speaker: &Speaker, room: &str) -> Result<bool, Failure>
     if keyring.is_public(room) || keyring.is_sealed(room) {
         return Ok(keyring.is_sealed(room));
     }
-    Device::speaking(speaker).await?.takes_sealed(room).await
+    let device = Device::speaking(speaker).await?;
+    if speaker.is_unplaced(room) && device.find_room(room).await?.is_some_and(|found| found != room) {
+        return Err(Failure::failed("the replicas were slow to say which room that is: send the file again"));
+    }
+    device.takes_sealed(room).await
 }
 
 /// What is stored of a file in a sealed room. Its message names that from now on.

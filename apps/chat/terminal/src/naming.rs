@@ -60,7 +60,12 @@ impl Speaker {
             match timeout(NAMING_PATIENCE, finding).await {
                 Ok(Ok(Some(room))) => return Ok(room),
                 Ok(Err(failure)) if failure.code() == USAGE => return Err(failure),
-                _ => {}
+                Ok(Ok(None)) => {}
+                Ok(Err(_)) | Err(_) => {
+                    let name = composed(typed);
+                    self.unplaced.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
+                    return Ok(name);
+                }
             }
         }
         let name = composed(typed);
@@ -69,6 +74,11 @@ impl Speaker {
         }
         let found = self.reader().await?.ask(&ChatQuestion::Room { room: typed.into() }).await;
         Ok(if found.is_ok() { typed.into() } else { name })
+    }
+
+    /// Whether this is a name as it was typed, which may turn out to be a sealed room's title.
+    pub(super) fn is_unplaced(&self, room: &str) -> bool {
+        self.unplaced.lock().unwrap_or_else(PoisonError::into_inner).contains(room)
     }
 
     /// The same room to write there: the direct one with somebody is opened if it is not open yet.

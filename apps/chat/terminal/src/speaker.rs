@@ -14,12 +14,12 @@ use outvote_chat::{ChatAnswer, ChatOperation, Invitation, ReadMark};
 use outvote_command::connection::{connect, settled};
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
-use outvote_command::identities::{DRAFTS, Identities, KEYRING, READ, WISHES};
+use outvote_command::identities::{DRAFTS, Identities, KEYRING, READ, UNSENT, WISHES};
 use outvote_command::output::note;
 use outvote_command::sending::{Hearer, Sender};
 use outvote_crypto::shell::shell_word;
 use outvote_types::{Digest, PublicKey, Sequence};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::OnceCell;
@@ -54,6 +54,8 @@ pub(super) struct Speaker {
     met: Arc<Mutex<Met>>,
     /// Who was meant by which name: refusals tell keys.
     pub(super) named: Mutex<Vec<(PublicKey, String)>>,
+    /// What was typed for a room while the replicas did not say which one that is.
+    pub(super) unplaced: Mutex<BTreeSet<String>>,
 }
 
 impl From<Who> for Speaker {
@@ -76,6 +78,7 @@ impl Speaker {
             keyring: OnceLock::new(),
             met: Arc::default(),
             named: Mutex::default(),
+            unplaced: Mutex::default(),
         }
     }
 
@@ -256,8 +259,11 @@ impl Speaker {
         let next_time = format!("what you do next as {name}; `{again}` sends it at once");
         let links = self.links.get().cloned();
         let key = kept_person(self).unwrap_or(identity.keys.public_key());
-        let (listener, keyring) = (self.listener(), self.keyring()?);
+        let (listener, keyring, unsent) = (self.listener(), self.keyring()?, self.file(UNSENT)?);
         let hearer: Hearer = Box::new(move |operation, outcome| {
+            if matches!(outcome, Some(Outcome::Rejected(_))) {
+                sealing::note_refused(&unsent, operation);
+            }
             if sealing::is_told_otherwise(operation) {
                 return;
             }

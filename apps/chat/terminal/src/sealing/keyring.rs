@@ -56,7 +56,7 @@ pub(super) struct KeptRoom {
     title: Hex,
     /// The room keys, by their rotations' ids.
     keys: BTreeMap<String, Hex>,
-    /// The index of the note that it is sealed. Once it is known to be, it stays so.
+    /// The lowest index at which it was seen sealed. Once it is known to be, it stays so.
     pub(super) since: Option<u64>,
     /// K3: whether it was opened here.
     pub(super) is_own: bool,

@@ -24,7 +24,7 @@ pub(crate) use keyring::Keyring;
 pub(crate) use names::Names;
 pub(crate) use notebook::learn_news;
 pub(crate) use open::{Met, NOTHING};
-pub(crate) use send::{Sent, is_told_otherwise, push, send};
+pub(crate) use send::{Sent, is_told_otherwise, note_refused, push, send};
 pub(crate) use tend::{after_command, keep_tending};
 
 use crate::reader::Reader;

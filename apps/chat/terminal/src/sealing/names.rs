@@ -3,6 +3,7 @@
 
 use super::Device;
 use super::keyring::{Kept, KeptRoom, Keyring};
+use super::write::is_direct;
 use crate::answers::misfit;
 use crate::rooms;
 use outvote_chat::sealed::{TitleLine, is_drawn_name, primitives};
@@ -96,8 +97,10 @@ impl Keyring {
         Some(room)
     }
 
+    /// Only replicas say that a room is public: a seal, or a name as sealed rooms have, outweighs it.
     pub(crate) fn is_public(&self, room: &str) -> bool {
-        self.read(|kept| kept.public.contains(room))
+        let may_be_sealed = self.is_sealed(room) || is_direct(room) || is_drawn_name(room);
+        !may_be_sealed && self.read(|kept| kept.public.contains(room))
     }
 
     pub(crate) fn is_sealed(&self, room: &str) -> bool {

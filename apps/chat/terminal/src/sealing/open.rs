@@ -44,8 +44,7 @@ impl Device {
     ) -> Result<Vec<EntryView>, Failure> {
         let is_telling =
             |entry: &EntryView| Sealed::is_kind_of(&entry.content) || entry.content == [SEALED_NOTE];
-        let is_public = self.keyring.read(|kept| kept.public.contains(room));
-        if is_public || !self.keyring.is_sealed(room) && !entries.iter().any(is_telling) {
+        if self.keyring.is_public(room) || !self.keyring.is_sealed(room) && !entries.iter().any(is_telling) {
             return Ok(entries);
         }
         if self.is_any_unknown(room, &entries) || !self.keyring.is_sealed(room) {
@@ -99,6 +98,15 @@ impl Device {
         };
         let opened: Vec<Option<Opened>> = entries.iter().map(open).collect();
         let counting = self.counting(room, &entries, &opened).await?;
+        // Nobody signs where a seal stands, but no sealed line comes before it.
+        let first =
+            entries.iter().zip(&counting).filter(|(_, counts)| **counts).map(|(entry, _)| entry.index).min();
+        if first.is_some() && first < self.keyring.room(room, |kept| kept.since) {
+            self.keyring.update(|kept| {
+                let kept = kept.room(room);
+                kept.since = kept.since.min(first);
+            })?;
+        }
         let since = self.keyring.room(room, |kept| kept.since).filter(|_| !is_drawn_name(room)).unwrap_or(0);
         for ((entry, opened), counts) in entries.iter_mut().zip(opened).zip(counting) {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);

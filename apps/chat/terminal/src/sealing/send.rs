@@ -10,7 +10,8 @@ use outvote_chat::{Access, ChatAnswer, ChatOperation, Opens};
 use outvote_command::failure::{Failure, USAGE};
 use outvote_command::identities::UNSENT;
 use outvote_command::output::note;
-use outvote_types::Sequence;
+use outvote_types::{Digest, Sequence};
+use std::path::Path;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -39,8 +40,7 @@ pub(super) fn room_of(operation: &ChatOperation) -> Option<&str> {
 fn is_plain(operation: &ChatOperation, keyring: &Keyring) -> bool {
     use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
     let Some(room) = room_of(operation) else { return true };
-    let (is_public, is_known) =
-        keyring.read(|kept| (kept.public.contains(room), kept.rooms.contains_key(room)));
+    let (is_public, is_known) = (keyring.is_public(room), keyring.read(|kept| kept.rooms.contains_key(room)));
     match operation {
         CreateRoom { .. } => !(is_known && is_drawn_name(room)),
         Admit { .. } | CreateTicket { .. } => false,
@@ -63,6 +63,13 @@ pub(crate) fn is_told_otherwise(operation: &[u8]) -> bool {
     }
 }
 
+/// Keeps in this folder of what waits that an operation from the outbox was refused.
+pub(crate) fn note_refused(unsent: &Path, operation: &[u8]) {
+    if let Ok(ChatOperation::PostContent { content, .. }) = ChatOperation::decode(operation) {
+        Unsent(unsent.into()).note_refused(&Digest::of(&content));
+    }
+}
+
 /// Sends an operation behind all that waits, however long that takes. It is on disk before.
 pub(crate) async fn send(speaker: &Speaker, operation: &ChatOperation) -> Result<Sent, Failure> {
     let (sender, unsent) = (speaker.sender()?, Unsent(speaker.file(UNSENT)?));
@@ -77,10 +84,11 @@ pub(crate) async fn send(speaker: &Speaker, operation: &ChatOperation) -> Result
         return Ok(sent);
     }
     timeout(AT_ONCE, sender.links()).await.ok().transpose()?;
-    let mut own = match unsent.keep(operation) {
+    let is_unplaced = room_of(operation).is_some_and(|room| speaker.is_unplaced(room));
+    let mut own = match unsent.keep(operation, is_unplaced) {
         Err(failure) if failure.code() != USAGE => {
             note(&format!("{failure}. This is sent all the same, and lost if there is no agreement now"));
-            Waiting::in_memory(operation)
+            Waiting::in_memory(operation, is_unplaced)
         }
         kept => kept?,
     };

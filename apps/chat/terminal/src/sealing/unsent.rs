@@ -21,6 +21,10 @@ const WAITING_MAX: usize = 1000;
 const BYTES_MAX: u64 = 4 << 20;
 /// How often it is looked whether another command is through.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// The line of a file whose room is as it was typed.
+const UNPLACED: &str = "unplaced";
+/// The file with the digests of contents that were refused. It goes with the last that waits.
+const REFUSED: &str = "refused.txt";
 
 /// The folder of one identity.
 pub(super) struct Unsent(pub(super) PathBuf);
@@ -28,6 +32,8 @@ pub(super) struct Unsent(pub(super) PathBuf);
 /// One operation, which no other command sends while this is there.
 pub(super) struct Waiting {
     pub(super) operation: ChatOperation,
+    /// Whether its room is as it was typed, and so may be a sealed room's title.
+    pub(super) is_unplaced: bool,
     /// Under which it has left before, if it has.
     pub(super) attempts: Vec<Attempt>,
     /// Its place in the order, and its file unless that could not be written.
@@ -54,8 +60,21 @@ impl Unsent {
         numbers
     }
 
+    /// Notes that a content stands nowhere. Any command may learn that, whoever made the attempt.
+    pub(super) fn note_refused(&self, content: &Digest) {
+        let file = File::options().append(true).create(true).mode(0o600).open(self.0.join(REFUSED));
+        // Without the note, the attempt is one whose outcome is not known.
+        let _ = file.and_then(|mut file| file.write_all(format!("{}\n", content.to_hex()).as_bytes()));
+    }
+
+    /// Those of these attempts that are not known to be refused.
+    pub(super) fn unrefused(&self, attempts: &[Attempt]) -> Vec<Attempt> {
+        let refused = fs::read_to_string(self.0.join(REFUSED)).unwrap_or_default();
+        attempts.iter().copied().filter(|attempt| !refused.contains(&attempt.content.to_hex())).collect()
+    }
+
     /// Puts an operation on disk, behind all that waits.
-    pub(super) fn keep(&self, operation: &ChatOperation) -> Result<Waiting, Failure> {
+    pub(super) fn keep(&self, operation: &ChatOperation, is_unplaced: bool) -> Result<Waiting, Failure> {
         files::create_private_folder(&self.0)?;
         let cannot = |error| files::cannot("write to", &self.0, &error);
         let folder = File::open(&self.0).map_err(cannot)?;
@@ -74,12 +93,15 @@ impl Unsent {
             let mut file = File::options().append(true).create_new(true).mode(0o600).open(&draft)?;
             let _ = file.lock();
             file.write_all(hex::encode(operation.encode()).as_bytes())?;
+            if is_unplaced {
+                write!(file, "\n{UNPLACED}")?;
+            }
             file.sync_all()?;
             fs::rename(&draft, &path)?;
             folder.sync_all().map(|()| file)
         };
         let file = write().inspect_err(|_| drop(fs::remove_file(&draft))).map_err(cannot)?;
-        Ok(Waiting { number, file: Some((file, path)), ..Waiting::in_memory(operation) })
+        Ok(Waiting { number, file: Some((file, path)), ..Waiting::in_memory(operation, is_unplaced) })
     }
 
     /// Waits for the command that sees to this one, and gives it if that has left it behind.
@@ -110,14 +132,21 @@ impl Unsent {
             let (after, content) = line.split_once(' ')?;
             Some(Attempt { after: after.parse().ok()?, content: Digest::from_hex(content)? })
         });
-        Ok(Some(Waiting { operation, attempts: attempts.collect(), number, file: Some((file, path)) }))
+        let is_unplaced = text.lines().any(|line| line == UNPLACED);
+        Ok(Some(Waiting {
+            operation,
+            is_unplaced,
+            attempts: attempts.collect(),
+            number,
+            file: Some((file, path)),
+        }))
     }
 }
 
 impl Waiting {
     /// One that is lost with this command, behind all others.
-    pub(super) fn in_memory(operation: &ChatOperation) -> Self {
-        Self { operation: operation.clone(), attempts: Vec::new(), number: u64::MAX, file: None }
+    pub(super) fn in_memory(operation: &ChatOperation, is_unplaced: bool) -> Self {
+        Self { operation: operation.clone(), is_unplaced, attempts: Vec::new(), number: u64::MAX, file: None }
     }
 
     pub(super) const fn number(&self) -> u64 {
@@ -138,6 +167,11 @@ impl Waiting {
     /// It is sent, or never will be.
     pub(super) fn finish(self) -> Result<(), Failure> {
         let Some((_lock, path)) = self.file else { return Ok(()) };
-        fs::remove_file(&path).map_err(|error: io::Error| files::cannot("remove", &path, &error))
+        fs::remove_file(&path).map_err(|error: io::Error| files::cannot("remove", &path, &error))?;
+        let unsent = Unsent(path.parent().unwrap_or(&path).into());
+        if unsent.numbers().is_empty() {
+            let _ = fs::remove_file(unsent.0.join(REFUSED));
+        }
+        Ok(())
     }
 }

@@ -3,13 +3,14 @@
 use super::Device;
 use super::look::{behind, stopped};
 use super::send::{Sent, room_of};
-use super::unsent::{Attempt, Waiting};
+use super::unsent::{Attempt, Unsent, Waiting};
 use crate::answers::misfit;
 use crate::rename;
 use crate::speaker::Speaker;
 use outvote_chat::sealed::{self, Checked, FROM_NOW_ON, RoomKey, Roster, Seal, TitleLine, is_drawn_name};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_PAGE, Opens, Title};
 use outvote_command::failure::Failure;
+use outvote_command::identities::UNSENT;
 use outvote_command::time_words::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, Sequence, WallTime};
 use std::time::{Duration, Instant};
@@ -29,7 +30,7 @@ pub(crate) struct Look {
     pub(super) sequence: Sequence,
 }
 
-fn is_direct(room: &str) -> bool {
+pub(super) fn is_direct(room: &str) -> bool {
     room.strip_prefix('@').and_then(PublicKey::from_hex).is_some()
 }
 
@@ -38,7 +39,7 @@ impl Device {
     pub(super) async fn carry_out(&self, speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failure> {
         use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
         let mut operation = waiting.operation.clone();
-        self.resolve(&mut operation).await?;
+        self.resolve(&mut operation, waiting.is_unplaced).await?;
         let attempt = Attempt { after: 0, content: Digest::ZERO };
         let room = room_of(&operation).unwrap_or_default().to_string();
         match operation {
@@ -90,8 +91,13 @@ impl Device {
     }
 
     /// Finds the room of what was typed while no replica could be asked.
-    async fn resolve(&self, operation: &mut ChatOperation) -> Result<(), Failure> {
+    async fn resolve(&self, operation: &mut ChatOperation, is_unplaced: bool) -> Result<(), Failure> {
         let Some(room) = room_in(operation) else { return Ok(()) };
+        // Sealed rooms come first: a question would show the title, and an open room may have it.
+        if is_unplaced && let Some(found) = self.find_room(room).await? {
+            *room = found;
+            return Ok(());
+        }
         if self.keyring.read(|kept| kept.public.contains(room) || kept.rooms.contains_key(room))
             || is_direct(room)
         {
@@ -255,32 +261,49 @@ impl Device {
         (room, notify, content): (&str, BoundedVec<PublicKey, { outvote_chat::MAX_NOTIFIED }>, &[u8]),
         plain: &ChatOperation,
     ) -> Result<Sent, Failure> {
-        if let Some(sent) = self.standing(room, &waiting.attempts).await? {
+        let unsent = Unsent(speaker.file(UNSENT)?);
+        if let Some(sent) = self.standing(room, &waiting.attempts, &unsent).await? {
             return Ok(sent);
         }
+        let heed = |failure: &Failure, content: &Digest| {
+            if failure.is_rejection() {
+                unsent.note_refused(content);
+            }
+        };
         let number = |sequence| speaker.folder.origin().number_of(sequence).0;
         let Some(look) = self.look_to_write(speaker, room).await? else {
             let (_, sequence) = self.reader.ask(&ChatQuestion::Room { room: room.into() }).await?;
             waiting.note(Attempt { after: number(sequence), content: Digest::of(content) })?;
-            return speaker.submit(None, plain).await;
+            return speaker
+                .submit(None, plain)
+                .await
+                .inspect_err(|failure| heed(failure, &Digest::of(content)));
         };
         let look = self.ready(speaker, look).await?;
         let sealed = self.seal(&look, content)?;
-        waiting.note(Attempt { after: number(look.sequence), content: Digest::of(&sealed) })?;
+        let digest = Digest::of(&sealed);
+        waiting.note(Attempt { after: number(look.sequence), content: digest })?;
         let content = Blob::new(sealed).ok_or_else(misfit)?;
-        speaker.submit(None, &ChatOperation::PostContent { room: room.into(), notify, content }).await
+        let operation = ChatOperation::PostContent { room: room.into(), notify, content };
+        speaker.submit(None, &operation).await.inspect_err(|failure| heed(failure, &digest))
     }
 
     /// The entry that one of these attempts became, if one did. All of them have their outcomes.
-    async fn standing(&self, room: &str, attempts: &[Attempt]) -> Result<Option<Sent>, Failure> {
+    async fn standing(
+        &self,
+        room: &str,
+        attempts: &[Attempt],
+        unsent: &Unsent,
+    ) -> Result<Option<Sent>, Failure> {
         let Some(after) = attempts.iter().map(|attempt| attempt.after).min() else { return Ok(None) };
+        let unrefused = unsent.unrefused(attempts);
         let (me, mut before) = (self.person().await?, None);
         loop {
             let (entries, _, sequence) = self.reader.stored_entries(room, (before, None), MAX_PAGE).await?;
             let found =
                 entries.iter().filter(|entry| entry.key == me && entry.sequence > after).find(|entry| {
                     // What was deleted since cannot be compared, and is not wanted back.
-                    entry.hidden
+                    entry.hidden && unrefused.iter().any(|attempt| entry.sequence > attempt.after)
                         || attempts.iter().any(|attempt| attempt.content == Digest::of(&entry.content))
                 });
             if let Some(entry) = found {

@@ -84,6 +84,30 @@ impl Friends {
         own_file(&self.0.stage.path("demo"), name, ending)
     }
 
+    /// Says these things while three replicas are stopped. Each command ends once its text is kept.
+    fn says_in_a_tunnel(&self, name: &str, room: &str, texts: &[&str]) {
+        let all = all_reach_each_other(&self.0.stage, "demo");
+        let stopped = [0, 1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
+        stopped.iter().for_each(|pid| signal(*pid, "STOP"));
+        let waiting = || {
+            self.file(name, "unsent").map_or(0, |folder| {
+                fs::read_dir(folder)
+                    .unwrap()
+                    .flatten()
+                    .filter(|file| file.path().extension().is_none())
+                    .count()
+            })
+        };
+        for (count, text) in texts.iter().enumerate() {
+            let mut command = self.0.command(&["chat", "send", room, text, "--as", name]);
+            let mut command = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+            until("it is kept", PATIENCE, || (waiting() > count).then_some(()));
+            command.kill().unwrap();
+            command.wait().unwrap();
+        }
+        stopped.iter().for_each(|pid| signal(*pid, "CONT"));
+    }
+
     /// Which of these words stand anywhere in a replica's folder.
     fn known_to_machines<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
         let mut left: Vec<PathBuf> =
@@ -237,22 +261,7 @@ fn who_was_removed_reads_nothing_later_not_even_what_had_waited() {
     let (old_link, before) = (friends.link("ada", "attic", &[]), friends.says("cy", "attic", "before"));
     friends.reads("ben", "attic", &["before"], Some("cy"));
 
-    let all = all_reach_each_other(&friends.0.stage, "demo");
-    let stopped = [0, 1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
-    stopped.iter().for_each(|pid| signal(*pid, "STOP"));
-    let waiting = || {
-        friends.file("cy", "unsent").map_or(0, |folder| {
-            fs::read_dir(folder).unwrap().flatten().filter(|file| file.path().extension().is_none()).count()
-        })
-    };
-    for (count, text) in ["in a tunnel", "still there"].into_iter().enumerate() {
-        let mut command = friends.0.command(&["chat", "send", "attic", text, "--as", "cy"]);
-        let mut command = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        until("it is kept", PATIENCE, || (waiting() > count).then_some(()));
-        command.kill().unwrap();
-        command.wait().unwrap();
-    }
-    stopped.iter().for_each(|pid| signal(*pid, "CONT"));
+    friends.says_in_a_tunnel("cy", "attic", &["in a tunnel", "still there"]);
     friends.done("ada", &["remove", "attic", "ben"]);
     friends.done("cy", &["send", "attic", "out again"]);
     let said = ["before", "in a tunnel", "still there", "out again"];
@@ -305,6 +314,17 @@ fn a_title_leads_no_words_astray(friends: &Friends) {
     friends.says("ada", "family", "for us");
     friends.says("ada", "family~open", "for all");
     friends.reads("ben", "family", &["for all"], None);
+
+    // Nor what was typed before this device knew the title.
+    friends.done("ada", &["create", "cellar", "--invite-only"]);
+    friends.done("ada", &["invite", "cellar", "cy"]);
+    friends.done("ben", &["create", "cellar"]);
+    friends.says_in_a_tunnel("cy", "cellar", &["below the stairs"]);
+    let pushed = until("an outcome", PATIENCE, || {
+        Some(friends.run("cy", &["send"])).filter(|pushed| !pushed.err.contains("still pending"))
+    });
+    assert!(format!("{pushed:?}").contains("several rooms are called cellar"), "{pushed:?}");
+    assert_eq!(friends.known_to_machines(&["below the stairs"]), [""; 0]);
 }
 
 // K8, K9
@@ -339,6 +359,40 @@ fn a_sealed_line_stands_once_whenever_its_command_is_killed_and_lost_keys_come_b
     assert!(damaged.code == 2 && damaged.err.contains("move it away"), "{damaged:?}");
     fs::remove_file(keys).unwrap();
     friends.reads("ben", "@ada", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ada"));
+
+    what_replicas_once_said_unseals_nothing(&friends);
+    a_deleted_line_is_not_taken_for_a_refused_one(&friends);
+}
+
+/// The keyring is as false answers would have left it.
+fn what_replicas_once_said_unseals_nothing(friends: &Friends) {
+    let room = friends.message("ada", "@ben", "99")["room"].as_str().unwrap().to_string();
+    let path = friends.file("ada", "keyring").unwrap();
+    let mut kept = keyring(&path);
+    kept["public"] = vec![room.clone()].into();
+    kept["rooms"][&room]["since"] = (1_u64 << 50).into();
+    fs::write(&path, kept.to_string()).unwrap();
+    friends.says("ada", "@ben", "still-sealed");
+    assert_eq!(friends.known_to_machines(&["still-sealed"]), [""; 0]);
+    assert!(keyring(&path)["rooms"][&room]["since"].as_u64().unwrap() <= 1);
+}
+
+/// Two lines wait as killed commands leave them, and a deleted line stands behind their attempts.
+fn a_deleted_line_is_not_taken_for_a_refused_one(friends: &Friends) {
+    let index = friends.says("ada", "@ben", "taken-back");
+    let room = friends.message("ada", "@ben", "taken-back")["room"].as_str().unwrap().to_string();
+    friends.done("ada", &["delete", "@ben", &index]);
+    let folder = friends.file("ada", "unsent").unwrap();
+    for (number, text) in ["taken-back", "was-refused"].into_iter().enumerate() {
+        let line = hex::encode(ChatOperation::Post { room: room.clone(), text: text.into() }.encode());
+        let attempt = number.to_string().repeat(64);
+        fs::write(folder.join(number.to_string()), format!("{line}\n0 {attempt}")).unwrap();
+    }
+    fs::write(folder.join("refused.txt"), "1".repeat(64)).unwrap();
+    friends.says("ada", "@ben", "the-end");
+    let said = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
+    assert!(said.contains(&"was-refused".into()) && !said.contains(&"taken-back".into()), "{said:?}");
+    assert!(!folder.join("refused.txt").exists());
 }
 
 #[test]
