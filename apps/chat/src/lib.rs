@@ -5,8 +5,9 @@
 //! decided by the agreed order alone: an operation sees exactly the state that all operations
 //! before it left.
 //!
-//! An invite-only or direct room keeps other *people* out, who would need a member's signature to
-//! read it. Once it is [`sealed`], it keeps out the operators of replicas too.
+//! People come in by an invitation link. The page and the terminal make new invite-only and direct
+//! rooms [`sealed`], so that only members read them and no replica does. A machine's owner could
+//! still change the page that it serves.
 //!
 //! Reading order: `operation`, `content`, `question`, `answer`, `refusal` are what is said; `keys`
 //! and `records` are what is kept; `rules` has one file for each thing that people do;
