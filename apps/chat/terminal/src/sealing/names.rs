@@ -97,7 +97,7 @@ impl Keyring {
         Some(room)
     }
 
-    /// Only replicas say that a room is public: a seal, or a name as sealed rooms have, outweighs it.
+    /// Only replicas say so: a seal, or a name such as sealed rooms have, outweighs that.
     pub(crate) fn is_public(&self, room: &str) -> bool {
         let may_be_sealed = self.is_sealed(room) || is_direct(room) || is_drawn_name(room);
         !may_be_sealed && self.read(|kept| kept.public.contains(room))

@@ -265,7 +265,7 @@ impl Device {
         if let Some(sent) = self.standing(room, &waiting.attempts, &unsent).await? {
             return Ok(sent);
         }
-        let heed = |failure: &Failure, content: &Digest| {
+        let note_end = |failure: &Failure, content: &Digest| {
             if failure.is_rejection() {
                 unsent.note_refused(content);
             }
@@ -277,7 +277,7 @@ impl Device {
             return speaker
                 .submit(None, plain)
                 .await
-                .inspect_err(|failure| heed(failure, &Digest::of(content)));
+                .inspect_err(|failure| note_end(failure, &Digest::of(content)));
         };
         let look = self.ready(speaker, look).await?;
         let sealed = self.seal(&look, content)?;
@@ -285,7 +285,7 @@ impl Device {
         waiting.note(Attempt { after: number(look.sequence), content: digest })?;
         let content = Blob::new(sealed).ok_or_else(misfit)?;
         let operation = ChatOperation::PostContent { room: room.into(), notify, content };
-        speaker.submit(None, &operation).await.inspect_err(|failure| heed(failure, &digest))
+        speaker.submit(None, &operation).await.inspect_err(|failure| note_end(failure, &digest))
     }
 
     /// The entry that one of these attempts became, if one did. All of them have their outcomes.
