@@ -11,6 +11,7 @@
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
+  import Borders from './machines/Borders.svelte';
   import Mark from './Mark.svelte';
   import StartOver from './StartOver.svelte';
 
@@ -140,6 +141,7 @@
       {/if}
     {/each}
   </ul>
+  <Borders />
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
       {cluster.nameOf(id)} told two stories, and has lost its vote for good.

@@ -43,7 +43,7 @@
       receipt={check.receipt}
       person={line?.entry.key ?? ''}
       line={{ room: room.name, index }}
-      about={worthOf(chat.committee, check.verdict.committers.length, isOwn ? 'your line' : 'this line')}
+      about={worthOf(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your line' : 'this line')}
       hint="The proof shows who wrote it, and when. Everybody in this room can save it."
     >
       {#snippet more()}

@@ -11,7 +11,9 @@
   let { nonce }: { nonce: number } = $props();
   let one = $derived(chat.sender.waiting.find((sending) => sending.nonce === nonce));
   let state = $derived(one?.state.kind === 'rejected' ? one.state : null);
-  let title = $derived(`Refused by ${number(state?.verdict.committers.length ?? 3)} of ${number(chat.committee.n)}`);
+  let title = $derived(
+    `Refused by ${number(state?.verdict.committers.length ?? 3)} of ${number((state?.verdict ?? chat).committee.n)}`,
+  );
 </script>
 
 <Dialog {title}>

@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
+  import { placeIn } from '../lib/borders.ts';
   import { toHex } from '../lib/bytes.ts';
   import type { LineAddress } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
@@ -27,6 +28,8 @@
   };
   let { verdict, receipt, about, hint, line, person = chat.me, more }: Props = $props();
   const { committee } = chat;
+  /** The proof's numbers are those of its block's committee. */
+  const placeNow = (id: number) => placeIn(committee, verdict.committee, id);
   /** In which block each liar was caught first. */
   let lies = $derived.by(() => {
     const proven = chat.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
@@ -57,7 +60,11 @@
   const grouped = (bytes: Uint8Array) => toHex(bytes).match(/.{8}/g)?.join(' ');
 
   function wordFor(id: number): keyof typeof SHAPES {
-    const [hasSigned, lied, here] = [verdict.committers.includes(id), lies.get(id) ?? Infinity, Number(verdict.ordered)];
+    const [hasSigned, lied, here] = [
+      verdict.committers.includes(id),
+      lies.get(placeNow(id)) ?? Infinity,
+      Number(verdict.ordered),
+    ];
     if (lied < here && !hasSigned) {
       return 'has lost its vote';
     }
@@ -77,14 +84,14 @@
 </script>
 
 <ul class="votes">
-  {#each committee.members as member, id (member.consensusKey)}
+  {#each verdict.committee.members as member, id (member.consensusKey)}
     {@const word = wordFor(id)}
     {@const colour = word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad'}
     <li class={{ x: colour === 'bad' }} data-vote={word}>
       <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
         <path d={SHAPES[word]} fill-rule="evenodd" />
       </svg>
-      <b>{chat.cluster.nameOf(id)}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
+      <b>{chat.cluster.nameOf(placeNow(id))}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
     </li>
   {/each}
 </ul>
@@ -103,7 +110,7 @@
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
     <dt>Proposed by</dt>
-    <dd>{within(chat.cluster.nameOf(verdict.leader))}, in view {verdict.view}</dd>
+    <dd>{within(chat.cluster.nameOf(placeNow(verdict.leader)))}, in view {verdict.view}</dd>
     <dt>Key of the author</dt>
     <dd><code>{grouped(verdict.author)}</code></dd>
     <dt>Name</dt>

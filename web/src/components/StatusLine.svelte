@@ -49,6 +49,13 @@
 <div class="slot" role="status">
   {#if demo.restart !== null}
     <Restart />
+  {:else if chat.following.fork !== null}
+    <span class="desk">The machines tell of two different changes, and this page follows neither.</span>
+    <span class="phone">The machines contradict each other.</span>
+    <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
+  {:else if chat.following.hasLeft}
+    <span>This page’s machine has left the chat.</span>
+    <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
   {:else if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}

@@ -57,7 +57,7 @@ export class Asker {
     const attempt = async (origin: Origin): Promise<SignedAnswer> => {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
       const json = await this.#replicas.getFrom(origin, `/api/v1/answers?question=${toHex(question)}&from=${from}`);
-      const signed = await checkAnswer(json, question, this.#committee);
+      const signed = await this.#check(json, question);
       const block = this.#judge(signed, origin, from);
       if (block === null) {
         others.push(signed);
@@ -77,9 +77,16 @@ export class Asker {
 
   /** An answer that a replica sent by itself, and its block; `null` if it is not proven. */
   async take(json: Json, question: Uint8Array, from: Origin): Promise<{ answer: Uint8Array; block: number } | null> {
-    const signed = await checkAnswer(json, question, this.#committee);
+    const signed = await this.#check(json, question);
     const block = this.#judge(signed, from, 0);
     return block === null ? null : { answer: done(signed), block };
+  }
+
+  /** By one committee from the first signature to the last, and by the present one. */
+  async #check(json: Json, question: Uint8Array): Promise<SignedAnswer> {
+    const { epoch } = this.#committee;
+    const signed = await checkAnswer(json, question, this.#committee);
+    return epoch === this.#committee.epoch ? signed : this.#check(json, question);
   }
 
   /** The answer's block. Names the replica, and says `null`, if no honest one would send it. */

@@ -3,12 +3,14 @@
  * its key, its name and what it has read.
  */
 
+import { provenIn } from './borders.ts';
 import { COMMITTEE, type Store } from './pinned-committee.ts';
 import { areEqual, fromHex, toHex } from './bytes.ts';
 import type { Json } from './json.ts';
 import { carryKeys } from './keys.ts';
 import { field } from './replicas.ts';
-import { decodeCommittee } from './verify/committee.ts';
+import { lineageOf } from './verify/border.ts';
+import { type Committee, decodeCommittee } from './verify/committee.ts';
 import { clustersBefore, leads, leadsFromCluster } from './verify/handover.ts';
 
 const place = (cluster: string) => `outvote.before.${cluster}`;
@@ -23,26 +25,35 @@ function handoversIn(cluster: Json): Uint8Array[] {
   return (Array.isArray(list) ? list : []).flatMap((one) => (typeof one === 'string' ? (fromHex(one) ?? []) : []));
 }
 
+/** The bytes of the committee with which a proven one's cluster began. */
+function firstOf(committee: Committee): Uint8Array {
+  return (lineageOf(committee)[0] ?? committee).bytes;
+}
+
 /** The chat's name now, and those under which it was kept before. */
-export function clustersOf(description: Json, now: Uint8Array): string[] {
-  return [now, ...clustersBefore(handoversIn(description), fromHex(String(field(description, 'committee'))) ?? now)].map(toHex);
+export function clustersOf(description: Json, now: Committee): string[] {
+  return [now.cluster, ...clustersBefore(handoversIn(description), firstOf(now))].map(toHex);
 }
 
 /** Whether the committee that a replica shows keeps the chat of this name. */
 export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
-  const committee = fromHex(String(field(cluster, 'committee') ?? '')) ?? new Uint8Array();
-  return areEqual(decodeCommittee(committee).cluster, name) || (await leadsFromCluster(handoversIn(cluster), name, committee));
+  const committee = await provenIn(cluster);
+  return areEqual(committee.cluster, name) || (await leadsFromCluster(handoversIn(cluster), name, firstOf(committee)));
 }
 
 /** Pins the committee that a replica shows, if the pinned one had it named. */
-export async function followHandover(cluster: Json, store: Store): Promise<void> {
-  const [pinned, shown] = [store.getItem(COMMITTEE), field(cluster, 'committee')];
-  const [from, to] = [fromHex(pinned ?? ''), typeof shown === 'string' ? fromHex(shown) : null];
-  if (pinned === null || from === null || to === null || pinned === shown || !(await leads(handoversIn(cluster), from, to))) {
+export async function followHandover(cluster: Json, shown: Committee, store: Store): Promise<void> {
+  const from = fromHex(store.getItem(COMMITTEE) ?? '');
+  if (
+    from === null ||
+    from.length === 0 ||
+    areEqual(from, shown.bytes) ||
+    !(await leads(handoversIn(cluster), from, firstOf(shown)))
+  ) {
     return;
   }
-  await carry(toHex(decodeCommittee(from).cluster), toHex(decodeCommittee(to).cluster));
-  store.setItem(COMMITTEE, String(shown));
+  await carry(toHex(decodeCommittee(from).cluster), toHex(shown.cluster));
+  store.setItem(COMMITTEE, toHex(shown.bytes));
 }
 
 /**

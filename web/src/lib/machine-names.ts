@@ -1,12 +1,13 @@
 /** What the machines behind the chat are called: the same wherever they are spoken of. */
 
+import { NO_PLACE } from './borders.ts';
 import { escapeName } from './escape.ts';
 import type { Json } from './json.ts';
 import { field } from './replicas.ts';
 
 export type NameOf = (id: number) => string;
 
-export const replicaName: NameOf = (id) => `Machine ${id}`;
+export const replicaName: NameOf = (id) => (id === NO_PLACE ? 'A former machine' : `Machine ${id}`);
 
 /**
  * The machine that the visitor runs: the one at which they sit, or one that bears their name. It
@@ -19,7 +20,7 @@ export function ownMachine(cluster: Json, isLocal: boolean, name: string | null)
     return typeof owner === 'string' && owner.toLowerCase() === name?.toLowerCase();
   };
   const id = isLocal ? Number(field(cluster, 'me') ?? 0) : Array.isArray(members) ? members.findIndex(isOwn) : -1;
-  return id < 0 ? null : id;
+  return id < 0 || id === NO_PLACE ? null : id;
 }
 
 /** In a demonstration all are the visitor's, and the Stage numbers them. */
@@ -36,5 +37,5 @@ export function namesOf(cluster: Json, isDemo: boolean, own: () => number | null
 
 /** The same where no sentence begins. */
 export function within(name: string): string {
-  return name.replace(/^(Machine|Your machine)/, (word) => word.toLowerCase());
+  return name.replace(/^(Machine|Your machine|A former)/, (word) => word.toLowerCase());
 }

@@ -1,15 +1,18 @@
 /**
  * The trust anchor: the committee that this browser saw first at this address. A different one
- * later is an alarm, never silently accepted.
+ * later is an alarm, unless proofs lead from the one to the other.
  */
 
-import { fromHex, toHex } from './bytes.ts';
-import type { Json } from './json.ts';
+import { areEqual, fromHex, toHex } from './bytes.ts';
+import { formatJson, type Json } from './json.ts';
 import { field } from './replicas.ts';
 import { type Committee, CommitteeError, decodeCommittee } from './verify/committee.ts';
 
 /** Where the committee is kept that this browser trusts. */
 export const COMMITTEE = 'outvote.committee';
+
+/** What the page's own replica said of the cluster at the last visit. */
+export const DESCRIPTION = 'outvote.description';
 
 export type Store = Pick<Storage, 'getItem' | 'setItem'>;
 
@@ -38,9 +41,11 @@ export function committeeIn(cluster: Json): Committee {
   return committee;
 }
 
-/** Compares with what is pinned; pins on the first visit. */
-export function checkPin(cluster: Json, store: Store): PinCheck {
-  const shown = committeeIn(cluster);
+/** Compares with what is pinned; pins on the first visit. A later committee comes proven. */
+export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluster)): PinCheck {
+  if (shown.epoch !== BigInt(shown.past.length)) {
+    throw new CommitteeError('the replica shows a later committee without its proofs');
+  }
   const shownHex = String(field(cluster, 'committee'));
   const pinnedHex = store.getItem(COMMITTEE);
   if (pinnedHex === null) {
@@ -55,12 +60,30 @@ export function checkPin(cluster: Json, store: Store): PinCheck {
     throw new CommitteeError('what this browser pinned earlier is damaged; clear this site’s data to start over');
   }
   const pinned = decodeCommittee(bytes);
+  if (shown.past.some(({ committee }) => areEqual(committee.digest, pinned.digest))) {
+    store.setItem(COMMITTEE, shownHex);
+    return { kind: 'pinned', committee: shown, isNew: false };
+  }
   // A demonstration that was started over: nobody relies on either.
   if (pinned.demo && shown.demo) {
     store.setItem(COMMITTEE, shownHex);
     return { kind: 'pinned', committee: shown, isNew: true };
   }
   return { kind: 'changed', pinned, shown };
+}
+
+/** Goes on to a committee that is proven, unless another tab has gone further, or elsewhere. */
+export function pin(committee: Committee, store: Store): void {
+  if (committee.past.some((ended) => toHex(ended.committee.bytes) === store.getItem(COMMITTEE))) {
+    store.setItem(COMMITTEE, toHex(committee.bytes));
+  }
+}
+
+/** Keeps what is said of the pinned committee, with its proofs. */
+export function keepDescription(description: Json, store: Store): void {
+  if (field(description, 'committee') === store.getItem(COMMITTEE)) {
+    store.setItem(DESCRIPTION, formatJson(description));
+  }
 }
 
 /** The visitor decided to trust the committee that the replica shows now. */

@@ -151,6 +151,18 @@ export class Replicas {
     return [...this.origins.filter((origin) => !isSilent(origin)), ...this.origins.filter(isSilent)];
   }
 
+  /**
+   * The members have changed. A page may ask only those that were members when it was loaded: they
+   * get their new numbers, and those who have left are asked no more.
+   */
+  renumber(next: readonly Origin[]): void {
+    for (const origin of this.origins) {
+      origin.id = next.find(({ url }) => url === origin.url)?.id ?? -1;
+    }
+    this.origins.splice(0, Infinity, ...different(this.origins.filter(({ id }) => id >= 0)));
+    this.#failedMs.clear();
+  }
+
   mark(origin: Origin, answers: boolean): void {
     if (answers) {
       this.#failedMs.delete(origin.id);

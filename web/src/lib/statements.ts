@@ -89,6 +89,12 @@ export class Statements {
     return [...this.#members.values()].filter(({ signedMs }) => this.isFresh(signedMs)).map(({ statement }) => statement);
   }
 
+  /** The members have changed: their numbers may be other machines' now. */
+  forget(): void {
+    this.#members.clear();
+    this.#away.clear();
+  }
+
   /** A proof names this block. */
   reached(sequence: number): void {
     this.mark = Math.max(this.mark, sequence);
@@ -98,7 +104,11 @@ export class Statements {
   async take(json: Json, from: Origin, challenge?: Challenge): Promise<Map<number, number>> {
     const [list, signed] = [field(json, 'statements'), new Map<number, number>()];
     for (const one of Array.isArray(list) ? list.slice(0, this.#committee.n) : []) {
+      const { epoch } = this.#committee;
       const statement = await checkStatement(one, this.#committee);
+      if (epoch !== this.#committee.epoch) {
+        break;
+      }
       if (statement === 'forged') {
         this.#onLie(from.id, 'it spoke in the name of another machine, without its signature');
         break;
@@ -145,7 +155,7 @@ export class Statements {
    */
   async survey(onAnswer: (origin: Origin, count: number) => void = () => undefined): Promise<void> {
     const challenge = { hex: toHex(crypto.getRandomValues(new Uint8Array(16))), sentMs: this.#now() };
-    const patience = setTimeout(this.#getReady, READY_MS);
+    const [patience, { epoch }] = [setTimeout(this.#getReady, READY_MS), this.#committee];
     await Promise.all(
       this.#replicas.origins.map(async (origin) => {
         const json = await this.#replicas
@@ -155,7 +165,7 @@ export class Statements {
       }),
     );
     this.#committee.members.forEach((_, id) => {
-      if ((this.#members.get(id)?.signedMs ?? -Infinity) < challenge.sentMs - FRESH_MS / 2) {
+      if (epoch === this.#committee.epoch && (this.#members.get(id)?.signedMs ?? -Infinity) < challenge.sentMs - FRESH_MS / 2) {
         this.#away.add(id);
       }
     });

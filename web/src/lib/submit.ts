@@ -47,6 +47,10 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
   }
   try {
     const verdict = await verifyReceipt(receipt, committee);
+    // H21: former members could make up what became of a request.
+    if (verdict.answeredIn < committee.epoch) {
+      return { pending: 'the present members have not answered yet' };
+    }
     const isItsNonce = areEqual(verdict.session, session) && verdict.nonce === request.nonce;
     const isIt = areEqual(verdict.request, request.digest);
     if (isItsNonce && isIt && areEqual(verdict.payload, request.payload)) {

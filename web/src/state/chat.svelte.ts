@@ -25,6 +25,7 @@ import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from './devices/lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
+import { Following } from './following.svelte.ts';
 import { Live } from './live.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
@@ -46,9 +47,9 @@ const NAME_MS = 1_500;
 const CALLED = 'outvote.called';
 
 export class Chat {
+  /** The present one, also behind a border. */
   readonly committee: Committee;
-  /** What the page's own replica said of the cluster at the start. */
-  readonly description: Json;
+  readonly following: Following;
   readonly key: OwnKey;
   /** The visitor's person, and the key of this device, in hexadecimal. */
   readonly me: string;
@@ -79,21 +80,20 @@ export class Chat {
   readonly #statements: Statements;
   readonly #live: Live;
 
-  private constructor(description: Json, committee: Committee, key: OwnKey, isAnew: boolean) {
+  private constructor(description: Json, first: Committee, key: OwnKey, isAnew: boolean) {
     const own = Number(field(description, 'me') ?? 0);
+    this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
+    this.following = new Following(description, first, this.replicas, () => this.#crossed());
+    const { committee } = this.following;
     const clusterId = toHex(committee.cluster);
     const { cluster } = this;
-    [cluster.committee, cluster.me, cluster.nameOf] = [
-      committee,
-      own,
-      namesOf(description, committee.demo, () => this.ownMachine),
-    ];
-    this.description = description;
+    [cluster.committee, cluster.me] = [committee, own];
+    cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
+    cluster.doubt = (replica, why, accuse) => this.following.doubt(replica, why, accuse);
     this.committee = committee;
     this.key = key;
     this.isAnew = isAnew;
     [this.me, this.device] = [key.person, toHex(key.publicKey)];
-    this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
     const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const asker = new Asker(this.replicas, committee, this.#statements, onLie);
@@ -101,7 +101,7 @@ export class Chat {
     const { replicas, source, me } = this;
     const receipts = new Receipts(replicas, committee, onLie);
     this.people = new People(source);
-    this.lists = new CheckedLists(source, clustersOf(description, committee.cluster));
+    this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
     this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
     this.sealed = source.opener = new Sealed(this);
@@ -132,6 +132,18 @@ export class Chat {
     void chat.sender.resume().catch(() => undefined);
     void (chat.isOutside ? Promise.resolve() : chat.rooms.refresh()).then(() => chat.follow());
     return chat;
+  }
+
+  /** What is said of the cluster: its members' names and pages, and this page's own machine. */
+  get description(): Json {
+    return this.following.description;
+  }
+
+  #crossed(): void {
+    this.cluster.me = Number(field(this.description, 'me'));
+    this.cluster.forget();
+    this.sealed.hosts.forget();
+    this.#live.crossed();
   }
 
   async #learnName(): Promise<void> {

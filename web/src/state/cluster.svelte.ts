@@ -172,8 +172,9 @@ export class Cluster {
     if (typeof proof !== 'string' || this.committee === null) {
       return;
     }
+    const { epoch } = this.committee;
     const check = await checkEvidence(proof, this.committee);
-    if (check.kind !== 'proven') {
+    if (check.kind !== 'proven' || epoch !== this.committee.epoch) {
       return;
     }
     const { accused } = check;
@@ -190,7 +191,25 @@ export class Cluster {
     }
   }
 
+  /** Decides whether, and when, a replica is accused. */
+  doubt = (_replica: number, _why: string, accuse: () => void): void => accuse();
+
+  /** The members have changed: nothing that was known by their numbers holds any more. */
+  forget(): void {
+    [this.status, this.witnesses, this.evidence, this.caught, this.noticed] = [null, [], [], {}, null];
+    [this.isOwnSilent, this.#next] = [false, null];
+    clearTimeout(this.#troubleTimer);
+    this.#troubleTimer = undefined;
+    this.#awayFromMs.clear();
+    this.told.clear();
+    this.#tell([{ about: 'members', text: 'The machines that keep the chat have changed.' }]);
+  }
+
   catchLiar(replica: number, why: string): void {
+    this.doubt(replica, why, () => this.#accuse(replica, why));
+  }
+
+  #accuse(replica: number, why: string): void {
     const known = this.caught[replica] ?? [];
     if (!known.includes(why) && known.length < MOST_REASONS) {
       this.caught = { ...this.caught, [replica]: [...known, why] };

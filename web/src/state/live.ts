@@ -116,6 +116,17 @@ export class Live {
     }
   }
 
+  /** The members have changed: all are asked anew how they are. */
+  crossed(): void {
+    this.#statements.forget();
+    this.#carried.clear();
+    this.#openedMs = performance.now();
+    this.#isListHinted = true;
+    void this.survey();
+    void this.#chat.rooms.current?.refresh();
+    this.#chat.sender.hurry();
+  }
+
   #listen(): void {
     if (this.#isOutside || this.#isResting) {
       this.#stream.stop();

@@ -1,9 +1,11 @@
 /** From the first look at the committee to a chat that is ready. */
 
+import { latestOf, placeIn, provenIn } from '../lib/borders.ts';
+import { areEqual } from '../lib/bytes.ts';
 import { followHandover } from '../lib/handover.ts';
 import { home } from '../lib/home.ts';
-import { formatJson, type Json, parseJson } from '../lib/json.ts';
-import { checkPin, COMMITTEE, type PinCheck, trust } from '../lib/pinned-committee.ts';
+import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
+import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
 import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
@@ -13,8 +15,6 @@ const START_MS = 20_000;
 /** After so long the replicas that this browser knows from its last visit are asked as well. */
 const OTHERS_MS = 500;
 const CLUSTER = '/api/v1/cluster';
-/** What the page's own replica said of the cluster at the last visit. */
-const DESCRIPTION = 'outvote.description';
 
 /** The description of the last visit, once another replica confirms that its committee holds. */
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
@@ -39,9 +39,28 @@ async function describe(): Promise<Json> {
   return description;
 }
 
+/** H22: a browser never goes back. Its own replica may be behind what it knows. */
+async function latest(description: Json): Promise<[Json, Committee]> {
+  const shown = await provenIn(description);
+  const pinned = localStorage.getItem(COMMITTEE);
+  if (pinned !== null && pinned !== field(description, 'committee')) {
+    try {
+      const before = parseJson(localStorage.getItem(DESCRIPTION) ?? 'null');
+      const known = await provenIn(before);
+      if (field(before, 'committee') === pinned && areEqual(known.cluster, shown.cluster) && latestOf(shown, [known]) === known) {
+        const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
+        return [{ ...(before as JsonObject), me }, known];
+      }
+    } catch {
+      // Nothing sound was kept: the pinned committee alone decides.
+    }
+  }
+  return [description, shown];
+}
+
 async function enter(description: Json, committee: Committee, isAnew: boolean): Promise<Phase> {
   try {
-    localStorage.setItem(DESCRIPTION, formatJson(description));
+    keepDescription(description, localStorage);
   } catch {
     // The next visit waits for its own replica.
   }
@@ -60,13 +79,13 @@ export class Startup {
   async start(): Promise<void> {
     this.phase = { kind: 'starting' };
     try {
-      const cluster = await describe();
+      const [cluster, shown] = await latest(await describe());
       if (this.#moveToOwnAddress(cluster)) {
         return;
       }
-      await followHandover(cluster, localStorage);
+      await followHandover(cluster, shown, localStorage);
       const isKnown = localStorage.getItem(COMMITTEE) !== null;
-      const found = checkPin(cluster, localStorage);
+      const found = checkPin(cluster, localStorage, shown);
       if (found.kind === 'changed') {
         this.phase = { kind: 'alarm', change: found, cluster };
         return;
@@ -94,6 +113,8 @@ export class Startup {
 
   /** The visitor trusts the changed committee. */
   async acceptChange(cluster: Json): Promise<void> {
-    this.phase = await enter(cluster, trust(cluster, localStorage), false);
+    const committee = await provenIn(cluster);
+    trust(cluster, localStorage);
+    this.phase = await enter(cluster, committee, false);
   }
 }

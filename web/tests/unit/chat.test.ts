@@ -10,6 +10,7 @@ import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts
 import { latestFirst, type RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { Source } from '../../src/lib/chat/source.ts';
 import type { VerifiedReceipt } from '../../src/lib/verify/receipt.ts';
+import { makeCluster } from '../support/cluster.ts';
 
 const key = new Uint8Array(32).fill(0xab);
 
@@ -148,6 +149,8 @@ function verdict(change: Partial<VerifiedReceipt> = {}): VerifiedReceipt {
     answer: { done: posted(7n) },
     committers: [0, 1, 2],
     repliers: [0, 1],
+    committee: makeCluster('chat').committee,
+    answeredIn: 0n,
     ...change,
   };
 }

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { fromHex } from '../../src/lib/bytes.ts';
-import { leads } from '../../src/lib/verify/handover.ts';
+import * as ed25519 from '@noble/ed25519';
+import { Writer } from '../../src/lib/borsh.ts';
+import { concat, fromHex, utf8 } from '../../src/lib/bytes.ts';
+import { decodeCommittee } from '../../src/lib/verify/committee.ts';
+import { digest } from '../../src/lib/verify/digest.ts';
+import { leads, leadsFromCluster } from '../../src/lib/verify/handover.ts';
+import { Kind, signingBytes } from '../../src/lib/verify/signing.ts';
+import { makeCluster } from '../support/cluster.ts';
 
 /**
  * What the real program tells after two moves: from four replicas to three that trust each other,
@@ -39,4 +45,32 @@ test('no byte of a handover can be changed, nor left out', async () => {
   }
   assert.equal(await leads([latest.slice(0, -1)], second, third), false);
   assert.equal(await leads([Uint8Array.of(...latest, 0)], second, third), false);
+});
+
+/** These members as a later committee under the name of another one's cluster. */
+function claiming(members: Uint8Array, named: Uint8Array): Uint8Array {
+  return concat(members.subarray(0, 32), new Writer().u64(1n).bytes(), members.subarray(40), decodeCommittee(named).cluster);
+}
+
+// H12
+test('the name in a later committee leads nowhere, and that very committee does', async () => {
+  assert.equal(await leads(handovers, second, claiming(third, third)), false);
+
+  const { bytes: strangers, secrets } = makeCluster('strangers');
+  const [later, checkpoint, [secret = new Uint8Array()]] = [claiming(strangers, first), new Uint8Array(72), secrets];
+  const approve = (replica: number, timeUs: bigint, statement: Uint8Array) => {
+    const body = digest(new Writer().u16(replica).u64(timeUs).fixed(statement, 32).bytes());
+    return ed25519.sign(signingBytes(decodeCommittee(later).replicaDomain, Kind.Approval, body), secrets[replica] ?? secret);
+  };
+  const what = new Writer().u64(9n).u64(7n).fixed(ed25519.getPublicKey(secret), 32).bytes();
+  const statement = digest(utf8('outvote/handover'), checkpoint, what);
+  const approvals = new Writer().list([0, 1, 2], (writer, id) => writer.u16(id).fixed(approve(id, 7n, statement), 64)).bytes();
+  const record = concat(later, checkpoint, new Uint8Array(4), what, approvals, new Uint8Array(32));
+  const next = concat(digest(utf8('outvote/successor'), record), strangers.subarray(32));
+  const handover = concat(record, Uint8Array.of(1), approve(0, 0n, digest(utf8('outvote/named'), decodeCommittee(next).cluster)));
+
+  assert.equal(await leads([handover], later, next), true);
+  assert.equal(await leads([handover], first, next), false);
+  assert.equal(await leadsFromCluster([handover], decodeCommittee(first).cluster, next), false);
+  assert.equal(await leadsFromCluster(handovers, decodeCommittee(first).cluster, third), true);
 });

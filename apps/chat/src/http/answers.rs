@@ -16,7 +16,7 @@ use outvote_node::schema::{count, hexadecimal, list, maybe, object, one_of, text
 use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_session::ANSWER_FORMAT;
 use outvote_types::limits::MAX_QUESTION_BYTES;
-use outvote_types::{Digest, Sequence};
+use outvote_types::{Digest, Epoch, Sequence};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -123,6 +123,8 @@ struct Kept {
     answered: Answered,
     json: Bytes,
     asked_at: Instant,
+    /// Its signatures count for nothing in a later one.
+    epoch: Epoch,
 }
 
 /// One question's. Whoever asks the replicas holds it, and who has the same question waits.
@@ -160,6 +162,10 @@ impl Answers {
     /// on: it would hold a place at each replica.
     async fn reach(&self, from: Option<Sequence>) -> Result<Sequence, ApiError> {
         let Some(from) = from else { return Ok(self.executed()) };
+        // A machine that has left executes nothing more, and its page still reads through it.
+        if self.handle.place().is_none() {
+            return Ok(from);
+        }
         let mut executed = self.handle.last_executed();
         let reached = timeout(CATCH_UP_PATIENCE, executed.wait_for(|executed| *executed >= from)).await;
         if reached.is_ok_and(|reached| reached.is_ok()) {
@@ -187,7 +193,10 @@ impl Answers {
         let slot = self.slot(Digest::of(&question)).lock_owned().await;
         let serves = |kept: &&Arc<Kept>| {
             let sequence = kept.answered.sequence;
-            sequence >= from && (sequence >= self.executed() || kept.asked_at.elapsed() < SHARED_FOR)
+            let is_latest = sequence >= self.executed() && self.handle.place().is_some();
+            kept.epoch == self.handle.committee().committee.epoch()
+                && sequence >= from
+                && (is_latest || kept.asked_at.elapsed() < SHARED_FOR)
         };
         match slot.as_ref().filter(serves) {
             Some(kept) => Ok(Arc::clone(kept)),
@@ -202,13 +211,13 @@ impl Answers {
         mut slot: OwnedMutexGuard<Option<Arc<Kept>>>,
     ) -> Result<Arc<Kept>, ApiError> {
         let client = self.gateway.client_for_one().await?;
-        let asked_at = Instant::now();
+        let (asked_at, epoch) = (Instant::now(), client.committee().committee.epoch());
         let answered = client
             .query_at(question, from.max(self.executed()))
             .await
             .map_err(|error| from_client(&error))?;
         let json = json_of(&answered);
         self.slots().bytes += json.len() + answered.answer.length();
-        Ok(Arc::clone(slot.insert(Arc::new(Kept { answered, json, asked_at }))))
+        Ok(Arc::clone(slot.insert(Arc::new(Kept { answered, json, asked_at, epoch }))))
     }
 }

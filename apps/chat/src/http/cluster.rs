@@ -31,39 +31,52 @@ pub(crate) fn about() -> Route {
         ("me", count()),
         ("members", list(member)),
         ("committee", hexadecimal()),
+        ("first_committee", hexadecimal()),
+        ("borders", list(hexadecimal())),
+        ("standing", one_of(&["member", "newcomer", "behind", "former"])),
         ("committee_file", text()),
         ("folder", maybe(text())),
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
         ("handovers", list(hexadecimal())),
     ]);
-    Route::new("The committee: keys, pages, signing domains, and its canonical bytes", answer)
+    let about = "The present committee: keys, pages, signing domains, and its canonical bytes. `borders` are the \
+                 proofs that lead to it from `first_committee`. `me` is 65535 at a machine that is no member";
+    Route::new(about, answer)
 }
 
 /// `GET /api/v1/cluster`
 pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
-    let file = handle.committee();
+    // All three are of one epoch, also at a border.
+    let (file, lineage, me) = loop {
+        let (file, me, lineage) = (handle.committee(), handle.me(), handle.lineage());
+        if lineage.epoch() == file.committee.epoch() {
+            break (file, lineage, me);
+        }
+        tokio::task::yield_now().await;
+    };
     let committee = &file.committee;
+    let sizes = committee.quorum().ok();
     let report = handle.report();
     let (origin, handovers) =
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
     // The file itself: the committee's identity does not cover what people call its machines.
-    let path = Home::new(handle.home()).committee();
+    let path = Home::new(handle.home()).present_committee();
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let names = if committee.epoch.0 == 0 { machine_names(&text) } else { handle.machine_names() };
     let members: Vec<Value> = committee
         .members
         .iter()
         .zip(&file.http)
-        .zip(&report.replicas)
-        .map(|((member, http), entry)| {
+        .enumerate()
+        .map(|(id, (member, http))| {
             json!({
-                "id": entry.id,
-                "name": names.get(usize::from(entry.id)).filter(|name| !name.is_empty()),
+                "id": id,
+                "name": names.get(id).filter(|name| !name.is_empty()),
                 "consensus_key": member.consensus_key.to_hex(),
                 "link_key": member.link_key.to_hex(),
                 // A member without a page has none to be linked to.
                 "http": if http.is_empty() { Value::Null } else { format!("http://{http}").into() },
-                "may_vote": entry.may_vote,
+                "may_vote": report.replicas.get(id).and_then(|entry| entry.may_vote),
             })
         })
         .collect();
@@ -73,14 +86,18 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "mode": report.mode,
         "demo": committee.demo,
         "epoch": committee.epoch.0,
-        "n": report.n,
-        "f": report.f,
-        "quorum": report.quorum,
+        "n": committee.members.len(),
+        "f": sizes.map_or(0, |sizes| sizes.f()),
+        "quorum": sizes.map_or(0, |sizes| sizes.quorum()),
         "client_domain": domain_hex(&Domain::clients(&committee.cluster_id())),
         "replica_domain": domain_hex(&committee.domain()),
-        "me": handle.me().0,
+        "me": me.0,
+        "standing": report.standing,
         "members": members,
         "committee": hex::encode(encode(committee)),
+        // H12: the name in a later committee is a claim without these.
+        "first_committee": hex::encode(encode(lineage.first())),
+        "borders": lineage.proofs().iter().map(|proof| hex::encode(encode(proof))).collect::<Vec<_>>(),
         // For a terminal that has nothing but a link. What was written into it by hand stays here.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),

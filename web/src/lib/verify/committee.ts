@@ -9,19 +9,27 @@ import { digest } from './digest.ts';
 import { isUsableMemberKey } from './ed25519.ts';
 import { clientDomain, replicaDomain } from './signing.ts';
 
-const MOST_MEMBERS = 128;
+export const MOST_MEMBERS = 128;
 /** How far the members trust each other, by its number in the committee's bytes. */
 const MODES = ['byzantine', 'federated'] as const;
 
 export type Member = { consensusKey: Uint8Array; linkKey: Uint8Array };
 
+/** A committee that has ended, its border, and who signed that. */
+export type Ended = { committee: Committee; sequence: bigint; timeUs: bigint; id: Uint8Array; signers: number[] };
+
 export type Committee = {
+  /** Its canonical bytes, and their digest. */
+  bytes: Uint8Array;
+  digest: Uint8Array;
+  /** The committees before it, by their epochs, if it was proven by them. */
+  past: readonly Ended[];
   /** Whether members may lie, or each of them is believed. */
   mode: (typeof MODES)[number];
   epoch: bigint;
   demo: boolean;
   members: Member[];
-  /** The cluster's name: the digest of its first committee, which this is. */
+  /** The cluster's name: the digest of its first committee. Without a past a later one claims it. */
   cluster: Uint8Array;
   replicaDomain: Uint8Array;
   clientDomain: Uint8Array;
@@ -38,7 +46,7 @@ export class CommitteeError extends Error {}
 
 /** The committee from its canonical bytes, if it is sound. */
 export function decodeCommittee(bytes: Uint8Array): Committee {
-  const { epoch, mode, demo, members } = fields(bytes);
+  const { epoch, mode, demo, members, named } = fields(bytes);
   const n = members.length;
   const { fewest, f, quorum } = sizes(mode, n);
   if (n < fewest) {
@@ -51,14 +59,18 @@ export function decodeCommittee(bytes: Uint8Array): Committee {
   if (new Set(keys.map(toHex)).size !== keys.length) {
     throw new CommitteeError('two members share a key');
   }
-  const cluster = digest(utf8('outvote/committee'), bytes);
+  const own = digest(utf8('outvote/committee'), bytes);
+  const cluster = named ?? own;
   return {
+    bytes,
+    digest: own,
+    past: [],
     mode,
     epoch,
     demo,
     members,
     cluster,
-    replicaDomain: replicaDomain(cluster, epoch, cluster),
+    replicaDomain: replicaDomain(cluster, epoch, own),
     clientDomain: clientDomain(cluster),
     n,
     f,
@@ -86,11 +98,13 @@ function fields(bytes: Uint8Array) {
     reader.u64(); // After how many blocks leaders take turns,
     reader.u64(); // and after how long: no receipt depends on it.
     const members = reader.list(MOST_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
+    // H11: from epoch 1 on it ends with the cluster's name.
+    const named = epoch === 0n ? null : reader.fixed(32);
     reader.end();
     if (checkpoints.includes(0n) || mode === undefined) {
       throw new CommitteeError('its checkpoints or its mode are not allowed');
     }
-    return { epoch, mode, demo, members };
+    return { epoch, mode, demo, members, named };
   } catch (error) {
     throw error instanceof BorshError ? new CommitteeError(error.message) : error;
   }

@@ -15,6 +15,8 @@ ed25519.hashes.sha512 = sha512;
 const MOST_VERDICTS = 4096;
 
 const verdicts = new Map<string, boolean>();
+/** Members' keys that were found usable: each later receipt brings all committees along. */
+const memberKeys = new Set<string>();
 let isNative: boolean | null = null;
 
 async function isValidNatively(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
@@ -73,9 +75,16 @@ export function isUsableKey(key: Uint8Array): boolean {
 
 /** Whether a key may stand for a member: a canonical point that generates the prime-order group. */
 export function isUsableMemberKey(key: Uint8Array): boolean {
+  if (memberKeys.has(toHex(key))) {
+    return true;
+  }
   try {
     const point = ed25519.Point.fromBytes(key, false);
-    return !point.isSmallOrder() && point.isTorsionFree();
+    const isUsable = !point.isSmallOrder() && point.isTorsionFree();
+    if (isUsable && memberKeys.size < MOST_VERDICTS) {
+      memberKeys.add(toHex(key));
+    }
+    return isUsable;
   } catch {
     return false;
   }

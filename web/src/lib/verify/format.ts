@@ -3,10 +3,12 @@
  */
 
 import { fromHex, wellFormed } from '../bytes.ts';
-import type { Json, JsonObject } from '../json.ts';
+import { field, type Json, type JsonObject } from '../json.ts';
 import type { Step } from './digest.ts';
 
 export const FORMAT = 'outvote-receipt/1';
+/** That of a receipt for which a later committee answers. */
+const LATER_FORMAT = 'outvote-receipt/2';
 
 export class ReceiptError extends Error {}
 
@@ -40,6 +42,7 @@ export type ResultKind = (typeof RESULT_KINDS)[number];
 export type Answer = { done: Uint8Array } | { refused: { code: string; message: string } };
 export type Receipt = {
   cluster: Uint8Array;
+  lineage: { first: Uint8Array; borders: BlockProof[] } | null;
   operation: OperationPart;
   payloadPath: Step[];
   ordered: BlockProof;
@@ -200,16 +203,23 @@ function result(value: Json): Receipt['result'] {
   return { kind, answer: answer(part['answer'] ?? null) };
 }
 
+function lineage(value: Json): Receipt['lineage'] {
+  const part = object(value, 'lineage', ['first', 'borders']);
+  return { first: hex(part['first'], 'first'), borders: list(part['borders'], 'borders', proof) };
+}
+
 const FIELDS = ['format', 'cluster', 'operation', 'payload_path', 'ordered', 'released', 'result', 'result_path', 'replies'];
 
 /** The receipt in a JSON value. Says nothing until it is verified. */
 export function readReceipt(value: Json): Receipt {
-  const part = object(value, 'the receipt', FIELDS);
-  if (part['format'] !== FORMAT) {
-    throw new ReceiptError(`its format is not ${FORMAT}`);
+  const isLater = field(value, 'format') === LATER_FORMAT;
+  const part = object(value, 'the receipt', isLater ? [...FIELDS, 'lineage'] : FIELDS);
+  if (!isLater && part['format'] !== FORMAT) {
+    throw new ReceiptError(`its format is not ${FORMAT} or ${LATER_FORMAT}`);
   }
   return {
     cluster: hex(part['cluster'], 'cluster', 32),
+    lineage: isLater ? lineage(part['lineage'] ?? null) : null,
     operation: operation(part['operation'] ?? null),
     payloadPath: list(part['payload_path'], 'payload_path', step),
     ordered: proof(part['ordered'] ?? null),

@@ -35,7 +35,9 @@ const signed = (reader: Reader): Approval => ({ replica: reader.u16(), signature
 function readHandover(bytes: Uint8Array): Handover {
   const reader = new Reader(bytes);
   const [head, count] = [reader.fixed(HEAD_BYTES), reader.u32()];
-  const committee = concat(head, new Writer().u32(count).bytes(), reader.fixed(count * MEMBER_BYTES));
+  // H11: a later committee ends with the cluster's name.
+  const nameBytes = new Reader(head.subarray(SALT_BYTES)).u64() === 0n ? 0 : 32;
+  const committee = concat(head, new Writer().u32(count).bytes(), reader.fixed(count * MEMBER_BYTES + nameBytes));
   const checkpoint = reader.fixed(8 + 32 + 32);
   reader.list(MOST_MEMBERS, signed);
   const [sequence, timeUs, successorKey] = [reader.u64(), reader.u64(), reader.fixed(32)];
@@ -62,7 +64,9 @@ function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bi
 }
 
 function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
-  return areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
+  // H12: anybody can make a later committee with this salt, and under the name that was signed.
+  const isFirst = next.subarray(SALT_BYTES, SALT_BYTES + 8).every((byte) => byte === 0);
+  return isFirst && areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
 }
 
 /** Whether a quorum of the committee that ended had the next one named. */
@@ -115,9 +119,9 @@ export function leads(handovers: readonly Uint8Array[], from: Uint8Array, to: Ui
   return leadsFrom(handovers, (committee) => areEqual(committee, from), to);
 }
 
-/** The same from a committee of which the cluster's name is known. */
+/** The same from the first committee of the cluster with this name. A later one only claims it. */
 export function leadsFromCluster(handovers: readonly Uint8Array[], cluster: Uint8Array, to: Uint8Array): Promise<boolean> {
-  return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).cluster, cluster), to);
+  return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).digest, cluster), to);
 }
 
 async function leadsFrom(

@@ -5,23 +5,14 @@
 
 import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { type Json, JsonError, parseJson } from '../json.ts';
-import { commitDigest, headerId, MOST_BATCHES, MOST_CONTROL_BYTES, payloadLeaf, replyDigest, resultLeaf } from './bodies.ts';
-import type { Committee } from './committee.ts';
+import { areSound, checkBlock } from './block.ts';
+import { headerId, payloadLeaf, replyDigest, resultLeaf } from './bodies.ts';
+import { followBorders, forkOf, lineageOf } from './border.ts';
+import { type Committee, CommitteeError } from './committee.ts';
 import { MAX_DEPTH, type Step, walk } from './digest.ts';
-import { isValid } from './ed25519.ts';
-import {
-  type Answer,
-  type BlockProof,
-  type Header,
-  type Receipt,
-  ReceiptError,
-  type ResultKind,
-  readReceipt,
-  type SignaturePart,
-} from './format.ts';
-import { Kind, signingBytes } from './signing.ts';
+import { type Answer, type BlockProof, type Header, type Receipt, ReceiptError, type ResultKind, readReceipt } from './format.ts';
+import { Kind } from './signing.ts';
 
-const MOST_HEADERS = 256;
 const MOST_ANSWER_BYTES = 1024 * 1024;
 const MOST_FILE_BYTES = 16 * 1024 * 1024;
 
@@ -48,6 +39,10 @@ export type VerifiedReceipt = {
   committers: number[];
   /** Who signed the outcome. */
   repliers: number[];
+  /** The committee of the block, whose numbers the leader and the committers have. */
+  committee: Committee;
+  /** The epoch of the repliers. */
+  answeredIn: bigint;
 };
 
 /** The same for a receipt's file, as somebody hands it in. */
@@ -70,22 +65,26 @@ export async function verifyReceipt(json: Json, committee: Committee): Promise<V
   if (!areEqual(receipt.cluster, committee.cluster)) {
     throw new ReceiptError(`it is a receipt of another cluster, ${toHex(receipt.cluster)}`);
   }
-  const ordered = await checkBlock(receipt.ordered, committee);
+  // A copy: an open page's committee changes at a border.
+  const known = { ...committee };
+  const own = await answering(receipt, known);
+  const ordered = await checkBlock(receipt.ordered, judgeOf(receipt.ordered, own, known));
   // R5: the operation's path leads to the payload root of its own header.
   if (!areEqual(follow(payloadLeaf(receipt.operation), receipt.payloadPath), ordered.payloadRoot)) {
     throw new ReceiptError('the operation is not the one in the block');
   }
   // R6: a held operation's result stands in the block that released it.
-  const executed = receipt.released === null ? ordered : await checkBlock(receipt.released, committee);
+  const judge = judgeOf(receipt.released ?? receipt.ordered, own, known);
+  const executed = receipt.released === null ? ordered : await checkBlock(receipt.released, judge);
   if (receipt.released !== null && executed.sequence <= ordered.sequence) {
     throw new ReceiptError('the releasing block does not come after the ordering block');
   }
   const block = headerId(executed);
-  await checkReplies(receipt, executed, block, committee);
-  return verdict(receipt, ordered, executed, block);
+  await checkReplies(receipt, executed, block, own);
+  return { ...verdict(receipt, ordered, executed, block), committee: judge, answeredIn: own.epoch };
 }
 
-function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uint8Array): VerifiedReceipt {
+function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uint8Array) {
   const { operation, result } = receipt;
   return {
     sequence: executed.sequence,
@@ -108,43 +107,31 @@ function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uin
   };
 }
 
-/** The first header, once the chain and the certificate of its last one hold. */
-async function checkBlock(proof: BlockProof, committee: Committee): Promise<Header> {
-  const { headers, commits } = proof;
-  const [first, last] = [headers[0], headers[headers.length - 1]];
-  if (first === undefined || last === undefined || headers.length > MOST_HEADERS) {
-    throw new ReceiptError('a proof has between 1 and 256 headers');
+/** H24: the committee that answers for the receipt. Its past agrees with the one that is known. */
+async function answering({ lineage }: Receipt, known: Committee): Promise<Committee> {
+  const first = known.past[0]?.committee ?? known;
+  if (first.epoch !== 0n || (lineage !== null && (!areEqual(lineage.first, first.bytes) || lineage.borders.length === 0))) {
+    throw new ReceiptError('its committees do not begin with the cluster’s first one');
   }
-  if (!headers.every(isBounded)) {
-    throw new ReceiptError('a header breaks the bounds of headers');
+  const own = await (lineage === null ? first : followBorders(lineage.first, lineage.borders).catch(unproven));
+  if (forkOf(own, known) !== null) {
+    throw new ReceiptError('it tells of another change of the members than the one that is known');
   }
-  const ids = headers.map(headerId);
-  headers.forEach((header, at) => {
-    const [before, parent] = [headers[at - 1], ids[at - 1]];
-    const follows =
-      before === undefined ||
-      parent === undefined ||
-      (areEqual(header.parent, parent) && header.sequence === before.sequence + 1n);
-    if (!follows || header.epoch !== committee.epoch) {
-      throw new ReceiptError('the headers do not follow one another');
-    }
-  });
-  const id = headerId(last);
-  if (last.sequence === 0n) {
-    throw new ReceiptError('nobody can commit block 0: the first one is 1');
-  }
-  // Exactly q: one signature more would be one that need not hold.
-  const isCommitted = await areSound(commits, committee.quorum, committee, Kind.Commit, (replica) =>
-    commitDigest(last, id, replica),
-  );
-  if (!isCommitted) {
-    throw new ReceiptError(`the block is not proven committed: it takes exactly ${committee.quorum} valid COMMIT signatures`);
-  }
-  return first;
+  return own;
 }
 
-function isBounded(header: Header): boolean {
-  return header.batches.length <= MOST_BATCHES && (header.control?.length ?? 0) <= MOST_CONTROL_BYTES;
+function unproven(error: unknown): never {
+  throw error instanceof CommitteeError ? new ReceiptError(`its committees are not proven: ${error.message}`) : error;
+}
+
+/** H24: the committee of a block's place. Above its border a committee has no say. */
+function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Committee {
+  const { past } = known.epoch > own.epoch ? known : own;
+  const judge = lineageOf(own)[past.filter(({ sequence }) => sequence < (headers[0]?.sequence ?? 0n)).length];
+  if (judge === undefined) {
+    throw new ReceiptError('its block lies above the border of the committee that signed it');
+  }
+  return judge;
 }
 
 /** R6: f + 1 members signed a result root that covers this operation's own result. */
@@ -168,28 +155,4 @@ function follow(leaf: Uint8Array, steps: Step[]): Uint8Array {
     throw new ReceiptError(`a path has at most ${MAX_DEPTH} steps`);
   }
   return walk(leaf, steps);
-}
-
-/**
- * Whether exactly `count` different members signed, in ascending order, and each signature holds.
- */
-async function areSound(
-  parts: SignaturePart[],
-  count: number,
-  committee: Committee,
-  kind: Kind,
-  body: (replica: number) => Uint8Array,
-): Promise<boolean> {
-  const isAscending = parts.every((part, at) => at === 0 || (parts[at - 1]?.replica ?? -1) < part.replica);
-  if (parts.length !== count || !isAscending) {
-    return false;
-  }
-  const verdicts = await Promise.all(
-    parts.map((part) => {
-      const member = committee.members[part.replica];
-      const bytes = signingBytes(committee.replicaDomain, kind, body(part.replica));
-      return member === undefined ? false : isValid(member.consensusKey, bytes, part.signature);
-    }),
-  );
-  return verdicts.every((holds) => holds);
 }

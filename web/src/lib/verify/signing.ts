@@ -18,6 +18,8 @@ export const Kind = {
   Answer: 14,
   Approval: 15,
   Question: 16,
+  ChangeApproval: 17,
+  Consent: 18,
   Statement: 21,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];

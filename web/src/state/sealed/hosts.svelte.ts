@@ -29,6 +29,14 @@ export class Hosts {
     }
   }
 
+  /** The members have changed. */
+  forget(): void {
+    if (this.#owners !== null) {
+      this.#owners = null;
+      void this.learn();
+    }
+  }
+
   /** What a machine's owner is called, unless it is one of these people, or the visitor. */
   #outsider(machine: number, people: readonly Named[]): string | null {
     const { description, ownMachine, me } = this.#chat;

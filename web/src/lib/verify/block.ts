@@ -1,0 +1,73 @@
+/** That a block is committed: its headers, and the signatures under the last one. */
+
+import { areEqual } from '../bytes.ts';
+import { commitDigest, headerId, MOST_BATCHES, MOST_CONTROL_BYTES } from './bodies.ts';
+import type { Committee } from './committee.ts';
+import { isValid } from './ed25519.ts';
+import { type BlockProof, type Header, ReceiptError, type SignaturePart } from './format.ts';
+import { Kind, signingBytes } from './signing.ts';
+
+const MOST_HEADERS = 256;
+
+/** The first header, once the chain and the certificate of its last one hold. */
+export async function checkBlock(proof: BlockProof, committee: Committee, most = MOST_HEADERS): Promise<Header> {
+  const { headers, commits } = proof;
+  const [first, last] = [headers[0], headers[headers.length - 1]];
+  if (first === undefined || last === undefined || headers.length > most) {
+    throw new ReceiptError(`a proof has between 1 and ${most} headers`);
+  }
+  if (!headers.every(isBounded)) {
+    throw new ReceiptError('a header breaks the bounds of headers');
+  }
+  const ids = headers.map(headerId);
+  headers.forEach((header, at) => {
+    const [before, parent] = [headers[at - 1], ids[at - 1]];
+    const follows =
+      before === undefined ||
+      parent === undefined ||
+      (areEqual(header.parent, parent) && header.sequence === before.sequence + 1n);
+    if (!follows || header.epoch !== committee.epoch) {
+      throw new ReceiptError('the headers do not follow one another');
+    }
+  });
+  const id = headerId(last);
+  if (last.sequence === 0n) {
+    throw new ReceiptError('nobody can commit block 0: the first one is 1');
+  }
+  // Exactly q: one signature more would be one that need not hold.
+  const isCommitted = await areSound(commits, committee.quorum, committee, Kind.Commit, (replica) =>
+    commitDigest(last, id, replica),
+  );
+  if (!isCommitted) {
+    throw new ReceiptError(`the block is not proven committed: it takes exactly ${committee.quorum} valid COMMIT signatures`);
+  }
+  return first;
+}
+
+function isBounded(header: Header): boolean {
+  return header.batches.length <= MOST_BATCHES && (header.control?.length ?? 0) <= MOST_CONTROL_BYTES;
+}
+
+/**
+ * Whether exactly `count` different members signed, in ascending order, and each signature holds.
+ */
+export async function areSound(
+  parts: SignaturePart[],
+  count: number,
+  committee: Committee,
+  kind: Kind,
+  body: (replica: number) => Uint8Array,
+): Promise<boolean> {
+  const isAscending = parts.every((part, at) => at === 0 || (parts[at - 1]?.replica ?? -1) < part.replica);
+  if (parts.length !== count || !isAscending) {
+    return false;
+  }
+  const verdicts = await Promise.all(
+    parts.map((part) => {
+      const member = committee.members[part.replica];
+      const bytes = signingBytes(committee.replicaDomain, kind, body(part.replica));
+      return member === undefined ? false : isValid(member.consensusKey, bytes, part.signature);
+    }),
+  );
+  return verdicts.every((holds) => holds);
+}

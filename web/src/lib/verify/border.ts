@@ -1,0 +1,163 @@
+/**
+ * How one committee leads to the next; the mirror of `crates/types/src/{change,border}.rs` and
+ * `crates/crypto/src/{border,lineage}.rs`.
+ */
+
+import { BorshError, Reader, Writer } from '../borsh.ts';
+import { areEqual, concat, toHex, utf8 } from '../bytes.ts';
+import { areSound, checkBlock } from './block.ts';
+import { COMMIT_PHASE, headerId, readHeader } from './bodies.ts';
+import { type Committee, CommitteeError, decodeCommittee, type Member, MOST_MEMBERS } from './committee.ts';
+import { digest } from './digest.ts';
+import { isValid } from './ed25519.ts';
+import { type BlockProof, type Header, ReceiptError, type SignaturePart } from './format.ts';
+import { Kind, signingBytes } from './signing.ts';
+
+const MOST_HEADERS = 4096;
+const CHANGE_OF_MEMBERS = 1;
+/** A salt that begins so names the chat's first rules in its next two bytes. */
+const RULES_MARK = utf8('rules of');
+
+type Change = { mode: number; expiresUs: bigint; leave: number[]; come: Member[] };
+
+const readSigned = (reader: Reader): SignaturePart => ({ replica: reader.u16(), signature: reader.fixed(64) });
+const writeMember = (writer: Writer, member: Member) => writer.fixed(member.consensusKey, 32).fixed(member.linkKey, 32);
+const keysOf = (members: readonly Member[]) => members.flatMap(({ consensusKey, linkKey }) => [consensusKey, linkKey]).map(toHex);
+
+function need(holds: boolean, otherwise: string): asserts holds {
+  if (!holds) {
+    throw new CommitteeError(otherwise);
+  }
+}
+
+/** Bytes that are not what they should be prove no committee. */
+function asCommitteeError(error: unknown): unknown {
+  return error instanceof BorshError || error instanceof ReceiptError ? new CommitteeError(error.message) : error;
+}
+
+/** A border proof from its canonical bytes. */
+export function readBorder(bytes: Uint8Array): BlockProof {
+  try {
+    const reader = new Reader(bytes);
+    const headers = reader.list(MOST_HEADERS, readHeader);
+    const [phase, view, sequence, id] = [reader.u8(), reader.u64(), reader.u64(), reader.fixed(32)];
+    const commits = reader.list(MOST_MEMBERS, readSigned);
+    reader.end();
+    const last = headers.at(-1);
+    const isForLast = last?.view === view && last.sequence === sequence && areEqual(headerId(last), id);
+    need(phase === COMMIT_PHASE && isForLast, 'the certificate does not commit the last header of the proof');
+    return { headers, commits };
+  } catch (error) {
+    throw asCommitteeError(error);
+  }
+}
+
+/** H2, H5: the change in a header, once its approvals and consents hold. */
+async function checkChange({ control, timeUs }: Header, committee: Committee): Promise<Change> {
+  const reader = new Reader(control ?? new Uint8Array(1));
+  need(reader.u8() === CHANGE_OF_MEMBERS, 'the block carries no change of the members');
+  const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MOST_MEMBERS, () => reader.u16())];
+  const come = reader.list(MOST_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
+  const [approvals, consents] = [reader.list(MOST_MEMBERS, readSigned), reader.list(MOST_MEMBERS, () => reader.fixed(64))];
+  reader.end();
+  need(timeUs <= expiresUs, 'the block is later than its change allows');
+  const written = new Writer().u8(mode).u64(expiresUs);
+  written.list(leave, (writer, place) => writer.u16(place)).list(come, writeMember);
+  const id = digest(written.bytes());
+  const approval = (replica: number) => digest(id, new Writer().u16(replica).bytes());
+  const verdicts = await Promise.all([
+    areSound(approvals, committee.quorum, committee, Kind.ChangeApproval, approval),
+    ...come.map(({ consensusKey: key }, at) =>
+      isValid(key, signingBytes(committee.replicaDomain, Kind.Consent, digest(id, key)), consents[at] ?? new Uint8Array()),
+    ),
+  ]);
+  need(consents.length === come.length && !verdicts.includes(false), 'the change lacks an approval or a consent');
+  return { mode, expiresUs, leave, come };
+}
+
+/** H1: newcomers take the places of those who leave, and the last move into what is left over. */
+function membersAfter({ members: present }: Committee, { leave, come }: Change): Member[] {
+  const members = [...present.map((member, place) => come[leave.indexOf(place)] ?? member), ...come.slice(leave.length)];
+  for (const place of leave.slice(come.length).reverse()) {
+    members.copyWithin(place, -1).pop();
+  }
+  return members;
+}
+
+/** H4: how many may leave or come at once. */
+function atOnce({ mode, n, f, quorum }: Committee): number {
+  return mode === 'federated' ? Math.max(n - quorum, 1) : f;
+}
+
+/** H1, H4, H11: the committee that a change makes, in the block with this id. */
+function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Committee {
+  const { leave, come } = change;
+  const areMembers = leave.every((place, at) => place > (leave[at - 1] ?? -1) && place < ended.n);
+  need(areMembers, 'those who leave are not members in ascending order');
+  const used = new Set([ended, ...ended.past.map(({ committee }) => committee)].flatMap(({ members }) => keysOf(members)));
+  need(!keysOf(come).some((key) => used.has(key)), 'a key that was a member’s comes back');
+  const salt = digest(utf8('outvote/border'), ended.digest, id);
+  if (areEqual(ended.bytes.subarray(0, 8), RULES_MARK) && new DataView(ended.bytes.slice(8, 10).buffer).getUint16(0) > 1) {
+    salt.set(ended.bytes.subarray(0, 10));
+  }
+  // Whether it is a demonstration, and the agreed parameters, stay.
+  const head = concat(
+    salt,
+    new Writer()
+      .u64(ended.epoch + 1n)
+      .u8(change.mode)
+      .bytes(),
+    ended.bytes.subarray(41, 74),
+  );
+  const next = decodeCommittee(concat(head, new Writer().list(membersAfter(ended, change), writeMember).bytes(), ended.cluster));
+  need(leave.length + come.length > 0 || next.mode !== ended.mode, 'the change changes nothing');
+  need(leave.length <= atOnce(ended) && (come.length <= atOnce(next) || ended.n === 1), 'too many leave or come at once');
+  return next;
+}
+
+/** H10: the committee behind this border. */
+async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
+  const border = await checkBlock(proof, ended, MOST_HEADERS);
+  const areEmpty = proof.headers.every(
+    ({ batches, leader, view, control }, at) =>
+      batches.length === 0 && BigInt(leader) === view % BigInt(ended.n) && (at === 0 || control === null),
+  );
+  need(areEmpty, 'the proof’s headers do not lead from a change over empty blocks to the certified block');
+  need(border.sequence > (ended.past.at(-1)?.sequence ?? 0n), 'the border does not lie above the one before');
+  const [id, signers] = [headerId(border), proof.commits.map(({ replica }) => replica)];
+  const next = committeeAfter(ended, await checkChange(border, ended), id);
+  return { ...next, past: [...ended.past, { committee: ended, sequence: border.sequence, timeUs: border.timeUs, id, signers }] };
+}
+
+/** H12: the committee to which these proofs lead from a cluster's first one, with its past. */
+export async function followBorders(first: Uint8Array, proofs: readonly BlockProof[]): Promise<Committee> {
+  let committee = decodeCommittee(first);
+  need(committee.epoch === 0n, 'a later committee is believed only with the proofs from the first one on');
+  try {
+    for (const proof of proofs) {
+      committee = await cross(committee, proof);
+    }
+  } catch (error) {
+    throw asCommitteeError(error);
+  }
+  return committee;
+}
+
+/** A proven committee and those before it, by their epochs. */
+export function lineageOf(committee: Committee): Committee[] {
+  return [...committee.past.map((ended) => ended.committee), committee];
+}
+
+/** One epoch has ended in two ways, and these of its members signed both. */
+export type Fork = { committee: Committee; signedBoth: number[] };
+
+/** H20: where two proven committees of one cluster have different pasts. */
+export function forkOf(one: Committee, other: Committee): Fork | null {
+  for (const [epoch, { committee, id, signers }] of one.past.entries()) {
+    const second = other.past[epoch];
+    if (second !== undefined && !areEqual(second.id, id)) {
+      return { committee, signedBoth: signers.filter((signer) => second.signers.includes(signer)) };
+    }
+  }
+  return null;
+}

@@ -1,0 +1,118 @@
+/**
+ * An open page goes along when the members change. It notices a border by signatures that do not
+ * hold, so nobody is called a liar before the replicas were asked for their committees.
+ */
+
+import { latestOf, NO_PLACE, placeIn, provenIn } from '../lib/borders.ts';
+import { areEqual, toHex } from '../lib/bytes.ts';
+import { home } from '../lib/home.ts';
+import { field, type Json, type JsonObject } from '../lib/json.ts';
+import { keepDescription, pin } from '../lib/pinned-committee.ts';
+import { type Origin, originsIn, type Replicas } from '../lib/replicas.ts';
+import type { Fork } from '../lib/verify/border.ts';
+import type { Committee } from '../lib/verify/committee.ts';
+
+/** How long a replica may take to show its committee, and the pause before it is asked again. */
+const [PATIENCE_MS, PAUSE_MS] = [1_500, 250];
+/** For so long behind a border, what was signed before it may still be on its way. */
+const BORDER_MS = 10_000;
+/** Accusations that wait at most. */
+const MOST_DOUBTS = 64;
+
+type Doubt = { origin: Origin; accuse: () => void };
+type Shown = { origin: Origin; description: Json; committee: Committee };
+
+export class Following {
+  /** Always the present one: each field changes at a border. A copy stays what it is. */
+  readonly committee: Committee;
+  /** What a replica says of the present committee, and of this page's own place in it. */
+  description: Json;
+  /** H20: with this the page follows nobody any further. */
+  fork = $state.raw<Fork | null>(null);
+  #present: Committee;
+  #crossedMs: number;
+  readonly #doubts = new Map<string, Doubt>();
+  #isLooking = false;
+  readonly #replicas: Replicas;
+  readonly #onBorder: () => void;
+
+  constructor(description: Json, committee: Committee, replicas: Replicas, onBorder: () => void) {
+    this.description = $state.raw(description);
+    this.#present = $state.raw(committee);
+    this.#crossedMs = Number(committee.past.at(-1)?.timeUs ?? 0n) / 1_000;
+    [this.#replicas, this.#onBorder] = [replicas, onBorder];
+    this.committee = { ...committee };
+    for (const name of Object.keys(committee) as (keyof Committee)[]) {
+      Object.defineProperty(this.committee, name, { get: () => this.#present[name] });
+    }
+  }
+
+  /** Whether the machine that served this page is a member no more. */
+  get hasLeft(): boolean {
+    return field(this.description, 'standing') === 'former';
+  }
+
+  /** A replica sent what does not hold. It is accused unless a border explains that. */
+  doubt(replica: number, why: string, accuse: () => void): void {
+    const origin = this.#replicas.origins.find(({ id }) => id === replica) ?? { id: replica, url: '' };
+    if (this.#doubts.size < MOST_DOUBTS) {
+      this.#doubts.set(`${replica} ${why}`, { origin, accuse });
+    }
+    void this.#settle();
+  }
+
+  async #settle(): Promise<void> {
+    if (this.#isLooking) {
+      return;
+    }
+    this.#isLooking = true;
+    while (this.#doubts.size > 0) {
+      const doubts = [...this.#doubts.values()];
+      this.#doubts.clear();
+      const behind = await this.#look();
+      if (this.fork === null && Math.abs(Date.now() - this.#crossedMs) > BORDER_MS) {
+        doubts.filter(({ origin }) => !behind.includes(origin)).forEach(({ accuse }) => accuse());
+      }
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
+    this.#isLooking = false;
+  }
+
+  /** H22: hears all replicas, follows the latest proofs, and says who has not got that far. */
+  async #look(): Promise<Origin[]> {
+    const [present, shown] = [this.#present, [] as Shown[]];
+    const [isPresent, answers] = [toHex(present.bytes), await this.#replicas.getAll('/api/v1/cluster', PATIENCE_MS)];
+    for (const { origin, json: description } of answers.filter(({ json }) => field(json, 'committee') !== isPresent)) {
+      const committee = await provenIn(description).catch(() => null);
+      if (committee !== null && areEqual(committee.cluster, present.cluster)) {
+        shown.push({ origin, description, committee });
+      }
+    }
+    const latest = latestOf(
+      present,
+      shown.map(({ committee }) => committee),
+    );
+    const next = shown.find(({ committee }) => committee === latest);
+    if ('fork' in latest) {
+      this.fork = latest.fork;
+    } else if (next !== undefined && this.fork === null) {
+      this.#cross(next);
+    }
+    return shown.filter(({ committee }) => committee.epoch < this.#present.epoch).map(({ origin }) => origin);
+  }
+
+  #cross({ description, committee }: Shown): void {
+    const me = placeIn(committee, this.#present, Number(field(this.description, 'me')));
+    const standing = me === NO_PLACE ? 'former' : 'member';
+    this.description = { ...(description as JsonObject), me: BigInt(me), standing };
+    [this.#present, this.#crossedMs] = [committee, Date.now()];
+    this.#replicas.renumber([{ id: me, url: home() }, ...originsIn(description)]);
+    try {
+      pin(committee, localStorage);
+      keepDescription(this.description, localStorage);
+    } catch {
+      // The next visit follows by the same proofs.
+    }
+    this.#onBorder();
+  }
+}
