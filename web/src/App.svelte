@@ -20,6 +20,8 @@
     <p>{escapeName(phase.why)}. The pages of the other machines may still work.</p>
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
+{:else if phase.kind === 'waiting'}
+  {#if later.parts !== null}<later.parts.Waiting description={phase.description} n={phase.n} />{/if}
 {:else if phase.kind === 'alarm'}
   {@const { change, cluster } = phase}
   <Alarm {change} onaccept={() => startup.acceptChange(cluster)} />

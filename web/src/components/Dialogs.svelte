@@ -17,6 +17,7 @@
   import Machines from './Machines.svelte';
   import MessageMenu from './MessageMenu.svelte';
   import MessageText from './MessageText.svelte';
+  import Change from './machines/Change.svelte';
   import NewRoom from './NewRoom.svelte';
   import NoticesHelp from './NoticesHelp.svelte';
   import Person from './Person.svelte';
@@ -74,6 +75,10 @@
     <RecoveryCode />
   {:else if dialog?.kind === 'machines'}
     <Machines isDialog />
+  {:else if dialog?.kind === 'replace'}
+    <Change leave={dialog.leave} />
+  {:else if dialog?.kind === 'change'}
+    <Change id={dialog.id} />
   {:else if dialog?.kind === 'notices'}
     <Dialog title="Notifications" onclose={() => (notices.isRefused = false)}><p><NoticesHelp /></p></Dialog>
   {:else if dialog?.kind === 'leave'}

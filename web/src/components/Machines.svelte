@@ -5,8 +5,9 @@
   import { clock, fullDate, machineTime } from '../lib/times.ts';
   import { bears, isLying, markOf } from '../lib/trust.ts';
   import { capital, number } from '../lib/words.ts';
+  import { changesOf } from '../state/changes.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { stateOfMachine, whoBroke } from '../state/machines.ts';
+  import { stateOfMachine, titleOfChange, whoBroke } from '../state/machines.ts';
   import { tellReplica } from '../state/traitor.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
@@ -20,6 +21,7 @@
   /** It hangs below the chip, or is a dialog where the profile led to it. */
   let { isDialog = false }: { isDialog?: boolean } = $props();
   const { cluster, committee } = chat;
+  const changes = changesOf(chat);
   let isHost = $derived(committee.demo || chat.ownMachine !== null);
   let replicas = $derived([...(cluster.status?.replicas ?? [])].sort((a, b) => a.id - b.id));
   let agreeing = $derived(cluster.sides.filter((side) => side === 'agrees').length);
@@ -69,6 +71,10 @@
       [chosen, isMore] = [null, false];
       await ask(id, behaviour);
     }
+  }
+
+  function show(dialog: typeof view.dialog) {
+    [view.isAskingMachines, view.dialog] = [false, dialog];
   }
 
   function seeThemVote() {
@@ -124,6 +130,14 @@
           >
             Break it
           </button>
+        {:else if changes.isOwner}
+          <button
+            class="link t13"
+            aria-label="Replace it: {within(cluster.nameOf(replica.id))}"
+            onclick={() => show({ kind: 'replace', leave: replica.id })}
+          >
+            Replace it
+          </button>
         {/if}
       </li>
       {#if chosen === replica.id}
@@ -142,6 +156,11 @@
     {/each}
   </ul>
   <Borders />
+  {#each changes.open as change, at (at)}<p class="t13 about">
+      {titleOfChange(chat, change)}: {escapeName(change.waitsFor) ||
+        `${change.approvedBy.length} of ${change.needed} have said yes`}.
+      <button class="link t13" onclick={() => show({ kind: 'change', id: change.id })}>See the change</button>
+    </p>{/each}
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
       {cluster.nameOf(id)} told two stories, and has lost its vote for good.

@@ -94,7 +94,15 @@
     </span>
     <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
-  {:else if notices.isRefused && notices.permission === 'denied'}
+  {:else if !isDemo && later.parts !== null}
+    <later.parts.Asked>{@render calm()}</later.parts.Asked>
+  {:else}
+    {@render calm()}
+  {/if}
+</div>
+
+{#snippet calm()}
+  {#if notices.isRefused && notices.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
   {:else if chat.agreed !== null && notices.isUndecided && !notices.isRefused}
@@ -107,4 +115,4 @@
   {:else}
     <Reminder />
   {/if}
-</div>
+{/snippet}

@@ -11,3 +11,5 @@ export { default as Machines } from './Machines.svelte';
 export { supplyCode } from '../state/devices/changes.ts';
 export { finishJoining } from '../state/devices/joining.svelte.ts';
 export { Notebook } from '../state/devices/notebook.ts';
+export { default as Asked } from './machines/Asked.svelte';
+export { default as Waiting } from './machines/Waiting.svelte';

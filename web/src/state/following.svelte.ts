@@ -6,7 +6,7 @@
 import { latestOf, NO_PLACE, placeIn, provenIn } from '../lib/borders.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { home } from '../lib/home.ts';
-import { field, type Json, type JsonObject } from '../lib/json.ts';
+import { count, field, type Json, type JsonObject } from '../lib/json.ts';
 import { keepDescription, pin } from '../lib/pinned-committee.ts';
 import { type Origin, originsIn, type Replicas } from '../lib/replicas.ts';
 import type { Fork } from '../lib/verify/border.ts';
@@ -101,8 +101,10 @@ export class Following {
     return shown.filter(({ committee }) => committee.epoch < this.#present.epoch).map(({ origin }) => origin);
   }
 
-  #cross({ description, committee }: Shown): void {
-    const me = placeIn(committee, this.#present, Number(field(this.description, 'me')));
+  #cross({ origin, description, committee }: Shown): void {
+    // A new machine may stand at the address of the one that served this page.
+    const said = origin.url === home() ? count(field(description, 'me')) : null;
+    const me = said ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
     const standing = me === NO_PLACE ? 'former' : 'member';
     this.description = { ...(description as JsonObject), me: BigInt(me), standing };
     [this.#present, this.#crossedMs] = [committee, Date.now()];

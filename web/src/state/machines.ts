@@ -1,12 +1,17 @@
 /** How each machine behind the chat is doing, in a word or two. */
 
+import type { OpenChange } from '../lib/changes.ts';
+import { escapeName } from '../lib/escape.ts';
+import { within } from '../lib/machine-names.ts';
 import type { ReplicaStatus } from '../lib/status.ts';
-import { clock } from '../lib/times.ts';
+import { clock, dayName } from '../lib/times.ts';
 import { isLying, type Side } from '../lib/trust.ts';
+import { changesOf } from './changes.svelte.ts';
 import type { Chat } from './chat.svelte.ts';
 
 export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): string {
-  const since = chat.cluster.awaySince(replica.id);
+  const seenMs = chat.cluster.awaySince(replica.id);
+  const sinceUs = changesOf(chat).awaySinceUs(replica.id) ?? (seenMs === null ? null : seenMs * 1_000);
   const behindUs = -(replica.clock_ahead_us ?? 0);
   switch (side) {
     case 'agrees':
@@ -14,12 +19,28 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): 
     case 'lies':
       return replica.observer ? 'lied, votes no more' : 'lies';
     case 'away':
-      return since === null ? 'away' : `away since ${clock(since * 1_000)}`;
+      return sinceUs === null ? 'away' : `away since ${dayName(sinceUs).replace('Today', clock(sinceUs))}`;
     case 'voteless':
       return 'votes no more';
     case 'clock':
       return `clock ${Math.round(Math.abs(behindUs) / 100_000) / 10} s ${behindUs > 0 ? 'behind' : 'ahead'}`;
   }
+}
+
+/** A machine where there is room for one word. */
+export function ownerName({ cluster, sealed, me }: Chat, id: number): string {
+  const owner = sealed.hosts.ownerOf(id);
+  return owner === null ? cluster.nameOf(id).replace('’s machine', '') : owner.key === me ? 'You' : escapeName(owner.name);
+}
+
+/** What a change does. */
+export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChange, 'leave' | 'come'>): string {
+  const gone = leave.map((id) => within(cluster.nameOf(id))).join(' and ');
+  const others = come.map(({ name }) => (name === '' ? 'a new machine' : `${escapeName(name)}’s machine`)).join(' and ');
+  if (gone === '') {
+    return others === '' ? 'Change how far the machines trust each other' : `Let ${others} in`;
+  }
+  return others === '' ? `Go on without ${gone}` : `Replace ${gone} with ${others}`;
 }
 
 /** Who is behind a failure in a demonstration. Replicas do not know who told them. */

@@ -71,6 +71,8 @@ export type Phase =
   | { kind: 'starting' }
   | { kind: 'failed'; why: string }
   | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
+  /** The page's own machine is no member yet. */
+  | { kind: 'waiting'; description: Json; n: number }
   | { kind: 'ready'; chat: Chat };
 
 export class Startup {
@@ -81,6 +83,10 @@ export class Startup {
     try {
       const [cluster, shown] = await latest(await describe());
       if (this.#moveToOwnAddress(cluster)) {
+        return;
+      }
+      if (field(cluster, 'standing') === 'newcomer') {
+        this.phase = { kind: 'waiting', description: cluster, n: shown.n };
         return;
       }
       await followHandover(cluster, shown, localStorage);

@@ -12,6 +12,8 @@ export type Dialog =
   | { kind: 'person'; room: string; key: string }
   | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'report'; room: string; index: number }
   | { kind: 'reactors'; room: string; index: number; symbol: string }
+  | { kind: 'replace'; leave: number }
+  | { kind: 'change'; id: string }
   | { kind: 'refusal'; nonce: number }
   | { kind: 'evidence'; id: string };
 export type Panel = 'details' | 'stage';

@@ -3,9 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
-use outvote_node::{Home, NodeHandle, Route, demo_folder};
+use outvote_node::{Home, NodeHandle, Route, demo_folder, newcomer_code};
 use outvote_session::committee_file::machine_names;
-use outvote_types::{Digest, Domain, Kind, encode};
+use outvote_types::{Digest, Domain, Kind, Member, encode};
 use serde_json::{Value, json};
 
 pub(crate) fn about() -> Route {
@@ -34,6 +34,7 @@ pub(crate) fn about() -> Route {
         ("first_committee", hexadecimal()),
         ("borders", list(hexadecimal())),
         ("standing", one_of(&["member", "newcomer", "behind", "former"])),
+        ("code", maybe(text())),
         ("committee_file", text()),
         ("folder", maybe(text())),
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
@@ -93,6 +94,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "replica_domain": domain_hex(&committee.domain()),
         "me": me.0,
         "standing": report.standing,
+        "code": own_code(&handle),
         "members": members,
         "committee": hex::encode(encode(committee)),
         // H12: the name in a later committee is a claim without these.
@@ -104,6 +106,15 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         // A message up to there was agreed on by an earlier committee.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},
         "handovers": handovers.collect::<Vec<_>>(),
+    }))
+}
+
+/// What the owner of a machine that waits to be let in reads out to the members.
+fn own_code(handle: &NodeHandle) -> Option<String> {
+    let keys = handle.place().is_none().then(|| Home::new(handle.home()).keys().ok())??;
+    Some(newcomer_code(&Member {
+        consensus_key: keys.consensus.public_key(),
+        link_key: keys.link.public_key(),
     }))
 }
 

@@ -34,6 +34,7 @@ mod live;
 mod statements;
 
 mod let_in;
+mod members;
 mod owner;
 mod page;
 mod upgrade;
@@ -88,6 +89,16 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)
         .with_state(gateway.clone());
+    // In a demonstration nobody owns a machine.
+    let acting = if handle.committee().committee.demo {
+        acting
+    } else {
+        acting.merge(
+            AppRoutes::new()
+                .post("/api/v1/members", members::about(), members::wish)
+                .with_state(handle.clone()),
+        )
+    };
     let proofs = AppRoutes::new()
         .get("/api/v1/receipts", receipts::about(), receipts::receipt)
         .with_state((gateway, handle.clone()));

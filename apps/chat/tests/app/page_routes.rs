@@ -13,7 +13,7 @@ const STREAMS: [(&str, [&str; 2]); 1] = [("/api/v1/live", ["/api/v1/answers", "/
 const UNSIGNED: [(&str, &str); 7] = [
     ("/api/v1/cluster", "it is the committee itself, which the page pins at the first visit"),
     ("/api/v1/sessions/{key}", "a false nonce holds requests up, and shows nothing false"),
-    ("/status", "the page takes nothing from it but evidence, which proves itself"),
+    ("/status", "evidence proves itself, and open changes are shown to owners as their machine's word"),
     ("/api/v1/heard", "the Stage of a demonstration shows it as what that one replica heard"),
     ("/api/v1/traitor", "a wish in a demonstration: what came of it stands in statements"),
     ("/api/v1/keep-chat", "a wish in a demonstration, which only leaves everything as it is"),

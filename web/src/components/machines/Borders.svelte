@@ -5,7 +5,7 @@
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
 
-  /** What came of changes of the members: the latest one, two at once, or this machine's leaving. */
+  /** The latest change of the members, a fork, or this machine's leaving. */
   const chat = getChat();
   const { cluster, committee, following } = chat;
   const NEWS_US = 7 * 24 * 3_600e6;

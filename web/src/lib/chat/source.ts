@@ -191,8 +191,13 @@ export class Source {
       : {};
   }
 
+  /** A signed question for the reader's rooms: it shows a replica who asks. */
+  async ownRooms(): Promise<string> {
+    return toHex(await this.#sign({ kind: 'my-rooms', seen: [], limit: 1 }));
+  }
+
   async livePath(): Promise<string> {
-    return `/api/v1/live${this.version > 1 ? `?question=${toHex(await this.#sign({ kind: 'my-rooms', seen: [], limit: 1 }))}` : ''}`;
+    return `/api/v1/live${this.version > 1 ? `?question=${await this.ownRooms()}` : ''}`;
   }
 
   /** The reader's rooms, with their newest entry, and those that everybody may enter. */

@@ -29,7 +29,7 @@ export type Committee = {
   epoch: bigint;
   demo: boolean;
   members: Member[];
-  /** The cluster's name: the digest of its first committee. Without a past a later one claims it. */
+  /** The cluster's name: its first committee's digest. A later one without a past claims it. */
   cluster: Uint8Array;
   replicaDomain: Uint8Array;
   clientDomain: Uint8Array;
@@ -80,7 +80,7 @@ export function decodeCommittee(bytes: Uint8Array): Committee {
 }
 
 /** How many members it takes, how many liars are outvoted, and how many decide. */
-function sizes(mode: Committee['mode'], n: number) {
+export function sizes(mode: Committee['mode'], n: number) {
   if (mode === 'federated') {
     return { fewest: 1, f: 0, quorum: Math.floor(n / 2) + 1 };
   }

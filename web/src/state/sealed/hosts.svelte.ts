@@ -23,10 +23,15 @@ export class Hosts {
     this.#chat = chat;
   }
 
-  async learn(): Promise<void> {
-    if (this.#owners === null && !this.#chat.committee.demo) {
-      this.#owners = await this.#chat.source.ask({ kind: 'seats' }).then(readOwners, () => null);
+  async learn(isAnew = false): Promise<void> {
+    if ((this.#owners === null || isAnew) && !this.#chat.committee.demo) {
+      this.#owners = await this.#chat.source.ask({ kind: 'seats' }).then(readOwners, () => this.#owners);
     }
+  }
+
+  /** Whom this machine's own link let in, as far as is known. */
+  ownerOf(machine: number): Named | null {
+    return this.#owners?.get(machine) ?? null;
   }
 
   /** The members have changed. */

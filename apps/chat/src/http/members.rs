@@ -1,0 +1,148 @@
+//! `POST /api/v1/members`: a machine's owner has it propose a change of the members, or say yes to
+//! one. A device of theirs signs the wish, and the machine signs the change with its own key.
+
+use super::ask::bytes;
+use super::changes::person_of;
+use super::door::{Inside, reader_of};
+use super::error::unexpected;
+use super::extract::Json;
+use crate::answer::ChatAnswer;
+use crate::question::ChatQuestion;
+use axum::extract::State;
+use axum::http::StatusCode;
+use outvote_crypto::{Check, Verifier};
+use outvote_node::schema::{hexadecimal, object, text, up_to};
+use outvote_node::{ApiError, Newcomer, NodeHandle, Route, Wish};
+use outvote_types::{Digest, Domain, Kind, Member, PublicKey, ReplicaId, Signature};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// How far the time of a wish may lie from this machine's clock.
+const GOOD_FOR: Duration = Duration::from_secs(300);
+
+/// A wish, and who has it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SignedWish {
+    question: String,
+    wish: String,
+    time_us: u64,
+    signature: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "snake_case")]
+enum Wanted {
+    Approve(String),
+    Replace {
+        leave: u16,
+        consensus_key: String,
+        link_key: String,
+        address: String,
+        http: String,
+        name: String,
+    },
+}
+
+pub(crate) fn about() -> Route {
+    let mut body = object(&[
+        ("question", hexadecimal()),
+        ("wish", text()),
+        ("time_us", up_to(u64::MAX)),
+        ("signature", hexadecimal()),
+    ]);
+    body["description"] = "`question` is a signed one for the rooms of this machine's owner. `wish` is the JSON text \
+        {\"approve\": CHANGE} or {\"replace\": {leave, consensus_key, link_key, address, http, name}}. The same device signs, as \
+        kind 16 in the clients' domain, the SHA-256 of \"outvote owner's wish\", this machine's consensus key, `config_digest`, \
+        `time_us` in 8 bytes (little-endian) and `wish`"
+        .into();
+    let about = "Has this machine propose a change of the members, or say yes to one; for its owner";
+    Route::new(about, object(&[("change", hexadecimal())])).body(body)
+}
+
+/// `POST /api/v1/members`
+pub(crate) async fn wish(
+    State(handle): State<NodeHandle>,
+    Json(signed): Json<SignedWish>,
+) -> Result<axum::Json<Value>, ApiError> {
+    let committee = &handle.committee().committee;
+    let place = handle.place().and_then(|me| Some((me, committee.member(me)?.consensus_key)));
+    let (me, machine) = place.ok_or_else(|| refusal("no-member", "this machine is no member"))?;
+    // The rules answer no device that was struck off, and no recovery code.
+    let (device, _) = reader_of(&handle, bytes(&signed.question)?).await?;
+    let time = signed.time_us.to_le_bytes();
+    let parts: [&[u8]; 5] =
+        [b"outvote owner's wish", &machine.0, &committee.config_digest().0, &time, signed.wish.as_bytes()];
+    let said =
+        Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Question, &Digest::of_parts(&parts));
+    let check =
+        Check { key: device, bytes: said, signature: Signature(fixed("signature", &signed.signature)?) };
+    if !Verifier::default().verify_one(&check) {
+        return Err(refusal(
+            "bad-signature",
+            "the wish is not signed for this machine and its present committee",
+        ));
+    }
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    if now.abs_diff(Duration::from_micros(signed.time_us)) > GOOD_FOR {
+        return Err(refusal(
+            "outdated",
+            "the clocks of this machine and of your device differ by more than five minutes",
+        ));
+    }
+    check_owner(&handle, me, device).await?;
+    // H2: a number in the wish means a member of the committee that was signed for.
+    if handle.committee().committee.epoch() != committee.epoch() {
+        return Err(refusal("outdated", "the members have changed meanwhile"));
+    }
+    let wanted = serde_json::from_str(&signed.wish)
+        .map_err(|error| ApiError::bad_input(format!("wish: {error}"), "see /openapi.json"))?;
+    Ok(axum::Json(json!({"change": fulfil(&handle, wanted)?.to_hex()})))
+}
+
+/// G32: the owner is the person whom this machine's own link let in.
+async fn check_owner(handle: &NodeHandle, me: ReplicaId, device: PublicKey) -> Result<(), ApiError> {
+    let ChatAnswer::Seats { seats } = Inside::of(handle).await.ask(&ChatQuestion::Seats {}).await? else {
+        return Err(unexpected());
+    };
+    let owner = seats.into_iter().find(|seat| seat.replica == me.0).and_then(|seat| seat.owner);
+    let person = person_of(handle, device).await;
+    if owner.is_some_and(|owner| owner.key == person) {
+        Ok(())
+    } else {
+        Err(refusal("not-the-owner", "only the person whom this machine's own link let in speaks for it"))
+    }
+}
+
+fn fulfil(handle: &NodeHandle, wanted: Wanted) -> Result<Digest, ApiError> {
+    let done = match wanted {
+        Wanted::Approve(change) => {
+            let change = Digest(fixed("approve", &change)?);
+            handle.approve_change(change).map(|()| change)
+        }
+        Wanted::Replace { leave, consensus_key, link_key, address, http, name } => {
+            let member = Member {
+                consensus_key: PublicKey(fixed("consensus_key", &consensus_key)?),
+                link_key: PublicKey(fixed("link_key", &link_key)?),
+            };
+            let come = vec![Newcomer { member, address, http, name }];
+            handle.propose_change(Wish { mode: None, leave: vec![ReplicaId(leave)], come })
+        }
+    };
+    done.map_err(|why| {
+        ApiError::new(StatusCode::CONFLICT, "change-refused", why.to_string(), "see `outvote committee show`")
+    })
+}
+
+fn fixed<const N: usize>(name: &str, digits: &str) -> Result<[u8; N], ApiError> {
+    let mut bytes = [0; N];
+    hex::decode_to_slice(digits, &mut bytes).map_err(|error| {
+        ApiError::bad_input(format!("{name}: {error}"), format!("give {} hexadecimal digits", 2 * N))
+    })?;
+    Ok(bytes)
+}
+
+fn refusal(code: &'static str, message: &'static str) -> ApiError {
+    ApiError::new(StatusCode::FORBIDDEN, code, message, "run `outvote committee` on the member's machine")
+}

@@ -1,0 +1,26 @@
+<script lang="ts">
+  import { type Snippet, untrack } from 'svelte';
+  import { changesOf } from '../../state/changes.svelte.ts';
+  import { getChat } from '../../state/context.ts';
+  import { view } from '../../state/view.svelte.ts';
+
+  /** The status line of somebody whose yes is wanted; else what would stand there. */
+  let { children }: { children: Snippet } = $props();
+  const chat = getChat();
+  const changes = changesOf(chat);
+  let asked = $derived(changes.asked);
+
+  $effect(() => {
+    if (chat.isShut) {
+      void untrack(() => chat.sealed.hosts.learn());
+    }
+  });
+</script>
+
+{#if asked !== undefined}
+  {@const { id } = asked}
+  <span>You are asked about a machine.</span>
+  <button class="link" onclick={() => (view.dialog = { kind: 'change', id })}>Look</button>
+{:else}
+  {@render children()}
+{/if}

@@ -1,0 +1,109 @@
+<script lang="ts">
+  import { codeOf, readPart, type Wish } from '../../lib/changes.ts';
+  import { copy } from '../../lib/copy.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { field } from '../../lib/json.ts';
+  import { within } from '../../lib/machine-names.ts';
+  import { saveBytes } from '../../lib/save.ts';
+  import { ordinal } from '../../lib/words.ts';
+  import { changesOf } from '../../state/changes.svelte.ts';
+  import { getChat } from '../../state/context.ts';
+  import { titleOfChange } from '../../state/machines.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Dialog from '../Dialog.svelte';
+  import Icon from '../Icon.svelte';
+  import Picture from './Picture.svelte';
+
+  const chat = getChat();
+
+  /** An open change with this `id`, or a proposal to replace the member `leave`. */
+  let { id = '', leave = -1 }: { id?: string; leave?: number } = $props();
+  const { cluster, committee } = chat;
+  const [changes, epoch] = [changesOf(chat), committee.epoch];
+  const STEPS = `outvote init --home chat --name YOU --address YOUR.HOST:4100   # send back what it prints
+cp committee.toml chat/config/ && outvote start --home chat`;
+
+  let pasted = $state('');
+  let trouble = $state('');
+  let isBusy = $state(false);
+  let isCopied = $state(false);
+  let part = $derived(readPart(pasted));
+  let open = $derived(changes.open.find((one) => one.id === id));
+  let change = $derived(
+    part === null
+      ? open
+      : { mode: committee.mode, leave: [leave], come: [{ name: part.name, code: codeOf(part) }], approvedBy: [] as number[] },
+  );
+  let isWanted = $derived(change !== undefined && !change.approvedBy.includes(cluster.me) && !open?.waitsFor);
+  let title = $derived(
+    change !== undefined ? `${titleOfChange(chat, change)}?` : id === '' ? 'Find another machine' : 'The machines',
+  );
+
+  if (chat.isShut) {
+    void chat.sealed.hosts.learn(true);
+  }
+  $effect(() => {
+    // It has happened, or its numbers are other machines' now.
+    if (committee.epoch !== epoch) {
+      view.dialog = { kind: 'machines' };
+    }
+  });
+
+  async function agree() {
+    const wish: Wish = part === null ? { approve: id } : { replace: { ...part, leave } };
+    [isBusy, trouble] = [true, ''];
+    try {
+      const made = await changes.wish(wish);
+      if (made !== id && committee.epoch === epoch) {
+        view.dialog = { kind: 'change', id: made };
+      }
+    } catch (error) {
+      trouble = `Your machine has not signed: ${error instanceof Error ? error.message : String(error)}.`;
+    }
+    isBusy = false;
+  }
+
+  const saveFile = () =>
+    saveBytes(`${String(field(chat.description, 'committee_file'))}\n`, 'committee.toml', 'application/toml');
+</script>
+
+<Dialog {title} step={String(change === undefined)}>
+  {#if change !== undefined}
+    <Picture {change} />
+    <p class="t13 dim">
+      {open?.waitsFor
+        ? `Enough have said yes. It waits: ${escapeName(open.waitsFor)}.`
+        : `After the ${ordinal(committee.quorum)} yes it happens by itself. No message is lost.`}
+    </p>
+    {#if isWanted && !changes.isOwner}
+      <p class="t13">
+        This machine’s owner says yes here, or on the machine with
+        <code>outvote committee {part === null ? `approve ${escapeName(id.slice(0, 8))}` : `replace ${leave} PART`}</code>.
+      </p>
+    {/if}
+    <p class="t13" role="status">{escapeName(trouble)}</p>
+    {#if isWanted && changes.isOwner}
+      <div class="ends">
+        <button class="btn" onclick={() => view.dismiss()}>Not now</button>
+        <button class="btn main" disabled={isBusy} onclick={agree}>
+          {change.come.length > 0 ? 'Yes, the same code' : 'Yes'}
+        </button>
+      </div>
+    {/if}
+  {:else if id === ''}
+    <p>
+      Ask a friend whose computer is always on to take over from {within(cluster.nameOf(leave))}. Send these steps, and the file.
+    </p>
+    <pre class="t12 steps">{STEPS}</pre>
+    <div class="ends">
+      <button class="btn" onclick={saveFile}>Save the file</button>
+      <button class="btn" onclick={async () => (isCopied = await copy(STEPS))}>
+        <Icon name={isCopied ? 'check' : 'copy'} />Copy the steps
+      </button>
+    </div>
+    <input class="field" aria-label="What the first step printed" placeholder="What the first step printed" bind:value={pasted} />
+    <p class="t13" role="status">{pasted === '' ? '' : 'That is not all of it. It has two keys and an address.'}</p>
+  {:else}
+    <p>Your machine knows of no such change now.</p>
+  {/if}
+</Dialog>

@@ -1,0 +1,49 @@
+<script lang="ts">
+  import type { OpenChange } from '../../lib/changes.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { bears } from '../../lib/trust.ts';
+  import { sizes } from '../../lib/verify/committee.ts';
+  import { getChat } from '../../state/context.ts';
+  import { ownerName } from '../../state/machines.ts';
+  import Signs from '../devices/Signs.svelte';
+  import Icon from '../Icon.svelte';
+  import Yeses from './Yeses.svelte';
+
+  const chat = getChat();
+
+  /** Who leaves and comes, the codes to compare, and who has said yes. */
+  let { change }: { change: Pick<OpenChange, 'mode' | 'leave' | 'come' | 'approvedBy'> } = $props();
+  const { cluster, committee } = chat;
+  let now = $derived(
+    committee.members.map((_, id) => ({ name: ownerName(chat, id), kind: change.leave.includes(id) ? 'gone' : '' })),
+  );
+  let then = $derived([
+    ...now.filter(({ kind }) => kind === ''),
+    ...change.come.map(({ name }) => ({ name: escapeName(name) || 'New', kind: 'come' })),
+  ]);
+  let mode = $derived<typeof committee.mode>(change.mode === 'federated' ? 'federated' : 'byzantine');
+
+  function wordOf(id: number): string {
+    const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' ? 'away' : 'not yet';
+    return change.approvedBy.includes(id) ? 'yes' : open;
+  }
+</script>
+
+{#snippet machines(when: string, all: typeof now)}
+  <figure>
+    <figcaption>{when}</figcaption>
+    <ul>
+      {#each all as { name, kind }, at (at)}<li class={kind}><span class="cut">{name}</span></li>{/each}
+    </ul>
+  </figure>
+{/snippet}
+
+<div class="swap">{@render machines('Now', now)}<Icon name="next" />{@render machines('Then', then)}</div>
+{#if mode !== committee.mode || then.length !== committee.n}
+  <p>Now: {bears(committee)}<br />Then: {bears({ mode, n: then.length, ...sizes(mode, then.length) })}</p>
+{/if}
+{#each change.come as { name, code }, at (at)}
+  <p>Ask {escapeName(name) || 'its owner'}: does the new machine show this?</p>
+  <Signs signs={code} />
+{/each}
+<Yeses needed={committee.quorum} words={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />

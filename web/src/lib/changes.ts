@@ -1,0 +1,95 @@
+/** Changes of the members that have not happened yet, and what a machine's owner signs for one. */
+
+import { Writer } from './borsh.ts';
+import { fromHex, toHex, utf8 } from './bytes.ts';
+import { LETTERS } from './chat/invitation.ts';
+import { isLocal } from './home.ts';
+import { count, field, type Json, parseJson } from './json.ts';
+import type { Signer } from './request.ts';
+import type { Committee } from './verify/committee.ts';
+import { digest } from './verify/digest.ts';
+import { Kind, signingBytes } from './verify/signing.ts';
+
+const CODE_SIGNS = 12;
+
+export type OpenChange = {
+  id: string;
+  mode: string;
+  leave: number[];
+  come: { name: string; code: string }[];
+  approvedBy: number[];
+  needed: number;
+  copiedPercent: number;
+  /** Why it has not happened although enough have said yes. */
+  waitsFor: string;
+};
+
+/** What `outvote init` prints of a new machine. */
+export type PublicPart = { consensus_key: string; link_key: string; address: string; http: string; name: string };
+export type Wish = { approve: string } | { replace: PublicPart & { leave: number } };
+
+const listOf = (json: Json | undefined): Json[] => (Array.isArray(json) ? json.slice(0, 128) : []);
+const numbers = (json: Json | undefined) => listOf(json).flatMap((one) => count(one) ?? []);
+const text = (json: Json | undefined) => (typeof json === 'string' ? json : '');
+
+/** The open changes in a replica's `/status`. Any JSON may come. */
+export function changesIn(status: Json): OpenChange[] {
+  return listOf(field(status, 'changes')).map((change) => ({
+    id: text(field(change, 'id')),
+    mode: text(field(change, 'mode')),
+    leave: numbers(field(change, 'leave')),
+    come: listOf(field(change, 'come')).map((one) => ({ name: text(field(one, 'name')), code: text(field(one, 'code')) })),
+    approvedBy: numbers(field(change, 'approved_by')),
+    needed: count(field(change, 'needed')) ?? 0,
+    copiedPercent: count(field(change, 'copied_percent')) ?? 0,
+    waitsFor: text(field(change, 'waits_for')),
+  }));
+}
+
+/** By member, since when that replica has missed it. */
+export function awayIn(status: Json): (number | null)[] {
+  return listOf(field(status, 'replicas')).map((replica) => count(field(replica, 'away_since_us')));
+}
+
+/** Either form of a public part, also as mail programs break it; `null` if it is none. */
+export function readPart(pasted: string): PublicPart | null {
+  const line = pasted.replace(/\s/g, '');
+  let parts = line.replace(/@rules=\d+$/, '').split('@');
+  if (line.startsWith('{')) {
+    try {
+      const json = parseJson(line);
+      parts = ['consensus_key', 'link_key', 'address', 'http', 'name'].map((name) => text(field(json, name)));
+    } catch {
+      return null;
+    }
+  }
+  const [consensus_key = '', link_key = '', address = '', http = '', name = ''] = parts;
+  // A page at a loopback address is not for others, unless all are on one machine.
+  const isForOthers = isLocal(`http://${address}`) || !isLocal(`http://${http}`);
+  const isPart = [consensus_key, link_key].every((key) => fromHex(key)?.length === 32) && address !== '' && parts.length <= 5;
+  return isPart ? { consensus_key, link_key, address, http: isForOthers ? http : '', name } : null;
+}
+
+/** What the new machine shows, and its owner reads out: the first bits of its keys' digest. */
+export function codeOf({ consensus_key, link_key }: PublicPart): string {
+  const bits = BigInt(`0x${toHex(digest(fromHex(consensus_key + link_key) ?? new Uint8Array())).slice(0, 16)}`);
+  return Array.from({ length: CODE_SIGNS }, (_, at) => LETTERS.charAt(Number((bits >> BigInt(59 - 5 * at)) & 31n))).join('');
+}
+
+/** A wish for one machine of this very committee, now; see `apps/chat/src/http/members.rs`. */
+export async function signWish(
+  wanted: Wish,
+  device: Pick<Signer, 'sign'>,
+  committee: Committee,
+  machine: number,
+  nowMs = Date.now(),
+) {
+  const [wish, timeUs] = [JSON.stringify(wanted), nowMs * 1_000];
+  const key = committee.members[machine]?.consensusKey ?? new Uint8Array();
+  const said = digest(utf8("outvote owner's wish"), key, committee.digest, new Writer().u64(BigInt(timeUs)).bytes(), utf8(wish));
+  return {
+    wish,
+    time_us: timeUs,
+    signature: toHex(await device.sign(signingBytes(committee.clientDomain, Kind.Question, said))),
+  };
+}

@@ -1,0 +1,164 @@
+/** A machine is replaced from the owners' pages, among real replicas, while people write. */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, type Page } from '@playwright/test';
+import { provenIn } from '../../src/lib/borders.ts';
+import { signWish } from '../../src/lib/changes.ts';
+import { parseJson } from '../../src/lib/json.ts';
+import { complaints } from '../support/axe.ts';
+import { Demo } from '../support/demo.ts';
+import { composer, lines, openMachines, post, register, texts } from '../support/page.ts';
+import { freePorts } from '../support/ports.ts';
+import { test } from '../support/private.ts';
+
+const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
+const dialog = (page: Page) => page.locator('dialog[open]');
+const SLOWLY = { timeout: 60_000 };
+
+async function look(page: Page, state: string): Promise<void> {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  const folder = process.env['OUTVOTE_PICTURES'];
+  await (folder === undefined ? undefined : page.screenshot({ path: `${folder}/${state}.png` }));
+  expect.soft(await complaints(page), state).toEqual([]);
+}
+
+/** Signs with the browser's only key. Runs in the page. */
+async function signInPage(bytes: number[]): Promise<number[]> {
+  const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
+  const database = await done(indexedDB.open('outvote'));
+  const [stored] = await done(database.transaction('keys').objectStore('keys').getAll() as IDBRequest<{ key: CryptoKey }[]>);
+  database.close();
+  return [...new Uint8Array(await crypto.subtle.sign('Ed25519', stored?.key as CryptoKey, Uint8Array.from(bytes)))];
+}
+
+/** Why a machine refuses this visitor's well-signed yes to a change that is not open. */
+async function refusalOf(page: Page, url: string, machine: number, ageMs = 0): Promise<string> {
+  const listening = page.waitForRequest('**/api/v1/live?question=*');
+  await page.reload();
+  const question = new URL((await listening).url()).searchParams.get('question');
+  const sign = async (bytes: Uint8Array) => Uint8Array.from(await page.evaluate(signInPage, [...bytes]));
+  const committee = await provenIn(parseJson(await (await fetch(`${url}/api/v1/cluster`)).text()));
+  const wish = await signWish({ approve: '00'.repeat(32) }, { sign }, committee, machine, Date.now() - ageMs);
+  const answer = await page.request.post(`${url}/api/v1/members`, { data: { ...wish, question } });
+  return ((await answer.json()) as { error: { code: string } }).error.code;
+}
+
+/** The page's next wish holds at no other machine, and in no other form. */
+async function expectNoOtherUse(page: Page, other: string): Promise<void> {
+  const request = await page.waitForRequest('**/api/v1/members');
+  const body = request.postDataJSON() as { wish: string; time_us: number };
+  for (const [url, data] of [
+    [`${other}/api/v1/members`, body],
+    [request.url(), { ...body, wish: body.wish.replace('"leave":3', '"leave":2') }],
+    [request.url(), { ...body, time_us: body.time_us + 1 }],
+  ] as const) {
+    expect(await (await page.request.post(url, { data })).json()).toMatchObject({ error: { code: 'bad-signature' } });
+  }
+}
+
+// H12, H22, H24
+test('three owners replace a machine, and open pages go on', async ({ cluster, visit }) => {
+  test.setTimeout(300_000);
+  const owner = async (id: number, name: string) => {
+    const page = await visit(cluster.links[id] ?? '');
+    await register(page, name);
+    return page;
+  };
+  const [mira, jonas, tove, sam] = [
+    await owner(0, 'Mira'),
+    await owner(1, 'Jonas'),
+    await owner(2, 'Tove'),
+    await owner(3, 'Sam'),
+  ];
+  expect(await refusalOf(sam, cluster.url(3), 3)).toBe('change-refused');
+  expect(await refusalOf(sam, cluster.url(3), 3, 600_000)).toBe('outdated');
+  expect(await refusalOf(sam, cluster.url(0), 0)).toBe('not-the-owner');
+  await post(mira, 'before the change');
+  await composer(jonas).fill('half a sentence');
+  await jonas.evaluate(() => Reflect.set(window, 'isSameVisit', true));
+
+  const [home, port] = [join(cluster.folder, 'noor'), await freePorts()];
+  const where = ['--address', `127.0.0.1:${port + 100}`, '--http', `127.0.0.1:${port}`];
+  const part = await cluster.run('init', '--home', home, '--name', 'Noor', ...where);
+  await copyFile(join(cluster.folder, 'first/replica-0/config/committee.toml'), join(home, 'config/committee.toml'));
+  const newcomer = spawn(Demo.program(), ['start', '--home', home, '--with-parent'], { stdio: ['pipe', 'ignore', 'ignore'] });
+  const ended = once(newcomer, 'exit');
+  try {
+    await expect
+      .poll(
+        () =>
+          fetch(`http://127.0.0.1:${port}/livez`).then(
+            ({ ok }) => ok,
+            () => false,
+          ),
+        SLOWLY,
+      )
+      .toBe(true);
+    const noor = await visit(`http://127.0.0.1:${port}`);
+    await expect(noor.getByRole('heading')).toHaveText('This machine waits to be let in');
+    const code = (await noor.locator('.signs').textContent()) ?? '';
+    expect(code).toMatch(/^[0-9a-z]{12}$/);
+
+    await (await openMachines(mira)).getByRole('button', { name: 'Replace it: machine 3' }).click();
+    await look(mira, 'replace-none');
+    await mira.getByLabel('What the first step printed').fill(part);
+    await expect(dialog(mira).locator('.signs')).toHaveText(code);
+    await look(mira, 'replace');
+    await Promise.all([expectNoOtherUse(mira, cluster.url(1)), press(mira, 'Yes, the same code')]);
+    await expect(noor.locator('[data-vote=yes]')).toHaveCount(1, SLOWLY);
+    await look(noor, 'let-in');
+
+    // This browser sleeps through the change.
+    const address = tove.url();
+    for (const page of [tove, jonas]) {
+      await page.getByRole('button', { name: 'Look', exact: true }).click(SLOWLY);
+      await expect(dialog(page).locator('.signs')).toHaveText(code);
+      await press(page, 'Yes, the same code');
+      if (page === tove) {
+        await expect(dialog(tove).locator('[data-vote=yes]')).toHaveCount(2);
+        await tove.goto('about:blank');
+      }
+    }
+    await post(sam, 'at the border');
+    await expect(dialog(mira)).toContainText('Noor’s machine took over', SLOWLY);
+    await expect(dialog(mira).locator('[data-side=agrees]')).toHaveCount(4, SLOWLY);
+    await look(mira, 'replaced');
+    await expect(dialog(jonas)).toContainText('took over', SLOWLY);
+    await Promise.all([mira, jonas].map((page) => page.keyboard.press('Escape')));
+    await expect(noor.getByRole('heading')).not.toHaveText('This machine waits to be let in', SLOWLY);
+
+    await expect(composer(jonas)).toHaveValue('half a sentence');
+    await post(jonas, 'after the change');
+    expect(await jonas.evaluate(() => Reflect.get(window, 'isSameVisit') as unknown)).toBe(true);
+    await tove.goto(address);
+    await expect(sam.locator('.slot')).toContainText('has left the chat');
+    await post(sam, 'through a machine that has left');
+    const all = ['before the change', 'at the border', 'after the change', 'through a machine that has left'];
+    for (const page of [mira, jonas, tove, sam]) {
+      await expect(texts(page)).toHaveText(
+        all.map((text) => new RegExp(`^${text}`)),
+        SLOWLY,
+      );
+    }
+
+    for (const [text, fourth] of [
+      ['before the change', 'A former machine'],
+      ['after the change', 'Noor’s machine'],
+    ] as const) {
+      await lines(mira, text).locator('.words').first().hover();
+      await press(mira, 'Info');
+      await expect(dialog(mira).locator('[data-vote=signed]')).toHaveCount(3);
+      await expect(dialog(mira).locator('.votes li').last()).toContainText(fourth);
+      await mira.keyboard.press('Escape');
+    }
+    for (const page of [mira, jonas, tove, sam]) {
+      await expect(await openMachines(page)).not.toContainText('Caught');
+    }
+  } finally {
+    newcomer.kill('SIGTERM');
+    await ended;
+  }
+});
