@@ -100,7 +100,9 @@ pub(crate) fn remarks(report: &Value) -> Vec<String> {
         let (found, when) = match absence(replica) {
             Some(absence) if is_away(replica) => (absence, "If it is gone for good"),
             None if is_away(replica) && can_change => ("is away".into(), "If it is gone for good"),
-            _ if replica["observer"] == true => ("has lost its vote".into(), "For a new one"),
+            _ if replica["observer"] == true => {
+                ("has lost its vote".into(), "Unless its own latest disk comes back")
+            }
             _ => continue,
         };
         let cure =

@@ -36,11 +36,14 @@ fn named(mut latest: LatestCommittee, known: &LatestCommittee) -> LatestCommitte
 
 /// The latest committee that its members prove, or those at `also`; whatever H23 says of it.
 pub async fn find(folder: &HomeFolder, also: &[String]) -> Result<LatestCommittee, Failure> {
-    let known = known(folder)?;
+    find_from(&known(folder)?, also).await
+}
+
+async fn find_from(known: &LatestCommittee, also: &[String]) -> Result<LatestCommittee, Failure> {
     match LatestCommittee::find(&known.file, also).await {
-        Ok(latest) => Ok(named(latest, &known)),
+        Ok(latest) => Ok(named(latest, known)),
         // Nobody answers, and the proofs are here.
-        Err(ClientError::NoProofs) => Ok(known),
+        Err(ClientError::NoProofs) => Ok(known.clone()),
         Err(error) => Err(error.into()),
     }
 }
@@ -56,9 +59,27 @@ pub async fn may_follow(folder: &HomeFolder) -> Result<bool, Failure> {
 
 /// The present committee, and what its members say. Nothing is written.
 pub async fn survey(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
-    let file = folder.committee()?;
+    survey_from(folder, &known(folder)?).await
+}
+
+/// The same, and what it has learned is kept.
+pub async fn survey_and_keep(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
+    let known = known(folder)?;
+    let (latest, report) = survey_from(folder, &known).await?;
+    // Not by what is there now: a demo that starts meanwhile gives the folder newer addresses.
+    if latest.file != known.file {
+        keep_if_possible(folder, &latest);
+    }
+    Ok((latest, report))
+}
+
+async fn survey_from(
+    folder: &HomeFolder,
+    known: &LatestCommittee,
+) -> Result<(LatestCommittee, Value), Failure> {
+    let file = known.file.clone();
     // Together: each waits for a member that hangs.
-    let (latest, report) = tokio::join!(find(folder, &[]), gather(file.clone()));
+    let (latest, report) = tokio::join!(find_from(known, &[]), gather(file.clone()));
     let latest = latest?;
     if latest.file.committee != file.committee && !seen::is_recent(folder) {
         return Err(Failure::usage(UNHEARD));

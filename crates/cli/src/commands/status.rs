@@ -23,8 +23,7 @@ pub(crate) struct Status {
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (latest, report) = runtime()?.block_on(following::survey(&self.folder))?;
-        following::keep_if_possible(&self.folder, &latest);
+        let (_, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
         output.print(&report, in_words)
     }
 }

@@ -28,8 +28,7 @@ pub(crate) struct Show {
 
 impl Show {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (latest, report) = runtime()?.block_on(following::survey(&self.folder))?;
-        following::keep_if_possible(&self.folder, &latest);
+        let (latest, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
         let file = &latest.file;
         let members = file.committee.members.iter().zip(&file.addresses).enumerate();
         let members = members.map(|(id, (member, address))| {
