@@ -96,12 +96,15 @@ fn a_newer_data_folder_asks_for_a_newer_program() {
 }
 
 #[test]
-fn a_replica_of_another_cluster_is_refused() {
+fn a_replica_of_another_cluster_says_that_it_is_no_member() {
     let stage = Stage::new();
     stage.testnet("one");
     stage.testnet("other");
     fs::copy(stage.path("other/committee.toml"), stage.path("one/replica-0/config/committee.toml")).unwrap();
-    assert_says(&stage.start_and_fail("one/replica-0"), 2, &["not in", "committee.toml"]);
+    // It is what a new machine looks like.
+    crate::common::running::Running::start(&stage, "one/replica-0").says(&["no member yet"]);
+    let doctor = stage.run(&["doctor", "--home", "one/replica-0"]);
+    assert!(doctor.code == 1 && doctor.out.contains("keys are not in its committee file"), "{doctor:?}");
 }
 
 // Faults: F-O01
