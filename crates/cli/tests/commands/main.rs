@@ -26,6 +26,7 @@ mod help;
 mod homes;
 mod kv;
 mod liars;
+mod members;
 mod moving;
 mod operators;
 mod own_machines;

@@ -1,0 +1,202 @@
+//! The evening after a disk died, as operators type it, in a cluster that a release has stored.
+
+use crate::common::demo::{Demo, PATIENCE};
+use crate::common::running::{Running, all_reach_each_other};
+use crate::common::{Ended, Stage, free_ports, until};
+use crate::released::{second_release, unpacked};
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::process::Command;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::{Duration, SystemTime};
+
+/// The new machine's home. Its number is not its place.
+const NEW: &str = "demo/replica-4";
+
+/// Runs a line, which must end with this code and say all of these.
+fn says(stage: &Stage, line: &str, code: i32, words: &[&str]) -> Ended {
+    let done = stage.run(&line.split(' ').collect::<Vec<_>>());
+    assert_eq!(done.code, code, "{line}: {done:?}");
+    for word in words {
+        assert!(done.out.contains(word) || done.err.contains(word), "{line} lacks {word:?}: {done:?}");
+    }
+    done
+}
+
+/// The same for a line that only looks: replicas of a busy machine answer late.
+fn comes_to_say(stage: &Stage, line: &str, codes: &[i32], words: &[&str]) {
+    until(&format!("{line} says {words:?}"), PATIENCE, || {
+        let done = stage.run(&line.split(' ').collect::<Vec<_>>());
+        let has = |word: &&str| done.out.contains(word) || done.err.contains(word);
+        (codes.contains(&done.code) && words.iter().all(has)).then_some(())
+    });
+}
+
+fn json(stage: &Stage, line: &str) -> Value {
+    stage.json(&line.split(' ').collect::<Vec<_>>())
+}
+
+fn until_status(stage: &Stage, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
+    until(what, PATIENCE, || Some(json(stage, "status --home demo")).filter(&holds))
+}
+
+/// A folder with nothing but the first committee's file, which came so many days ago.
+fn with_first_file(stage: &Stage, name: &str, days: u64) {
+    let path = stage.path(name).join("committee.toml");
+    fs::create_dir(stage.path(name)).unwrap();
+    fs::copy(stage.path("demo/committee.toml"), &path).unwrap();
+    let then = SystemTime::now() - Duration::from_secs(days * 86_400);
+    File::options().write(true).open(path).unwrap().set_modified(then).unwrap();
+}
+
+/// Ada writes from her laptop until the other end is dropped; what she was told is agreed.
+fn write(stage: &Stage, going_on: &Receiver<()>) -> Vec<String> {
+    let mut sent = Vec::new();
+    while going_on.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
+        let text = format!("meanwhile {}", sent.len());
+        let done = stage.run(&["chat", "send", "lobby", &text, "--as", "ada", "--home", "laptop"]);
+        assert_eq!(done.code, 0, "{done:?}");
+        sent.push(text);
+    }
+    sent
+}
+
+// Faults: F-O05
+#[test]
+fn a_dead_machine_is_replaced_while_people_write() {
+    let mut demo = Demo::start_in(unpacked(&second_release(), "demo"), &[]);
+    demo.done_at_last(&["chat", "send", "lobby", "first", "--as", "ben", "--receipt", "first.json"]);
+    // Replica 2 of that release was caught, and has lost its vote. Now it loses its disk.
+    demo.proof_holds_against(&json!(2));
+    assert_eq!(demo.stop(), Some(0));
+    let stage = &demo.stage;
+    let mut running: Vec<_> = (0..4).map(|id| Running::start(stage, &format!("demo/replica-{id}"))).collect();
+    all_reach_each_other(stage, "demo");
+    for (name, days) in [("laptop", 0), ("summer", 179), ("attic", 181)] {
+        with_first_file(stage, name, days);
+    }
+    let keys = ["demo/client", "laptop"].map(|name| stage.path(name));
+    assert!(Command::new("cp").arg("-r").args(keys).status().unwrap().success());
+    // Without a change an old folder is as good as any.
+    says(stage, "chat rooms --home attic", 0, &["lobby"]);
+    a_yes_is_taken_back(stage);
+
+    let sent = std::thread::scope(|scope| {
+        let (going_on, end) = channel();
+        let writer = scope.spawn(move || write(stage, &end));
+        drop(running.remove(2));
+        fs::remove_dir_all(stage.path("demo/replica-2")).unwrap();
+        the_loss_is_told(stage);
+        running.push(replace(stage));
+        drop(going_on);
+        writer.join().unwrap()
+    });
+    assert!(!sent.is_empty());
+    others_find_the_way(stage);
+
+    // The new machine's vote is the third.
+    drop(running.remove(0));
+    stage.done_at_last(&["chat", "register", "eve", "--home", NEW]);
+    says(stage, "chat send lobby last --as ada --home laptop --receipt last.json", 0, &[]);
+    assert!(stage.path("laptop/client/committee.toml").is_file(), "what a command has learned is kept");
+    let history = json(stage, "chat history lobby --limit 1000 --home laptop");
+    let texts =
+        history["messages"].as_array().unwrap().iter().map(|one| one["text"].as_str().unwrap_or_default());
+    assert_eq!(texts.filter(|text| text.starts_with("meanwhile ")).collect::<Vec<_>>(), sent);
+    for (receipt, file) in
+        [("first", "demo"), ("first", "last.toml"), ("last", "demo"), ("last", "last.toml")]
+    {
+        assert_eq!(json(stage, &format!("receipt verify {receipt}.json --committee {file}"))["valid"], true);
+    }
+
+    says(stage, "evidence verify proof.json --committee last.toml", 0, &["replica 2", "numbered then"]);
+
+    let status = until_status(stage, "three are level", |status| {
+        let executed = [1, 2, 3].map(|id: usize| status["replicas"][id]["executed"].as_u64());
+        executed[0] > Some(0) && executed == [executed[0]; 3]
+    });
+    running.into_iter().for_each(Running::stop);
+    says(stage, "snapshot save --home demo -o later.snapshot", 0, &["of 4 replicas"]);
+    says(stage, "snapshot verify later.snapshot", 0, &[status["committee"].as_str().unwrap()]);
+}
+
+/// What is refused or not confirmed leaves nothing open, and neither does what was withdrawn.
+fn a_yes_is_taken_back(stage: &Stage) {
+    says(stage, "committee remove 3 --home demo", 2, &["--home demo/replica-0"]);
+    says(stage, "committee remove 4 --home demo/replica-0", 2, &["numbered 0 to 3"]);
+    says(stage, "committee remove 3 --home demo/replica-0", 2, &["at least 4"]);
+    let unasked = ["replica 3", "becomes replica 1", "no liar is outvoted", "--yes"];
+    says(stage, "committee remove 1 --mode federated --home demo/replica-0", 2, &unasked);
+    comes_to_say(stage, "committee show --home demo", &[0], &["no change is open"]);
+    let change = json(stage, "committee mode federated --yes --home demo/replica-0");
+    assert_eq!([&change["before"]["f"], &change["after"]["f"]], [1, 0]);
+    let id = change["id"].as_str().unwrap();
+    says(stage, "committee mode federated --yes --home demo/replica-1", 2, &["proposed already", &id[..8]]);
+    says(stage, &format!("committee withdraw {id} --yes --home demo/replica-1"), 2, &["has not approved"]);
+    says(stage, &format!("committee withdraw {id} --yes --home demo/replica-0"), 0, &["counts no more"]);
+    until_status(stage, "nothing is open", |status| status["changes"] == json!([]));
+}
+
+fn the_loss_is_told(stage: &Stage) {
+    until_status(stage, "it is missed", |status| status["replicas"][2]["away_since_us"].is_u64());
+    let words = ["has been away for", "if one more machine fails", "outvote committee replace 2 "];
+    for (line, code) in [("status --home demo", 0), ("doctor --home demo", 1)] {
+        comes_to_say(stage, line, &[code], &words);
+    }
+}
+
+/// Three say yes before the new machine runs, so the change has to wait for it.
+fn replace(stage: &Stage) -> Running {
+    let port = free_ports();
+    let init =
+        format!("init --home {NEW} --address 127.0.0.1:{} --http 127.0.0.1:{port} --output json", port + 100);
+    fs::write(stage.path("eve.json"), says(stage, &init, 0, &[]).out).unwrap();
+    fs::copy(stage.path("demo/committee.toml"), stage.path(NEW).join("config/committee.toml")).unwrap();
+    let new = Running::start(stage, NEW);
+    new.says(&["no member yet"]);
+    let code = new.says(&["Read its code"]).rsplit(' ').next().unwrap().to_string();
+    new.stop();
+    says(stage, "committee add eve.json --home demo/replica-0", 2, &["replace it first"]);
+    let picture = ["leaves:  replica 2", "eve's machine", &code, "3 decide", "destroy its disk"];
+    let proposed = says(stage, "committee replace 2 eve.json --yes --home demo/replica-0", 0, &picture).out;
+    let id = proposed.trim().rsplit(' ').next().unwrap();
+    says(stage, &format!("committee approve {id} --yes --home {NEW}"), 2, &["no member"]);
+    comes_to_say(stage, "committee show --home demo", &[0], &[id, &code, "1 of the 3"]);
+    for (member, result) in [(1, "2 of the 3"), (3, "is agreed")] {
+        let line = format!("committee approve {id} --yes --home demo/replica-{member}");
+        assert!(says(stage, &line, 0, &picture).out.contains(result));
+    }
+    comes_to_say(stage, "status --home demo", &[0], &["waits: the new machine", &code]);
+    let new = Running::start(stage, NEW);
+    new.says(&["this machine is member 2"]);
+    until_status(stage, "all have entered", |status| {
+        status["epoch"] == 1 && status["entered"] == json!([0, 1, 2, 3])
+    });
+    new
+}
+
+fn others_find_the_way(stage: &Stage) {
+    comes_to_say(stage, "status --home summer", &[0], &["eve", "Mira"]);
+    assert!(stage.path("summer/client/committee.toml").is_file());
+    // Disks and clocks of a busy machine may be findings.
+    let words = ["those of member 2 of 4", "4 of 4 replicas"];
+    comes_to_say(stage, &format!("doctor --home {NEW}"), &[0, 1], &words);
+    // H23
+    for line in ["status", "chat rooms", "committee fetch"] {
+        comes_to_say(stage, &format!("{line} --home attic"), &[2], &["180 days", "fetch --committee NAME"]);
+    }
+    let shown = json(stage, "committee show --home demo/replica-1");
+    let [name, cluster] = ["committee", "cluster"].map(|field| shown[field].as_str().unwrap());
+    says(stage, &format!("committee fetch --home attic --committee {cluster}"), 1, &["another name"]);
+    comes_to_say(stage, &format!("committee fetch --home attic --committee {name}"), &[0], &["epoch 1"]);
+    says(stage, "chat rooms --home attic", 0, &["lobby"]);
+    says(stage, "committee fetch --home attic -o eve.json", 2, &["exists"]);
+    says(stage, "committee fetch --home attic -o last.toml", 0, &[name]);
+    // H25
+    let address = shown["members"][0]["address"].as_str().unwrap().replace("127.0.0.1", "localhost");
+    says(stage, &format!("committee address {address} --home demo/replica-0"), 0, &[]);
+    until("the others have it", PATIENCE, || {
+        (json(stage, "committee show --home demo/replica-1")["members"][0]["address"] == address)
+            .then_some(())
+    });
+}
