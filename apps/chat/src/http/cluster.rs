@@ -5,7 +5,7 @@ use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
 use outvote_node::{Home, NodeHandle, Route, demo_folder, newcomer_code};
 use outvote_session::committee_file::machine_names;
-use outvote_types::{Digest, Domain, Kind, Member, encode};
+use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
 
 pub(crate) fn about() -> Route {
@@ -88,8 +88,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "demo": committee.demo,
         "epoch": committee.epoch.0,
         "n": committee.members.len(),
-        "f": sizes.map_or(0, |sizes| sizes.f()),
-        "quorum": sizes.map_or(0, |sizes| sizes.quorum()),
+        "f": sizes.map_or(0, Quorum::f),
+        "quorum": sizes.map_or(0, Quorum::quorum),
         "client_domain": domain_hex(&Domain::clients(&committee.cluster_id())),
         "replica_domain": domain_hex(&committee.domain()),
         "me": me.0,
