@@ -49,6 +49,13 @@
 <div class="slot" role="status">
   {#if demo.restart !== null}
     <Restart />
+  {:else if chat.following.fork !== null}
+    <span class="desk">The machines tell of two different changes, and this page follows neither.</span>
+    <span class="phone">The machines contradict each other.</span>
+    <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
+  {:else if chat.following.hasLeft}
+    <span>This page’s machine has left the chat.</span>
+    <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
   {:else if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
@@ -87,7 +94,15 @@
     </span>
     <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
-  {:else if notices.isRefused && notices.permission === 'denied'}
+  {:else if !isDemo && later.parts !== null}
+    <later.parts.Asked>{@render calm()}</later.parts.Asked>
+  {:else}
+    {@render calm()}
+  {/if}
+</div>
+
+{#snippet calm()}
+  {#if notices.isRefused && notices.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
   {:else if chat.agreed !== null && notices.isUndecided && !notices.isRefused}
@@ -100,4 +115,4 @@
   {:else}
     <Reminder />
   {/if}
-</div>
+{/snippet}
