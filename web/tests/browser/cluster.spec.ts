@@ -13,6 +13,7 @@ import {
   openRoom,
   post,
   register,
+  settleIn,
   texts,
   title,
   waiting,
@@ -301,7 +302,7 @@ test('when a chat goes on with other replicas, its people go along, and what wai
   let next: Demo | null = null;
   try {
     await openPage(page, old.url(0));
-    await register(page, 'Mira');
+    await settleIn(page, 'Mira');
     await post(page, 'before');
     await old.end();
     await write(page, 'on the way');

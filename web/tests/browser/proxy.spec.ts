@@ -6,7 +6,7 @@ import { toHex } from '../../src/lib/bytes.ts';
 import { encodeQuestion, type Question } from '../../src/lib/chat/questions.ts';
 import { Chat, type Shown } from '../support/chat.ts';
 import { expectCaught, forbid, hex, test, withField } from '../support/lies.ts';
-import { createRoom, lines, openMachines, openPage, openRoom, post, register, texts } from '../support/page.ts';
+import { createRoom, lines, openMachines, openPage, openRoom, post, settleIn, texts } from '../support/page.ts';
 import { Busy, type Filter, type Proxies, truthful } from '../support/proxy.ts';
 import { Questions } from '../support/questions.ts';
 import { answerBytes } from '../support/signed.ts';
@@ -27,7 +27,7 @@ test.beforeEach(async ({ page, person, proxies }) => {
   await post(friend, 'true one');
   expectNothingFalse = await forbid(page, FALSE);
   await openPage(page, `${proxies.url(0)}/#${room}`);
-  await register(page, `reader ${rooms}`);
+  await settleIn(page, `reader ${rooms}`);
   await expect(texts(page)).toHaveText('true one');
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
 });

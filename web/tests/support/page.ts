@@ -1,6 +1,6 @@
 /** What the browser tests do on the page. */
 
-import { type Browser, expect, type Locator, type Page } from '@playwright/test';
+import { type Browser, expect, type Locator, type Page, type Request } from '@playwright/test';
 
 /** What the browser complained of since the last look. */
 let problems: string[] = [];
@@ -66,6 +66,23 @@ export async function register(page: Page, name: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Your name' }).fill(name);
   await page.keyboard.press('Enter');
   await expect(page.locator('.app')).toBeVisible();
+}
+
+/** A request of one `SetEncryptionKey`: session, nonce and count, its author, and its length. */
+const SETS_KEY = /"[0-9a-f]{88}01[0-9a-f]{192}00[0-9a-f]{8}08/;
+
+/**
+ * Among real replicas a page with a new name goes on to set its encryption key. This waits for
+ * that, too: no request is under way afterwards.
+ */
+export async function settleIn(page: Page, name: string): Promise<void> {
+  let isSent = false;
+  const note = (request: Request) => (isSent ||= SETS_KEY.test(request.postData() ?? ''));
+  page.on('request', note);
+  await register(page, name);
+  await expect.poll(() => isSent, 'the page sets its encryption key').toBe(true);
+  page.off('request', note);
+  await expectAnswers(page);
 }
 
 export async function createRoom(page: Page, room: string, access: 'public' | 'invite-only' = 'public'): Promise<void> {

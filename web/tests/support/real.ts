@@ -2,7 +2,7 @@
 
 import { type Browser, type Page, test as base } from '@playwright/test';
 import { Demo } from './demo.ts';
-import { closePages, expectNoProblems, openPage, register } from './page.ts';
+import { closePages, expectNoProblems, openPage, settleIn } from './page.ts';
 
 type Person = (replica: number, name: string) => Promise<Page>;
 
@@ -37,6 +37,6 @@ export const test = base.extend<{ person: Person; tidy: undefined }, { demo: Dem
 async function visit(browser: Browser, url: string, name: string): Promise<Page> {
   const page = await (await browser.newContext()).newPage();
   await openPage(page, url);
-  await register(page, name);
+  await settleIn(page, name);
   return page;
 }
