@@ -17,6 +17,9 @@ const heading = (page: Page) => page.getByRole('heading', { level: 1 });
 const row = (page: Page, room = ROOM) => page.locator('.room-row', { hasText: room });
 const rowsOfDevices = (page: Page) => page.getByRole('list', { name: 'Devices' }).getByRole('listitem');
 
+const keptSecrets = (page: Page) =>
+  page.evaluate(() => Object.values(localStorage).filter((kept) => String(kept).includes('"secret"')).length);
+
 async function look(page: Page, state: string): Promise<void> {
   await page.evaluate(() => Promise.allSettled(document.getAnimations().map(({ finished }) => finished)));
   expect(await complaints(page), state).toEqual([]);
@@ -225,6 +228,17 @@ test('the recovery code brings all back, also on other machines, and is never us
   const [context, address] = [phone.context(), phone.url()];
   await phone.close();
 
+  // A recovery that is cut off leaves the code's secret for a day.
+  const cut = await visit(cluster.url(3), TABLET);
+  await cut.route(/submit/, (route) => route.abort());
+  await press(cut, 'I lost everything');
+  await recover(cut, code);
+  await expect.poll(() => keptSecrets(cut)).toBe(1);
+  await cut.clock.setFixedTime(Date.now() + 25 * 3_600_000);
+  await cut.reload();
+  await expect.poll(() => keptSecrets(cut)).toBe(0);
+  await cut.context().close();
+
   const laptop = await visit(cluster.url(2));
   await press(laptop, 'I lost everything');
   await recover(laptop, code.slice(1));
@@ -234,6 +248,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   await expect(laptop.locator('.told')).toContainText('Welcome back, Mira. Is your old phone lost?');
   await row(laptop).click();
   await expect(lines(laptop, 'a year ago')).toBeVisible();
+  await expect.poll(() => keptSecrets(laptop)).toBe(0);
   await look(laptop, 'recovered');
 
   // The phone turns up again.

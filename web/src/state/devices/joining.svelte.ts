@@ -6,6 +6,7 @@
 import { Refused } from '../../lib/asker.ts';
 import { areEqual, toHex } from '../../lib/bytes.ts';
 import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/answers.ts';
+import { type Came, forgetCame } from '../../lib/devices/came.ts';
 import { digitsOf, offerKey, readOfferCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { bytesOf, MOST_DEVICES } from '../../lib/devices/list.ts';
@@ -22,7 +23,6 @@ import type { Chat } from '../chat.svelte.ts';
 import { Sender } from '../sending.svelte.ts';
 import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
-import type { Came } from './own.svelte.ts';
 
 const NO_OFFER = 'This code is not good, or not any more. Compare it, or let your other device show a new one.';
 
@@ -73,7 +73,7 @@ export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<vo
   if (came?.by === 'code') {
     await chat.sealed.takeFromCode(came.code, await pairOf(bytesOf(came.secret)));
   }
-  localStorage.removeItem(chat.devices.place('came'));
+  forgetCame(chat.device);
 }
 
 export class Joining {
@@ -135,7 +135,7 @@ export class Joining {
 
   async #giveUp(key: OwnKey, why: string): Promise<string> {
     const device = toHex(key.publicKey);
-    localStorage.removeItem(this.#chat.devices.place('came', device));
+    forgetCame(device);
     await settleNextKey(clusterOf(this.#chat), device, false);
     return why;
   }
@@ -212,7 +212,8 @@ export class Joining {
       if (why !== null) {
         return why;
       }
-      const { key, sender } = await this.#newDevice(mine.person, { by: 'code', code: paper, secret: toHex(secret), outvoted });
+      const came: Came = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
+      const { key, sender } = await this.#newDevice(mine.person, came);
       const own = { key: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
       const trouble = await setDevices(
         fetch,

@@ -2,6 +2,7 @@
 
 import { toHex } from '../../lib/bytes.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/answers.ts';
+import { type Came, dropOldSecrets } from '../../lib/devices/came.ts';
 import { type CodeUse, type Known, Lists } from '../../lib/devices/lists.ts';
 import { DAY_US } from '../../lib/devices/votes.ts';
 import { forgetful } from '../../lib/home-screen.ts';
@@ -16,9 +17,8 @@ const SLEEP_US = 90 * DAY_US;
 /** Who has no recovery code is offered one so often. */
 const OFFER_US = 30 * DAY_US;
 const OFFER_ADDRESS = /^#device=([0-9a-z]{0,12})$/i;
-
-/** How this browser has just become somebody's device. The page is loaded anew in between. */
-export type Came = { by: 'device' } | { by: 'code'; code: string; secret: string; outvoted: boolean };
+/** A page that stays open looks so often for a recovery code's secret that has grown old. */
+const SWEEP_MS = 600_000;
 
 export class OwnDevices {
   /** How this browser asks for a name that exists, while it does. */
@@ -57,8 +57,12 @@ export class OwnDevices {
     this.came = readKept(this.place('came')) as Came | null;
     this.#isCodeDue = this.#countVisit();
     void this.look();
-    // What fails is left for the next visit.
-    this.#finish().catch(() => undefined);
+    // What fails is left for the next visit. An old secret gets this last try, also where the page
+    // is loaded anew for it.
+    void this.#finish()
+      .catch(() => undefined)
+      .then(() => this.isReplaced || dropOldSecrets(Date.now()));
+    setInterval(() => dropOldSecrets(Date.now()), SWEEP_MS);
   }
 
   async #finish(): Promise<void> {
