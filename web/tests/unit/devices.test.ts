@@ -137,6 +137,25 @@ test('lists that are wanted together share a question, and one broken person bre
   assert.ok(!(await lists.vouches(person, stranger)));
 });
 
+test('K2, K6: a page that is loaded anew takes no other list, and nothing older, than it has seen', async (context) => {
+  const kept = new Map<string, string>();
+  const value = { getItem: (place: string) => kept.get(place) ?? null, setItem: kept.set.bind(kept) };
+  Object.defineProperty(globalThis, 'localStorage', { value, configurable: true });
+  context.after(() => Reflect.deleteProperty(globalThis, 'localStorage'));
+  const visit = (answer: string, clusters = [cluster]) =>
+    new CheckedLists({ ask: () => Promise.resolve(bytesOf(`9301000000${answer}`)) }, clusters).fresh(person);
+  const lies = { 'another fourth list': 'refused', 'an older list again': 'older', 'an older encryption key': 'older' };
+  for (const [name, code] of Object.entries(lies)) {
+    const [seen = '', other = ''] = chain(name).answers;
+    kept.clear();
+    await visit(seen);
+    await assert.rejects(visit(other), { code }, name);
+    await visit(seen);
+    // Under the next committee the chat may go on from an earlier snapshot.
+    await visit(other, ['09'.repeat(32), cluster]);
+  }
+});
+
 test('a machine’s question counts only if it is the one that the event names', () => {
   const question = encodeQuestion({ kind: 'entries', room: 'lobby', after: 3, before: 5, limit: 1 });
   const vouched = (inner: Uint8Array, number = 30) =>

@@ -77,6 +77,10 @@ export class Lists {
     return this.#history[number]?.keys;
   }
 
+  idAt(number: number): string | undefined {
+    return this.#history[number]?.id;
+  }
+
   /** Whether a key can still take part in a vote that wins. */
   hasVote(key: string, nowUs: number): boolean {
     const known = this.ever.get(key);

@@ -3,6 +3,7 @@
 import type { Source } from '../../lib/chat/source.ts';
 import { readDevices } from '../../lib/devices/answers.ts';
 import { Lists, ListsBroken } from '../../lib/devices/lists.ts';
+import { Pins } from '../../lib/devices/pins.ts';
 import type { Signer } from '../../lib/request.ts';
 import { coalesced } from '../../lib/tasks.ts';
 
@@ -15,11 +16,13 @@ export class CheckedLists {
   readonly #source: Pick<Source, 'ask'>;
   readonly #clusters: readonly string[];
   readonly #known = new Map<string, Lists>();
+  readonly #pins: Pins;
   #wishes: Wish[] = [];
 
   /** `clusters` are this one and those from which it went on. */
   constructor(source: Pick<Source, 'ask'>, clusters: readonly string[]) {
     [this.#source, this.#clusters] = [source, clusters];
+    this.#pins = new Pins(clusters[0] ?? '');
   }
 
   /** As far as they were checked, without a question. */
@@ -74,9 +77,12 @@ export class CheckedLists {
   async #fetch(people: readonly string[], signer?: Signer): Promise<unknown[]> {
     const outcomes = new Map<string, unknown>();
     const known = (person: string) => this.#known.get(person) ?? new Lists(person);
+    /** What is checked of answers that were cut. */
+    const begun = new Map<string, Lists>();
+    people.forEach((person) => this.#pins.recall(person));
     // A long answer is cut, and the rest is asked for.
     for (let rest = people; rest.length > 0; rest = people.filter((person) => !outcomes.has(person))) {
-      const before = rest.map(known);
+      const before = rest.map((person) => begun.get(person) ?? known(person));
       const asked = before.map(({ person, number }) => ({ person, after: number }));
       const told = readDevices(await this.#source.ask({ kind: 'devices', people: asked }, signer));
       if (told.length === 0) {
@@ -85,14 +91,18 @@ export class CheckedLists {
       const take = async (old: Lists, at: number) => {
         const one = told[at];
         const lists = one && (await old.extend(one, this.#clusters));
-        if (lists !== undefined && lists.number >= known(old.person).number) {
-          this.#known.set(old.person, lists);
-        }
-        if (lists?.number === one?.number && lists !== undefined) {
+        if (lists === undefined) {
+          return;
+        } else if (lists.number === one?.number) {
+          this.#pins.hold(lists);
+          if (lists.number >= known(old.person).number) {
+            this.#known.set(old.person, lists);
+          }
           outcomes.set(old.person, lists);
-        } else if (at === 0 && lists?.number === old.number) {
+        } else if (at === 0 && lists.number === old.number) {
           throw new ListsBroken('older');
         }
+        begun.set(old.person, lists);
       };
       await Promise.all(before.map((old, at) => take(old, at).catch((error: unknown) => outcomes.set(old.person, error))));
     }
