@@ -118,6 +118,8 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
 });
 
 test('a second device joins by a code, and a lost one is struck off', async ({ cluster, visit }) => {
+  // Three browsers and some seventy steps: on a busy machine that takes longer than any other test.
+  test.slow();
   const laptop = await visit(cluster.links[0] ?? '');
   await register(laptop, 'Mira');
   await createRoom(laptop, ROOM, 'invite-only');
