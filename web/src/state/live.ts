@@ -114,6 +114,7 @@ export class Live {
     for (const change of ['online', 'offline']) {
       addEventListener(change, () => this.#chat.cluster.look());
     }
+    addEventListener('online', () => this.#chat.sender.hurry());
   }
 
   #listen(): void {

@@ -198,11 +198,11 @@ export class Sender {
     }
   }
 
-  /** A letter of another tab stands where it will leave. */
+  /** A letter of another tab stands where it will leave: also before one that is yet to be kept. */
   #show(sending: Sending, letter: number | null = null): Sending {
-    const at = this.waiting.findIndex((other) => (other.letter ?? -Infinity) > (letter ?? Infinity));
+    const at = this.waiting.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
     sending.letter = letter;
-    this.waiting = at < 0 ? [...this.waiting, sending] : [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
+    this.waiting = [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
     return sending;
   }
 
@@ -263,10 +263,11 @@ export class Sender {
 
   /**
    * The replicas get on with their work: what waits may be agreed on by now, and is not left
-   * waiting for its timer.
+   * waiting for its timer. Its pauses begin anew, since this news may be the last for long.
    */
   hurry(): void {
     this.#letters.hurry();
+    this.waiting.forEach((sending) => (sending.attempts = 0));
     for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
       this.#handInLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
     }

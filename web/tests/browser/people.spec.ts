@@ -120,9 +120,12 @@ test('a guest on a phone reads who invites, and the room’s new name, pulls to 
   const line = lines(guest, 'Who has the rope?').first();
   const devtools = await guest.context().newCDPSession(guest);
   const { x = 0, y = 0 } = (await line.locator('.words').boundingBox()) ?? {};
+  // The finger has rested when it lifts. Else the browser flings, and the next tap only stops that.
+  const begun = Date.now() / 1_000 - 1;
   for (const right of [5, 25, 50, 90]) {
     const type = right === 5 ? 'touchStart' : 'touchMove';
-    await devtools.send('Input.dispatchTouchEvent', { type, touchPoints: [{ x: x + right, y: y + 5 }] });
+    const touchPoints = [{ x: x + right, y: y + 5 }];
+    await devtools.send('Input.dispatchTouchEvent', { type, touchPoints, timestamp: begun + right / 400 });
   }
   await expect(line.locator('.answers')).toBeVisible();
   await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });

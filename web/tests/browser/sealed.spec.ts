@@ -138,7 +138,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
 });
 
 test('what waited in a tunnel leaves once and in order, and never for somebody who was put out', async ({ person, demo }) => {
-  const [ada, ben, eve] = [await person(0, 'Ada'), await person(1, 'Ben'), await person(2, 'Eve')];
+  const [ada, ben, eve] = await Promise.all([person(0, 'Ada'), person(1, 'Ben'), person(2, 'Eve')]);
   await createRoom(ada, 'Plans', 'invite-only');
   await post(ada, 'before the others');
   await inviteByName(ada, 'Ben');
@@ -164,7 +164,7 @@ test('what waited in a tunnel leaves once and in order, and never for somebody w
   await expect(waiting(tab)).toHaveCount(1);
   await ben.context().setOffline(true);
   await write(ben, 'tunnel 2');
-  await expect(waiting(ben).last()).toContainText('Leaves when you are back online');
+  await expect(waiting(ben).last()).toContainText(/tunnel 2\s+Leaves when you are back online/);
   await write(tab, 'tunnel 3');
   await expect(waiting(tab).last()).toContainText('tunnel 3');
   await putOut(ada, 'Eve');

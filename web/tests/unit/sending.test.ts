@@ -206,3 +206,20 @@ test('a replica whose next number is no number keeps nobody from writing', async
   await until(() => sent(unmoved).length === 1);
   assert.deepEqual(sent(unmoved), numbered('b'));
 });
+
+test('news ends the long pauses of what waits, also if the attempt that it brings fails', async () => {
+  const { old } = await browser(29);
+  const sending = old.waiting[0] ?? assert.fail();
+  const attempt = async (afterMs: number) => {
+    mock.timers.tick(afterMs);
+    assert.ok(sending.isAsking, `after ${afterMs} ms`);
+    await until(() => !sending.isAsking);
+  };
+  await until(() => sending.attempts === 1);
+  for (const pauseMs of [3_000, 6_000, 12_000]) {
+    await attempt(pauseMs);
+  }
+  old.hurry();
+  await attempt(2_000);
+  await attempt(3_000);
+});
