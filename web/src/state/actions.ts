@@ -10,6 +10,7 @@ import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/drafts.ts';
 import { isSameEmoji } from '../lib/emoji.ts';
+import { directRoom } from '../lib/sealed/digests.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
@@ -116,7 +117,7 @@ export async function directWith(chat: Chat, person: string): Promise<string | n
     return null;
   }
   await chat.rooms.refresh();
-  return chat.rooms.list.find(({ direct }) => direct?.key === person)?.name ?? null;
+  return chat.rooms.info(directRoom(chat.me, person))?.name ?? null;
 }
 
 /** Replicas of before know one owner, whom the room names. */

@@ -8,6 +8,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { type Asker, Refused } from '../asker.ts';
 import { concat, fromHex, toHex } from '../bytes.ts';
 import { count, field, type Json } from '../json.ts';
+import { keep, readKept } from '../kept.ts';
 import type { Origin } from '../replicas.ts';
 import type { Signer } from '../request.ts';
 import { digest } from '../verify/digest.ts';
@@ -66,6 +67,12 @@ export class Source {
     this.#asker = asker;
     this.#signer = signer;
     this.#domain = clientDomain;
+    this.version = readKept(this.#place) === true ? DOOR_RULES : 1;
+  }
+
+  /** Where it is kept that these rules held. Back before them, nothing would be sealed. */
+  get #place(): string {
+    return `outvote.has-door.${toHex(this.#domain)}`;
   }
 
   /** Every answer that is asked for from now on is of this block or a later one. */
@@ -93,6 +100,9 @@ export class Source {
       const { version, timeUs } = answers.readRules(await this.#askBare({ kind: 'rules' }));
       this.version = Math.max(this.version, version);
       this.#newestUs = Math.max(this.#newestUs, timeUs);
+      if (this.hasDevices) {
+        keep(this.#place, true);
+      }
     } catch (error) {
       if (!(error instanceof Refused)) {
         throw error;
@@ -222,7 +232,11 @@ export class Source {
     const info = answers.readRoom(
       await this.ask((await this.#hasFirstRules()) ? { kind: 'room', room } : { kind: 'summary', room, next }),
     );
-    return (await this.opener.list([info]))[0] ?? info;
+    const [listed] = await this.opener.list([info]);
+    if (listed === undefined) {
+      throw new Error('the machines show this room as that of other people');
+    }
+    return listed;
   }
 
   async people(room: string): Promise<Person[]> {

@@ -59,6 +59,11 @@ export class Devices {
     return (from === 0 && device === person) || has(lists.known(person)) || has(await fresh());
   }
 
+  /** Once a visit: what earlier ones knew of these people is known again, or this throws. */
+  async recall(seats: readonly Seat[]): Promise<void> {
+    await Promise.all(seats.map(({ person }) => this.#checked(this.#chat.lists.of(person))));
+  }
+
   /** Whether a key of this seat is known to be struck off. No answer takes that back. */
   hasLostOne({ person, list, keys }: Seat): boolean {
     const known = this.#chat.lists.known(person);

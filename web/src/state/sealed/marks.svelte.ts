@@ -10,6 +10,8 @@ import type { Title } from '../../lib/sealed/title.ts';
 export type Said = Title & { index: number; rotation: number };
 export type Mark = {
   title?: Said;
+  /** The lowest index at which a sealed line has counted. No plain line counts behind it. */
+  since?: number;
   /** K3: the visitor made the room, or came by this link, and the roster is yet to show that. */
   origin?: 'own' | { link: string; inviter: string } | undefined;
 };

@@ -42,9 +42,25 @@ export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonl
     }
     // Keys that came meanwhile were told to a room that did not have these lines yet.
     if (room.keys.size === count || opened.every((entry) => entry.locked === undefined)) {
-      return opened;
+      return withoutForged(sealed, room, opened);
     }
   }
+}
+
+/**
+ * K10: replicas take no plain line in a sealed room, so no member has written one. Nobody signs
+ * where the first rotation stands, but a sealed line shows that the room was sealed by then.
+ */
+function withoutForged({ marks }: Sealed, { name, checked }: SealedRoom, opened: readonly Entry[]): Entry[] {
+  const before = isDrawn(name) ? 0 : (marks.of(name)?.since ?? Infinity);
+  const since = Math.min(before, ...opened.flatMap(({ index, secret }) => (secret === undefined ? [] : index)));
+  if (since < before) {
+    marks.set(name, { since });
+  }
+  const from = Math.min(since, checked.rotations[0]?.index ?? Infinity);
+  const isPlain = (entry: Entry) =>
+    entry.secret === undefined && entry.locked === undefined && !entry.isHidden && kindOf(entry) < FIRST_NOTE;
+  return opened.map((entry) => (isPlain(entry) && entry.index >= from ? ignored(entry) : entry));
 }
 
 async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
@@ -54,9 +70,7 @@ async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: n
     return (kind === SEALING && entry.index === 0) || entry.index < room.floor ? ignored(entry) : entry;
   }
   if (entry.isHidden || !isSealedLine(entry)) {
-    // Replicas take no plain line in a sealed room, so no member has written one.
-    const isForged = !entry.isHidden && (isDrawn(room.name) || entry.index >= (room.checked.rotations[0]?.index ?? Infinity));
-    return isForged || entry.index < room.floor ? ignored(entry) : entry;
+    return entry.index < room.floor ? ignored(entry) : entry;
   }
   const line = readSealed(bytesOf(entry.content));
   const list = number === undefined ? null : listIn(room.checked, number, entry.key);

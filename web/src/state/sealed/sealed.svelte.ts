@@ -62,7 +62,7 @@ export class Sealed implements Opener {
   }
 
   mayBeSealed(room: string): boolean {
-    return this.isSealed(room) || (this.isPossible && this.#chat.rooms.info(room)?.access !== 'public');
+    return this.isSealed(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'));
   }
 
   /** No plain line leaves for such a room, whatever replicas say of it. */
@@ -123,8 +123,10 @@ export class Sealed implements Opener {
     }
   }
 
-  async list(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
+  async list(told: readonly RoomInfo[]): Promise<RoomInfo[]> {
     this.wake();
+    // K3: whose a direct room is, its name says. Replicas could name anybody.
+    const listed = told.filter(({ name, direct }) => direct === null || name === directRoom(this.#chat.me, direct.key));
     const closed = listed.filter(({ access }) => access !== 'public').map(({ name }) => name);
     if (this.isPossible && closed.length > 0) {
       const { rooms } = await this.follow(closed.length === 1 ? closed : []);
@@ -210,6 +212,10 @@ export class Sealed implements Opener {
     const { inviter, title, maker } = link;
     const seal = await this.sealFor(ticket, room);
     if (seal === undefined) {
+      // Only a sealed room's link has a title. A link that is over leads only where one has been.
+      if (title !== '' && room !== '' && !this.isSealed(room)) {
+        throw new Error('the machines do not show the private room that this invitation is for. Try again');
+      }
       return { previous: NO_ID };
     } else if (inviter !== maker) {
       throw new Error('this invitation was changed on its way: ask whoever sent it for a new one');

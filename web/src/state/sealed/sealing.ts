@@ -113,6 +113,7 @@ export class Sealing implements Sealer {
       throw new Behind('the machines are not up to date');
     }
     await room.checkOrigin();
+    await this.#chat.sealed.devices.recall(room.checked.seats);
     return told;
   }
 

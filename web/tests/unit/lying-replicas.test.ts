@@ -1,0 +1,103 @@
+/** What the page makes of sealed rooms when all replicas lie. Each new object is a new visit. */
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import * as ed25519 from '@noble/ed25519';
+import type { Asker } from '../../src/lib/asker.ts';
+import { Writer } from '../../src/lib/borsh.ts';
+import { bytesOf, toHex } from '../../src/lib/bytes.ts';
+import type { Entry } from '../../src/lib/chat/entries.ts';
+import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
+import { Source } from '../../src/lib/chat/source.ts';
+import type { Seal } from '../../src/lib/sealed/answers.ts';
+import { directRoom, NO_ID } from '../../src/lib/sealed/digests.ts';
+import { seal } from '../../src/lib/sealed/message.ts';
+import { unsealed } from '../../src/lib/sealed/roster.ts';
+import type { Chat } from '../../src/state/chat.svelte.ts';
+import type { SealedRoom } from '../../src/state/sealed/room.svelte.ts';
+import { Sealed } from '../../src/state/sealed/sealed.svelte.ts';
+
+// Outside of a page nothing follows these values, and the storage is in memory.
+const plain = (value: unknown) => value;
+const kept = new Map<string, string>();
+Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), addEventListener: () => undefined });
+Object.defineProperty(globalThis, 'localStorage', {
+  value: { getItem: (place: string) => kept.get(place), setItem: (place: string, value: string) => kept.set(place, value) },
+});
+test.beforeEach(() => kept.clear());
+
+const secret = new Uint8Array(32).fill(2);
+const signer = {
+  publicKey: ed25519.getPublicKey(secret),
+  sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
+};
+const [alice, bob, mallory] = ['01'.repeat(32), toHex(signer.publicKey), '03'.repeat(32)];
+
+/** Alice's page. Replicas call every room public, and none sealed. */
+function visit(more = {}): Sealed {
+  const none = () => Promise.resolve(new Writer().u8(153).u32(0).bytes());
+  const chat = {
+    ...{ me: alice, device: alice, name: null, committee: { cluster: new Uint8Array(32), demo: true } },
+    ...{ source: { version: 5, ask: none, askFresh: none }, rooms: { info: () => ({ access: 'public' }) } },
+  };
+  const sealed = new Sealed(Object.assign(chat, more) as unknown as Chat);
+  return Object.assign(chat, { sealed }).sealed;
+}
+
+test('K3: a room is Bob’s direct room only if his key makes its name', async () => {
+  const withBob = (name: string) => ({ name, access: 'invite-only', direct: { key: bob, name: 'Bob' } }) as RoomInfo;
+  const told = [directRoom(alice, mallory), 'plans', directRoom(alice, bob), directRoom(bob, mallory)].map(withBob);
+  assert.deepEqual(await visit().list(told), [withBob(directRoom(alice, bob))]);
+});
+
+test('replicas cannot make a direct room or the room of a link with a title a plain one', async () => {
+  const sealed = visit();
+  assert.deepEqual([sealed.mustBeSealed(directRoom(alice, bob)), sealed.mustBeSealed('lobby')], [true, false]);
+  const redeem = (title: string, maker = bob) => sealed.redeeming(signer, 'plans', { inviter: bob, title, maker });
+  await assert.rejects(redeem('Plans'), /do not show the private room/);
+  await assert.rejects(redeem('Plans', ''), /do not show the private room/);
+  assert.deepEqual(await redeem(''), { previous: NO_ID });
+  // A link that is over still leads whoever came by it.
+  sealed.marks.set('plans');
+  assert.deepEqual(await redeem('Plans', ''), { previous: NO_ID });
+});
+
+test('rules that seal hold at the next visit, whatever replicas say then', async () => {
+  const learnt = async (version: number, chat: number) => {
+    const ask = () => Promise.resolve(new Writer().u8(134).u16(version).u64(0n).bytes());
+    const source = new Source({ ask } as unknown as Asker, signer, new Uint8Array(32).fill(chat));
+    await source.learnVersion();
+    return source.version;
+  };
+  assert.deepEqual([await learnt(4, 1), await learnt(5, 1), await learnt(4, 1), await learnt(4, 2)], [4, 5, 5, 4]);
+});
+
+test('K10: no plain line counts behind a sealed one, wherever replicas put the first rotation', async () => {
+  const [name, id, key] = [directRoom(alice, bob), '09'.repeat(32), new Uint8Array(32).fill(8)];
+  const hello = new Writer().u8(0).string('hello').bytes();
+  const line = toHex(await seal(key, bytesOf(id), signer, hello, new Uint8Array(32)));
+  const shown = async (...told: [number, string][]) => {
+    const sealed = visit();
+    sealed.marks.set(name);
+    const rotations = [{ id, person: bob, commitment: '', index: 2 ** 50, timeUs: 0 }];
+    const checked = { ...unsealed(name), rotations, sat: new Map([[bob, [[1, 0]]]]) };
+    Object.assign(sealed.room(name), { checked, keys: new Map([[id, key]]), seal: { firstKey: 1 } });
+    const entries = told.map(([index, content]) => ({ room: name, index, key: bob, content, isHidden: false }) as Entry);
+    const page = await sealed.open(name, { entries, nextIndex: 10 });
+    return page.entries.filter(({ content }) => content === toHex(hello)).map(({ index }) => index);
+  };
+  assert.deepEqual(await shown([1, toHex(hello)], [2, line], [3, toHex(hello)]), [1, 2]);
+  assert.deepEqual(await shown([1, toHex(hello)], [4, toHex(hello)]), [1]);
+});
+
+test('K4: a page that was just loaded writes under no key that a struck-off device has', async () => {
+  const [id, phone] = ['09'.repeat(32), '04'.repeat(32)];
+  const known = new Map<string, unknown>();
+  const second = { number: 2, at: () => new Set([bob]) };
+  const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
+  const { sealing } = visit({ lists });
+  const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as Seal;
+  const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
+  const room = { checked, number: 1, look: () => told, checkOrigin: () => undefined } as unknown as SealedRoom;
+  assert.ok(sealing.isOutdated(room, (await sealing.look(room)) ?? assert.fail()));
+});
