@@ -114,6 +114,7 @@ export class Live {
     for (const change of ['online', 'offline']) {
       addEventListener(change, () => this.#chat.cluster.look());
     }
+    addEventListener('online', () => this.#chat.sender.hurry());
   }
 
   /** The members have changed: all are asked anew how they are. */
