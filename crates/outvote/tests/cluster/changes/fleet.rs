@@ -1,4 +1,5 @@
 //! A cluster whose members change, with writers that remember what they were told.
+#![allow(clippy::print_stdout, reason = "a test that fails says how all stand")]
 
 use crate::support::{PATIENCE, until};
 use outvote::{
