@@ -100,7 +100,8 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   await expect(ola.locator('.slot')).toContainText('If this device is lost, so is your name.');
   await look(ola, 'keep-code-phone');
   await expect(otherTab.getByRole('button', { name: 'Your profile, Ola' })).toBeVisible();
-  await Promise.all([otherTab.close(), stranger.close()]);
+  // The other tab stays: a request that it left behind would wait for the next visit.
+  await stranger.close();
 
   // With no answer to its own questions, a page still gets the stream's proven lines.
   await post(ola, 'I am');
