@@ -1,6 +1,7 @@
 //! Clients, streams and receipts find the way over borders.
 
 use super::fleet::Fleet;
+use crate::support::settled;
 use outvote::{Client, ClientError, KeyPair, LatestCommittee, Mode, Sequence};
 use std::sync::Arc;
 
@@ -14,12 +15,12 @@ async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() 
     let client = connect().await.unwrap();
     let stays = Client::builder(first.clone()).follow_changes(false).connect().await.unwrap();
     let mut stream = client.follow(Sequence(1)).await.unwrap();
-    let early = client.submit_bytes("early").await.unwrap().ticket;
+    let early = settled(&client, client.submit_bytes("early").await.unwrap()).await.ticket;
     let saved = client.receipt(early, 0).await.unwrap();
 
     fleet.change(None, &[], 2).await;
     fleet.change(None, &[0], 1).await;
-    let late = client.submit_bytes("late").await.unwrap().ticket;
+    let late = settled(&client, client.submit_bytes("late").await.unwrap()).await.ticket;
     assert_eq!(client.committee().committee, fleet.cluster.committee().committee);
     let mut streamed = Vec::new();
     while streamed.len() < 2 {

@@ -116,8 +116,10 @@ impl Fleet {
         let epoch = self.cluster.committee().committee.epoch().0;
         self.until_entered(&members, epoch).await;
         let leave = leave.iter().map(|machine| self.place_of(*machine).unwrap()).collect();
+        // A lone member's own yes may be the end of its epoch.
+        let quorum = self.report(members[0]).quorum;
         let id = self.handle(members[0]).propose_change(Wish { mode, leave, come }).expect("allowed");
-        for machine in &members[1..self.report(members[0]).quorum] {
+        for machine in &members[1..quorum] {
             until("the change is known", || self.handle(*machine).approve_change(id).is_ok()).await;
         }
         epoch + 1
@@ -197,14 +199,19 @@ impl Fleet {
         self.end_writing().await;
     }
 
+    /// Until this machine has executed all that the writers were told: others may have answered.
+    pub(super) async fn until_executed(&self, machine: u16) {
+        let last = self.told.iter().map(|(_, answer)| field(answer, 1)).max().unwrap();
+        self.until("it has executed all", || self.handle(machine).last_executed().borrow().0 >= last).await;
+    }
+
     /// Every member has each acknowledged operation, once, and where its writer was told.
     pub(super) async fn assert_nothing_lost(mut self) {
         self.end_writing().await;
         let count = Answer::done((self.told.len() as u64).to_le_bytes().to_vec());
-        let last = self.told.iter().map(|(_, answer)| field(answer, 1)).max().unwrap();
         for machine in self.members() {
             let handle = self.handle(machine);
-            self.until("all have executed all", || handle.last_executed().borrow().0 >= last).await;
+            self.until_executed(machine).await;
             for (operation, answer) in self.told.iter().chain([&(b"count".to_vec(), count.clone())]) {
                 let found = handle.query(operation.clone()).await.expect("answers").1;
                 assert_eq!(found, *answer, "{} at machine {machine}", String::from_utf8_lossy(operation));

@@ -4,14 +4,25 @@
 use super::fleet::{Fleet, copy_folder};
 use outvote::{Mode, ReplicaId};
 use std::fs;
+use std::time::Duration;
+use tokio::time::timeout;
 
-/// Waits until each of these has failed, and takes away what was in its way.
+/// Waits until one of these has failed, kills all, and takes away what was in their way. One that
+/// lags may never come that far, since those who fail serve it no more.
 async fn until_failed(fleet: &mut Fleet, machines: &[u16], obstacle: &str) {
+    let first = async {
+        for machine in machines.iter().cycle() {
+            let failure = fleet.cluster.failure(ReplicaId(*machine));
+            if let Ok(error) = timeout(Duration::from_millis(5), failure).await {
+                return error;
+            }
+        }
+        None
+    };
+    let error = timeout(2 * crate::support::PATIENCE, first).await.expect("one comes that far");
+    let error = error.unwrap().to_string();
+    assert!(error.contains(obstacle), "{error}");
     for machine in machines {
-        let failure =
-            tokio::time::timeout(2 * crate::support::PATIENCE, fleet.cluster.failure(ReplicaId(*machine)));
-        let error = failure.await.expect("it comes that far").unwrap().to_string();
-        assert!(error.contains(obstacle), "{error}");
         fleet.kill(*machine).await;
         let path = fleet.data(*machine).join(obstacle);
         fs::remove_dir(&path).or_else(|_| fs::remove_file(&path)).unwrap();

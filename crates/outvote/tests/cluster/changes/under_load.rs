@@ -88,10 +88,12 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
         .iter()
         .find(|machine| u64::from(fleet.handle(**machine).me().0) == view % 4)
         .unwrap();
-    let other = (liar + 1) % 4;
     fleet.cluster.behave(ReplicaId(liar), "equivocate").unwrap();
     fleet.begin_writing(2);
-    fleet.until("the liar is caught", || !fleet.report(other).evidence.is_empty()).await;
+    // By whoever was told both.
+    let holder = || (0..4).find(|machine| *machine != liar && !fleet.report(*machine).evidence.is_empty());
+    fleet.until("the liar is caught", || holder().is_some()).await;
+    let other = holder().unwrap();
     fleet.until_written(5).await;
     fleet.end_writing().await;
     let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id);
