@@ -6,7 +6,7 @@ use super::{Board, Line, Standing};
 use crate::serving::ServingState;
 use outvote_types::news::News;
 use outvote_types::{Epoch, PublicKey, Sequence, ToClient, ToReplica};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::{AbortHandle, JoinSet};
@@ -21,8 +21,26 @@ const SOON_FOR: Duration = Duration::from_secs(10);
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// How long an answer is waited for.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// H6: by so many blocks one may lag behind where this node was a moment ago, and has caught up.
+/// H6: one has caught up that is where this node was so long ago. Under steady writes nobody is
+/// ever where it is now, and whoever copies over a slow line stays seconds behind.
+const LAG: Duration = Duration::from_secs(10);
+/// Or by so many blocks behind that.
 const LAG_BLOCKS: u64 = 64;
+
+/// Where this node has stood of late, the oldest first.
+#[derive(Default)]
+struct Trail(VecDeque<(Instant, Sequence)>);
+
+impl Trail {
+    /// Notes where it stands now. Tells where it stood [`LAG`] ago, or at the first note.
+    fn goal(&mut self, executed: Sequence) -> Sequence {
+        self.0.push_back((Instant::now(), executed));
+        while self.0.get(1).is_some_and(|(at, _)| at.elapsed() >= LAG) {
+            self.0.pop_front();
+        }
+        self.0.front().map_or(executed, |(_, then)| *then)
+    }
+}
 
 /// Speaks with whoever is at one address.
 #[derive(Debug, Default)]
@@ -108,7 +126,7 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
 async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
     let board = &state.changes;
     let (mut teller, mut versions) = (Teller::default(), board.versions());
-    let (mut told, mut news_at, mut before) = (None, Instant::now(), Sequence(0));
+    let (mut told, mut news_at, mut trail) = (None, Instant::now(), Trail::default());
     if is_start && board.known().own.entered.is_some() && *versions.borrow() == 0 {
         // As a rule its link stands in a moment, and there is nothing to say.
         told = Some(0);
@@ -124,14 +142,13 @@ async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
             (address, is_needed || told != Some(version), is_changing || known.has_agreed_change())
         };
         if let Some(address) = address.filter(|_| is_needed) {
-            let executed = *state.status.executed().borrow();
+            let goal = trail.goal(*state.status.executed().borrow());
             if let Ok(Ok((news, shown))) =
                 tokio::time::timeout(2 * PATIENCE, teller.exchange(board, &address)).await
             {
                 told = Some(version);
                 let standing =
                     Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
-                let goal = if before == Sequence(0) { executed } else { before };
                 let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
                 // It is the word of who has answered, whoever was meant.
                 board.on_heard(
@@ -139,9 +156,8 @@ async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
                     Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
                 );
             }
-            before = executed;
         } else {
-            (teller.line, before) = Default::default();
+            (teller.line, trail) = Default::default();
         }
         tokio::time::sleep(PAUSE_MIN).await;
         let pause = if is_urgent && news_at.elapsed() < SOON_FOR { ASK_SOON } else { ASK_EVERY };
