@@ -273,6 +273,7 @@ impl Cluster {
             |handle: &NodeHandle| with_lineage(&handle.committee().to_toml(), &handle.lineage());
         std::fs::write(place.home.committee(), latest.map_or_else(|| self.committee.to_toml(), with_proofs))?;
         let newcomer = Newcomer { member, address, http: place.ports.http.to_string(), name: String::new() };
+        place.home.note_address(&newcomer.address, &newcomer.http, "")?;
         self.places.push(place);
         self.start_replica(id).await?;
         Ok((id, newcomer))

@@ -73,20 +73,30 @@ pub(crate) struct PublicPart {
 
 impl Init {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        let name = self.name.unwrap_or_default();
+        let note = |home: &Home, http: SocketAddr| {
+            home.note_address(self.address.as_str(), &http.to_string(), &name)
+        };
         let (keys, http, made) = if self.again {
             let home = Home::new(self.folder.path());
             let keys = home.keys()?;
             // Somebody who is told of these keys uses them: no later `init` may take them for half
             // of something.
             new_folder::confirm(home.root());
-            (keys, NodeConfig::load_with(&home.config(), [])?.network.http, None)
+            let http = NodeConfig::load_with(&home.config(), [])?.network.http;
+            if home.has_address() {
+                note(&home, http)?;
+            }
+            (keys, http, None)
         } else {
             let listen = self.listen.unwrap_or_else(|| self.address.listen());
-            let (_, keys, made) = Home::make(self.folder.path(), listen, self.http).map_err(refused)?;
+            let (_, keys, made) =
+                Home::make_with(self.folder.path(), listen, self.http, |home, _| note(home, self.http))
+                    .map_err(refused)?;
             (keys, self.http, Some(made))
         };
         let public = PublicPart {
-            name: self.name.unwrap_or_default(),
+            name,
             consensus_key: keys.consensus.public_key().to_hex(),
             link_key: keys.link.public_key().to_hex(),
             address: self.address.as_str().into(),

@@ -16,7 +16,7 @@ mod replies;
 mod state;
 mod statement;
 
-pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Standing, Teller, keep_telling};
+pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Place, Standing, Teller, keep_telling};
 pub use changes::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};

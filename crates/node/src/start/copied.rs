@@ -61,11 +61,15 @@ impl Judge {
         if !is_final || !check_certificate(&self.verifier, self.keyring_of(last.sequence)?, &certificate) {
             return None;
         }
-        let (mut id, mut chain) = (certificate.id, Vec::new());
+        let (mut id, mut chain) = (certificate.id, Vec::<Ordered>::new());
         for block in blocks.into_iter().rev() {
             let ordered = self.block(id, block)?;
-            // H9: an empty block above the border may be certified, and is never executed.
-            if !chain.is_empty() && self.is_open_end(ordered.header()) {
+            // Former keys can sign a chain with a gap. H9: an empty block above the border may be
+            // certified, and is never executed.
+            if let Some(child) = chain.last()
+                && (child.sequence().0.checked_sub(1) != Some(ordered.sequence().0)
+                    || self.is_open_end(ordered.header()))
+            {
                 return None;
             }
             id = ordered.header().parent;

@@ -12,6 +12,7 @@ use super::stint::Seat;
 use crate::execution::{Asker, ExecutionJob};
 use crate::ordering::EpochEvent;
 use crate::process::NO_PLACE;
+use crate::serving::Place;
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_types::{Base, Data, Digest, FromLedger, Member, Ordered, PublicKey, Quorum, Sequence, ToLedger};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,8 @@ const ASK_NEXT_AFTER: Duration = Duration::from_millis(100);
 const PAUSE_SHORT: Duration = Duration::from_millis(10);
 /// And otherwise: a change may wait for its approvals for days.
 const PAUSE_LONG: Duration = Duration::from_millis(250);
+/// B1: of so many blocks the own digest is kept for members that have yet to answer.
+const DIGESTS_MAX: usize = 4096;
 
 /// H13: up to which block the state is durable, once one that stands at this border is. One that
 /// is being replaced, or has come another way, counts for nothing.
@@ -78,6 +81,13 @@ pub(super) struct Copier {
     /// A state that was offered since then.
     offer: Option<ToLedger>,
     shown: BTreeMap<PublicKey, Shown>,
+    /// Those whose digests are awaited, and where they stood before they were asked.
+    comparing: BTreeMap<PublicKey, Sequence>,
+    /// This node's own, from there on. Otherwise the blocks of the quickest member, who may be a
+    /// liar, would take it past every digest of the others.
+    digests: BTreeMap<Sequence, Digest>,
+    /// H25: where this home has told the operators that it is.
+    place: Option<Place>,
     /// Whether the state was replaced for its digest; that is tried once.
     has_repaired: bool,
 }
@@ -89,6 +99,9 @@ impl Copier {
         let goal = (identity.me != NO_PLACE).then(|| identity.lineage.base());
         let (sources, visits, visited, shown) = Default::default();
         Self {
+            place: seat.home.own_place(),
+            comparing: BTreeMap::new(),
+            digests: BTreeMap::new(),
             seat,
             judge,
             goal,
@@ -192,6 +205,9 @@ impl Copier {
             && stable.is_some_and(|stable| stable.since(at.sequence) > retained);
         let last = self.goal.as_ref().map_or(Sequence(u64::MAX), |base| base.sequence);
         self.visited.insert(key);
+        if wants_digest && let Some(heard) = self.seat.state.changes.known().heard(&member) {
+            self.comparing.insert(key, heard.executed);
+        }
         self.visits.spawn(async move {
             let digest = if wants_digest { source.digest().await } else { None };
             let state = if repair || is_far { source.state(at, repair).await } else { None };
@@ -203,6 +219,7 @@ impl Copier {
     /// The ledger stands here now. Others may have been quicker.
     async fn take(&mut self, visit: Visit, at: Position) {
         self.visited.remove(&visit.member);
+        self.comparing.remove(&visit.member);
         self.misses += 1;
         if let Some((sequence, digest)) = visit.digest {
             self.shown.insert(visit.member, Shown::At(sequence, digest));
@@ -227,10 +244,13 @@ impl Copier {
     }
 
     async fn execute(&mut self, blocks: Vec<Ordered>) {
+        self.judge_digests().await;
         for block in blocks {
             let sequence = block.sequence();
             self.tell(ToLedger::Ordered(Arc::new(block)));
-            if self.shown.values().any(|shown| matches!(shown, Shown::At(at, _) if *at == sequence)) {
+            if self.comparing.values().any(|from| *from <= sequence)
+                || self.shown.values().any(|shown| matches!(shown, Shown::At(at, _) if *at == sequence))
+            {
                 self.judge_digests().await;
             }
         }
@@ -244,7 +264,7 @@ impl Copier {
     /// C6: carries the ledger's questions to the members, and their answers back, until it is done.
     async fn fetch_state(&mut self) {
         self.has_repaired |= self.is_shown(Shown::Different);
-        (self.visits, self.visited, self.shown) = Default::default();
+        (self.visits, self.visited, self.shown, self.comparing, self.digests) = Default::default();
         let (mut asked, mut awaited) = (JoinSet::new(), BTreeMap::new());
         loop {
             tokio::select! {
@@ -276,32 +296,41 @@ impl Copier {
         self.judge_digests().await;
         // H14: with lost promises it would be a member without a vote.
         if self.is_shown(Shown::Equal) && self.seat.state.changes.known().own.may_vote {
-            self.seat.state.changes.consent(&*self.seat.scheme, self.seat.own());
+            self.seat.state.changes.consent(&*self.seat.scheme, self.seat.own(), self.place.as_ref());
         }
     }
 
-    /// Compares what was shown of the block that was executed last, and forgets what lies before
-    /// it.
+    /// Compares what was shown of blocks that are executed, and forgets what cannot be compared any
+    /// more.
     async fn judge_digests(&mut self) {
         let wanted: Vec<Sequence> = self
             .shown
             .values()
             .filter_map(|shown| if let Shown::At(at, _) = shown { Some(*at) } else { None })
             .collect();
-        if wanted.is_empty() {
+        if self.is_shown(Shown::Equal) {
+            self.comparing.clear();
+        }
+        let from = self.comparing.values().min().copied();
+        if wanted.is_empty() && from.is_none() {
             return;
         }
         let (executed, own) = ledger(&self.seat, move |ledger| {
             let executed = ledger.executor().executed();
-            Ok((executed, wanted.contains(&executed).then(|| ledger.state_digest()).flatten()))
+            let is_wanted = wanted.contains(&executed) || from.is_some_and(|from| from <= executed);
+            Ok((executed, is_wanted.then(|| ledger.state_digest()).flatten()))
         })
         .await;
+        self.digests.extend(own);
+        if self.digests.len() > DIGESTS_MAX {
+            self.digests.pop_first();
+        }
         let was_different = self.is_shown(Shown::Different);
         self.shown.retain(|_, shown| {
-            if let (Shown::At(at, digest), Some(own)) = (*shown, own)
-                && at == own.0
+            if let Shown::At(at, digest) = *shown
+                && let Some(own) = self.digests.get(&at)
             {
-                *shown = if digest == own.1 { Shown::Equal } else { Shown::Different };
+                *shown = if digest == *own { Shown::Equal } else { Shown::Different };
             }
             !matches!(shown, Shown::At(at, _) if *at <= executed)
         });

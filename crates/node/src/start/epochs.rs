@@ -194,6 +194,13 @@ impl Epochs {
                     log =
                         blocking(&seat, move |seat| seat.logs.enter(log, (epoch, promise), executed)).await?;
                 }
+                // Copying has moved the state since the log was read.
+                Entry::Run { .. }
+                    if !is_first && log.recovered.executed != (executed.sequence, executed.id) =>
+                {
+                    let executed = executed.clone();
+                    log = blocking(&seat, move |seat| seat.logs.read_again(log, executed)).await?;
+                }
                 Entry::Run { .. } => break self.run_replica(&mut stint, log, events),
                 other => {
                     break self.stay_outside(

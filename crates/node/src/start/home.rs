@@ -6,6 +6,7 @@ use super::new_folder::NewFolder;
 use super::roster::Roster;
 use super::text_file::{self, read_of_home};
 use crate::process::NodeError;
+use crate::serving::Place;
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Lineage};
 use outvote_replica::Promise;
 use outvote_session::CommitteeFile;
@@ -62,6 +63,33 @@ impl Home {
     /// When the committee file is missing or unsound.
     pub fn lineage(&self) -> Result<Arc<Lineage>, NodeError> {
         Ok(Arc::clone(&Roster::load(self)?.board.known().lineage))
+    }
+
+    fn address_file(&self) -> PathBuf {
+        self.root.join("config/address")
+    }
+
+    /// H25: notes the address, page and name that this home tells the operators. As a newcomer it
+    /// signs these, whatever a proposer says.
+    ///
+    /// # Errors
+    /// When they are other ones than before, and cannot be written.
+    pub fn note_address(&self, address: &str, http: &str, name: &str) -> Result<(), NodeError> {
+        let (path, text) = (self.address_file(), format!("{address}\n{http}\n{name}\n"));
+        if fs::read_to_string(&path).is_ok_and(|noted| noted == text) { Ok(()) } else { write(&path, &text) }
+    }
+
+    /// Whether [`Home::note_address`] was called for it. Older programs did not.
+    #[must_use]
+    pub fn has_address(&self) -> bool {
+        self.address_file().exists()
+    }
+
+    pub(super) fn own_place(&self) -> Option<Place> {
+        let text = fs::read_to_string(self.address_file()).ok()?;
+        let mut lines = text.lines().map(String::from);
+        let (address, http) = (lines.next()?, lines.next().unwrap_or_default());
+        Some(Place { address, http, name: lines.next().unwrap_or_default() })
     }
 
     /// `keys/consensus.key`.

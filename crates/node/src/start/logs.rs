@@ -69,6 +69,13 @@ impl Logs {
         OpenLog::recover(epoch, self.open(epoch)?, executed)
     }
 
+    /// The same log, for a state that stands elsewhere by now.
+    pub(super) fn read_again(&self, log: OpenLog, executed: Executed) -> Result<OpenLog, NodeError> {
+        let epoch = log.epoch;
+        drop(log);
+        OpenLog::recover(epoch, self.open(epoch)?, executed)
+    }
+
     /// H13: a process may have been killed between a new log and the end of the old one.
     pub(super) fn close_before(&self, epoch: Epoch) -> Result<(), NodeError> {
         for old in self.before(epoch)? {

@@ -88,12 +88,16 @@ impl AddressBook {
         (CommitteeFile { committee: committee.clone(), addresses, http }, all(|place| &place.name))
     }
 
-    /// What a proposer says of this newcomer, unless the newcomer has signed anything since.
-    pub(super) fn unconfirmed(&self, of: &PublicKey) -> Option<&Place> {
+    /// What this newcomer has yet to sign: the place that its home has noted, since its proposer
+    /// may be a liar. Only a home that knows none takes the proposer's word.
+    pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&Place>) -> Option<Place> {
+        if let Some(noted) = noted.filter(|noted| noted.is_sound()) {
+            return (!self.own.contains_key(of)).then(|| noted.clone());
+        }
         let proposed = self.proposed.get(of)?;
         let is_confirmed =
             self.own.get(of).is_some_and(|own| own.signed.body.time >= proposed.signed.body.time);
-        (!is_confirmed).then_some(&proposed.place)
+        (!is_confirmed).then(|| proposed.place.clone())
     }
 
     /// A time that is later than all that was signed about this key.

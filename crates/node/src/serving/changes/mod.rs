@@ -10,6 +10,7 @@ mod open;
 mod readiness;
 mod signing;
 mod telling;
+mod withdrawn;
 
 pub(crate) use addresses::{AddressBook, Place};
 pub(crate) use board::{Board, Known, Standing};

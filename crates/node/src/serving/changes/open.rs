@@ -1,6 +1,7 @@
 //! The changes that are proposed in the present epoch, and what was signed of each.
 
 use super::Forged;
+use super::withdrawn::Withdrawn;
 use outvote_crypto::{Check, Lineage, Verifier, check_approval, check_change, check_consent};
 use outvote_types::news::{MAX_CHANGES_PER_MEMBER, OpenChange, Word};
 use outvote_types::{
@@ -78,14 +79,12 @@ impl Entry {
     /// Takes the signatures that are new. Those that are known cost nothing.
     fn take(&mut self, verifier: &Verifier, committee: &Committee, told: &OpenChange) -> Result<(), Forged> {
         let change = &self.change;
+        // First, or a forged approval would leave a withdrawn one standing.
+        add(&mut self.withdrawals, &told.withdrawals, |id, signature| {
+            check_withdrawal(verifier, committee, change, *id, signature)
+        })?;
         add(&mut self.approvals, &told.approvals, |id, signature| {
             check_approval(verifier, committee, change, *id, signature)
-        })?;
-        add(&mut self.withdrawals, &told.withdrawals, |id, signature| {
-            let (bytes, signature) = (withdrawal_bytes(committee, change), *signature);
-            let check =
-                committee.member(*id).map(|member| Check { key: member.consensus_key, bytes, signature });
-            check.is_some_and(|check| verifier.verify_one(&check))
         })?;
         add(&mut self.consents, &told.consents, |key, signature| {
             check_consent(verifier, committee, change, key, signature)
@@ -113,27 +112,44 @@ pub(super) fn withdrawal_bytes(committee: &Committee, change: &Change) -> [u8; 6
     word.signing_bytes(&Domain::clients(&committee.cluster_id()))
 }
 
+pub(super) fn check_withdrawal(
+    verifier: &Verifier,
+    committee: &Committee,
+    change: &Change,
+    member: ReplicaId,
+    signature: &Signature,
+) -> bool {
+    let (bytes, signature) = (withdrawal_bytes(committee, change), *signature);
+    let check = committee.member(member).map(|member| Check { key: member.consensus_key, bytes, signature });
+    check.is_some_and(|check| verifier.verify_one(&check))
+}
+
 /// All of them, by their identities.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OpenChanges(BTreeMap<Digest, Entry>);
+pub(crate) struct OpenChanges {
+    entries: BTreeMap<Digest, Entry>,
+    withdrawn: Withdrawn,
+}
 
 impl OpenChanges {
     /// Those that somebody wants.
     pub(crate) fn wanted(&self) -> impl Iterator<Item = &Entry> {
-        self.0.values().filter(|entry| entry.is_wanted())
+        self.entries.values().filter(|entry| entry.is_wanted())
     }
 
     pub(crate) fn get(&self, id: &Digest) -> Option<&Entry> {
-        self.0.get(id)
+        self.entries.get(id)
     }
 
     pub(super) fn told(&self) -> Vec<OpenChange> {
-        self.0.values().map(Entry::told).collect()
+        let withdrawn = self.withdrawn.told(|id| self.entries.contains_key(id));
+        self.entries.values().map(Entry::told).chain(withdrawn).collect()
     }
 
     /// H2: forgets those whose time is over; whether there were any.
     pub(super) fn lapse(&mut self, now: WallTime) -> bool {
-        self.0.extract_if(.., |_, entry| entry.change.expires <= now).count() > 0
+        self.withdrawn.lapse(now);
+        self.entries.extract_if(.., |_, entry| entry.change.expires <= now).count() > 0
     }
 
     /// Takes what is new of a change of the lineage's present committee, and sets `is_news` if
@@ -149,7 +165,8 @@ impl OpenChanges {
         if change.expires <= now || change.expires.0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
             return Ok(());
         }
-        if !self.0.contains_key(&id) {
+        let told = &self.withdrawn.complete((verifier, lineage), told)?;
+        if !self.entries.contains_key(&id) {
             // B1: only a member's signature makes room here, and each member has its own places.
             let is_wanted = |(id, _): &(ReplicaId, _)| told.withdrawals.iter().all(|(gone, _)| gone != id);
             let has_room = |approval: &&(ReplicaId, Signature)| {
@@ -166,22 +183,22 @@ impl OpenChanges {
             if self.kept_for(member).count() >= MAX_CHANGES_PER_MEMBER {
                 let unwanted = self.kept_for(member).filter(|entry| !entry.is_wanted());
                 let oldest = unwanted.min_by_key(|entry| entry.change.expires).map(|entry| entry.change.id());
-                self.0.retain(|id, _| Some(*id) != oldest);
+                self.entries.retain(|id, _| Some(*id) != oldest);
             }
             let (approvals, withdrawals, consents) = ([(member, signature)].into(), [].into(), [].into());
-            self.0.insert(
+            self.entries.insert(
                 id,
                 Entry { change: change.clone(), kept_for: member, approvals, withdrawals, consents },
             );
             *is_news = true;
         }
-        let Some(entry) = self.0.get_mut(&id) else { return Ok(()) };
+        let Some(entry) = self.entries.get_mut(&id) else { return Ok(()) };
         let (before, taken) = (entry.signatures(), entry.take(verifier, committee, told));
         *is_news |= entry.signatures() > before;
         taken
     }
 
     fn kept_for(&self, member: ReplicaId) -> impl Iterator<Item = &Entry> {
-        self.0.values().filter(move |entry| entry.kept_for == member)
+        self.entries.values().filter(move |entry| entry.kept_for == member)
     }
 }

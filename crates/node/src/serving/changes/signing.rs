@@ -231,7 +231,7 @@ impl Board {
 
     /// H3: this newcomer has the state, and consents to each open change that brings it. H25: it
     /// signs its address as well, which clients believe of nobody else.
-    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member) {
+    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member, noted: Option<&Place>) {
         let of = own.consensus_key;
         let (present, changes, place) = {
             let known = self.known();
@@ -240,7 +240,8 @@ impl Board {
                 .wanted()
                 .filter(|entry| entry.change.come.contains(&own) && !entry.has_consent(&of));
             let changes: Vec<Change> = waiting.map(|entry| entry.change.clone()).collect();
-            (known.lineage.present().clone(), changes, known.addresses.unconfirmed(&of).cloned())
+            let place = known.addresses.unconfirmed(&of, noted).filter(|_| known.peers().contains_key(&of));
+            (known.lineage.present().clone(), changes, place)
         };
         let consent = |change: &Change| {
             let consents =

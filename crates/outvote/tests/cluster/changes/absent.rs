@@ -2,7 +2,7 @@
 
 use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;
-use outvote::{Cluster, Home, Mode, Node, ReplicaId};
+use outvote::{Cluster, Home, Mode, Newcomer, Node, ReplicaId};
 
 // H19, H20, H25: it knows none of the present members, and they find it.
 // Faults: F-T05
@@ -18,7 +18,7 @@ async fn a_member_that_slept_while_all_others_were_replaced_follows_and_votes() 
         fleet.kill(old).await;
         fleet.write(3).await;
     }
-    assert!(fleet.report(last).replicas[3].away_since_us.is_some());
+    fleet.until("its absence is dated", || fleet.report(last).replicas[3].away_since_us.is_some()).await;
     fleet.restart(3).await;
     fleet.until_entered(&[3], 3).await;
     fleet.kill(last).await;
@@ -89,6 +89,26 @@ async fn a_newcomer_fetches_a_state_where_the_first_blocks_are_gone() {
     let mut fleet = Fleet::start(1, cluster.configure(|config| config.limits.retain_blocks = 8)).await;
     fleet.write(60).await;
     fleet.change(None, &[], 1).await;
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H13, H18, H25
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newcomer_signs_its_own_address_and_copies_again_when_its_state_is_lost() {
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    fleet.write(3).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    // Its proposer names another machine's address.
+    let address = fleet.cluster.committee().addresses[0].clone();
+    let epoch = fleet.agree(None, &[], vec![Newcomer { address, ..newcomer.clone() }]).await;
+    fleet.until_changed(epoch).await;
+    assert_eq!(fleet.handle(0).committee().addresses[1], newcomer.address);
+    fleet.write(3).await;
+    fleet.kill(new).await;
+    std::fs::remove_file(fleet.data(new).join("state.redb")).unwrap();
+    fleet.restart(new).await;
+    // Both decide.
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;
 }

@@ -78,6 +78,7 @@ fn replacing(place: u16, newcomer: &Newcomer) -> Wish {
 async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
+    fleet.until_executed(0).await;
     let (new, newcomer) = fleet.add_machine().await;
     fleet.kill(new).await;
     let [ada, ben, cy] = [0, 1, 2].map(|machine| Operator::of(&home(&fleet, machine)).unwrap());
@@ -122,7 +123,7 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
             consent.is_ok_and(|tidings| tidings.changes.iter().any(|change| change.consents.len() == 1))
         })
     };
-    fleet.until("it is on a disk", || (0..4).any(has_noted)).await;
+    fleet.until("it is on their disks", || (0..4).all(has_noted)).await;
     for machine in 0..=new {
         fleet.kill(machine).await;
     }
@@ -139,13 +140,27 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     assert_eq!(ada.changes().await, Ok(Vec::new()));
     assert_eq!(ada.propose(&proposal).await, Err(ChangeRefusal::Outdated));
 
-    // B1: a member has its own few places, and has them back.
+    has_its_places_back_and_no_withdrawn_change(&fleet).await;
+    fleet.assert_nothing_lost().await;
+}
+
+/// B1: a member has its own few places.
+async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
     let propose = || fleet.handle(0).propose_change(Wish { mode: Some(Mode::Federated), ..Wish::default() });
     let open: Vec<_> = (0..4).map(|_| propose().unwrap()).collect();
     assert_eq!(propose(), Err(ChangeRefusal::TooMany));
+    let Some(ToClient::News(kept)) = ask(fleet, 0, &[ToReplica::AskNews { from: Epoch(1) }]).await else {
+        panic!("no news");
+    };
     fleet.handle(0).withdraw_change(open[0]).unwrap();
     assert_eq!((propose().is_ok(), fleet.handle(0).changes().len()), (true, 4));
-    fleet.assert_nothing_lost().await;
+    // The first one has lost its place, and its approval does not open it again.
+    fleet.handle(0).withdraw_change(open[1]).unwrap();
+    assert!(bring(fleet, 0, kept.tidings).await);
+    assert_eq!(fleet.handle(0).changes().len(), 3);
+    let shown =
+        |machine| fleet.handle(machine).changes().into_iter().map(|change| change.id).collect::<Vec<_>>();
+    fleet.until("all show the same", || shown(1) == shown(0) && shown(2) == shown(0)).await;
 }
 
 /// Another border of the same epoch, committed by these keys.

@@ -1,0 +1,66 @@
+//! Withdrawals outlive the places of their changes. Otherwise anybody who has kept an approval
+//! could open its change again, and a member that was away would never hear of its end.
+
+use super::Forged;
+use super::open::check_withdrawal;
+use outvote_crypto::{Lineage, Verifier, check_change};
+use outvote_types::news::OpenChange;
+use outvote_types::{BoundedVec, Change, Digest, ReplicaId, Signature, WallTime};
+use std::collections::BTreeMap;
+
+/// B1: so many are kept of each member, those that lapse last.
+const KEPT_PER_MEMBER: usize = 32;
+
+/// One member's, by when their changes lapse.
+type OfMember = BTreeMap<(WallTime, Digest), (Change, Signature)>;
+
+/// Each signature here was checked.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Withdrawn(BTreeMap<ReplicaId, OfMember>);
+
+impl Withdrawn {
+    /// Takes those that are new, and gives the change with all that are known of it.
+    pub(super) fn complete(
+        &mut self,
+        (verifier, lineage): (&Verifier, &Lineage),
+        told: &OpenChange,
+    ) -> Result<OpenChange, Forged> {
+        let (change, key) = (&told.change, (told.change.expires, told.change.id()));
+        let committee = lineage.present();
+        let known = self.0.iter().filter_map(|(member, held)| Some((*member, held.get(&key)?.1)));
+        let mut all: BTreeMap<ReplicaId, Signature> = known.collect();
+        for (member, signature) in &told.withdrawals {
+            if all.contains_key(member) {
+                continue;
+            }
+            check_withdrawal(verifier, committee, change, *member, signature).then_some(()).ok_or(Forged)?;
+            check_change(verifier, committee, &lineage.base(), change).map_err(|_| Forged)?;
+            all.insert(*member, *signature);
+            let held = self.0.entry(*member).or_default();
+            held.insert(key, (change.clone(), *signature));
+            if held.len() > KEPT_PER_MEMBER {
+                held.pop_first();
+            }
+        }
+        Ok(OpenChange { withdrawals: BoundedVec::truncated(all.into_iter().collect()), ..told.clone() })
+    }
+
+    /// Those of the changes that have no place any more.
+    pub(super) fn told(&self, has_place: impl Fn(&Digest) -> bool) -> Vec<OpenChange> {
+        let mut told = Vec::new();
+        for (member, held) in &self.0 {
+            for (_, (change, signature)) in held.iter().filter(|((_, id), _)| !has_place(id)) {
+                let withdrawals = BoundedVec::truncated(vec![(*member, *signature)]);
+                let (approvals, consents) = Default::default();
+                told.push(OpenChange { change: change.clone(), approvals, withdrawals, consents });
+            }
+        }
+        told
+    }
+
+    pub(super) fn lapse(&mut self, now: WallTime) {
+        for held in self.0.values_mut() {
+            held.retain(|(expires, _), _| *expires > now);
+        }
+    }
+}
