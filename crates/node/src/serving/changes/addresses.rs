@@ -92,7 +92,11 @@ impl AddressBook {
     /// may be a liar. Only a home that knows none takes the proposer's word.
     pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&Place>) -> Option<Place> {
         if let Some(noted) = noted.filter(|noted| noted.is_sound()) {
-            return (!self.own.contains_key(of)).then(|| noted.clone());
+            let mut place = noted.clone();
+            if place.name.is_empty() {
+                place.name = self.proposed.get(of).map(|said| said.place.name.clone()).unwrap_or_default();
+            }
+            return (!self.own.contains_key(of)).then_some(place);
         }
         let proposed = self.proposed.get(of)?;
         let is_confirmed =
