@@ -1,5 +1,4 @@
 <script lang="ts">
-  import Alarm from './components/Alarm.svelte';
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
   import { later } from './state/later.svelte.ts';
@@ -24,7 +23,7 @@
   {#if later.parts !== null}<later.parts.Waiting description={phase.description} n={phase.n} />{/if}
 {:else if phase.kind === 'alarm'}
   {@const { change, cluster } = phase}
-  <Alarm {change} onaccept={() => startup.acceptChange(cluster)} />
+  {#if later.parts !== null}<later.parts.Alarm {change} onaccept={() => startup.acceptChange(cluster)} />{/if}
 {:else}
   {#key phase.chat}<ChatPage ready={phase.chat} />{/key}
 {/if}

@@ -190,7 +190,7 @@ fn altered(first: &Past, second: &Past) -> Vec<Case> {
     };
     let (old, new) = (Forge::of(&second.committees[0]), Forge::of(&second.committees[1]));
     vec![
-        alter("a border with one COMMIT less", &|_, lineage| drop(lineage.borders[0].commits.pop())),
+        alter("a border with one COMMIT less", &|_, lineage| lineage.borders[0].commits.truncate(2)),
         alter("a border with one COMMIT more", &|_, lineage| {
             let border = &mut lineage.borders[0];
             border.commits.push(old.commit(&border.headers[0], 3));
