@@ -45,6 +45,25 @@ fn build_etcd(folder: &Path) -> Result<(), String> {
     done(Command::new("go").args(["build", "-o", "etcd", ETCD_MODULE]).current_dir(folder))
 }
 
+/// Builds a workspace as its lock file says; answers where its programs are.
+fn build_workspace(sources: &Path, target: &Path) -> Result<PathBuf, String> {
+    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+    done(
+        Command::new(cargo)
+            .args(["build", "--quiet", "--release", "--locked", "--workspace", "--manifest-path"])
+            .arg(sources.join("Cargo.toml"))
+            .arg("--target-dir")
+            .arg(target),
+    )?;
+    Ok(target.join("release"))
+}
+
+/// The version of a package in the lock file of a workspace.
+fn version_in(sources: &Path, package: &str) -> String {
+    let lock = std::fs::read_to_string(sources.join("Cargo.lock")).unwrap_or_default();
+    locked_version(&lock, package).unwrap_or_else(|| "unknown".to_owned())
+}
+
 /// A program and what it calls its version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
@@ -95,24 +114,26 @@ impl Tools {
     /// # Errors
     /// When they cannot be built.
     pub fn own(&self) -> Result<PathBuf, PeerError> {
-        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let target = self.folder.join("build");
-        let built = done(
-            Command::new(cargo)
-                .args(["build", "--quiet", "--release", "--locked", "--workspace", "--manifest-path"])
-                .arg(self.sources.join("Cargo.toml"))
-                .arg("--target-dir")
-                .arg(&target),
-        );
-        built.map_err(|why| PeerError::Missing { program: "the load program", why })?;
-        Ok(target.join("release"))
+        let built = build_workspace(&self.sources, &self.folder.join("build"));
+        built.map_err(|why| PeerError::Missing { program: "the load program", why })
+    }
+
+    /// The store on commonware's engine, by Cargo: a workspace of its own inside `bench-peers`.
+    ///
+    /// # Errors
+    /// When it cannot be built.
+    pub fn commonware(&self) -> Result<Program, PeerError> {
+        let sources = self.sources.join("commonware");
+        let built = build_workspace(&sources, &self.folder.join("build-commonware"));
+        let built = built.map_err(|why| PeerError::Missing { program: "commonware", why })?;
+        let version = version_in(&sources, "commonware-consensus");
+        Ok(Program { path: built.join("outvote-peer-commonware"), version })
     }
 
     /// The version of a package that the programs of `bench-peers` were built with.
     #[must_use]
     pub fn version_of(&self, package: &str) -> String {
-        let lock = std::fs::read_to_string(self.sources.join("Cargo.lock")).unwrap_or_default();
-        locked_version(&lock, package).unwrap_or_else(|| "unknown".to_owned())
+        version_in(&self.sources, package)
     }
 }
 

@@ -117,6 +117,7 @@ fn names_choose_rows_and_beginnings_choose_all_that_begin_so() {
         chosen(&only).map(|found| found.iter().map(|system| system.about.name).collect::<Vec<_>>())
     };
     assert_eq!(names(&["etcd"]).unwrap(), ["etcd-3", "etcd-4"]);
+    assert!(names(&[]).unwrap().contains(&"commonware"));
     assert_eq!(names(&["etcd-4", "outvote-envelope"]).unwrap(), ["outvote-envelope", "etcd-4"]);
     assert_eq!(names(&["outvote", "Federated-3"]).unwrap(), ["federated-3", "outvote"]);
     assert_eq!(names(&["federated"]).unwrap().len(), 5);

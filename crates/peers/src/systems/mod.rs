@@ -1,6 +1,7 @@
 //! All systems: what each promises, what it switches off, and how it is run at its best.
 
 mod cometbft;
+mod commonware;
 mod etcd;
 mod openraft;
 mod outvote;
@@ -92,6 +93,7 @@ pub fn all() -> Vec<System> {
     all.extend(etcd::rows());
     all.extend(openraft::rows());
     all.extend(cometbft::rows());
+    all.extend(commonware::rows());
     all
 }
 

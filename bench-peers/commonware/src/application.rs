@@ -1,0 +1,130 @@
+//! What the engine asks of an application: to build blocks, to judge them, to execute final ones.
+
+use crate::block::Block;
+use crate::desk::Desk;
+use commonware_actor::Feedback;
+use commonware_consensus::marshal::Update;
+use commonware_consensus::marshal::ancestry::Ancestry;
+use commonware_consensus::simplex::scheme::ed25519::Scheme;
+use commonware_consensus::simplex::types::Context;
+use commonware_consensus::{Application, Reporter};
+use commonware_cryptography::Digested;
+use commonware_cryptography::blake3::Digest;
+use commonware_cryptography::ed25519::PublicKey;
+use commonware_runtime::tokio::Context as Runtime;
+use commonware_utils::Acknowledgement as _;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+/// Bytes of a key.
+const KEY_BYTES: usize = 24;
+/// A leader without operations proposes an empty block after so long, and so keeps its term.
+const IDLE: Duration = Duration::from_millis(100);
+/// Blocks that are acknowledged together. The engine syncs a note of each acknowledgement, which a
+/// state that is replayed after a start has no use for.
+pub(crate) const ACKNOWLEDGED_TOGETHER: usize = 64;
+
+/// Builds blocks of what waits at the desk.
+#[derive(Clone, Debug)]
+pub(crate) struct Builder {
+    pub(crate) desk: Arc<Desk>,
+    /// In the order of the validators' numbers.
+    pub(crate) keys: Arc<[PublicKey]>,
+}
+
+impl Builder {
+    fn note_leader(&self, context: &Context<Digest, PublicKey>) {
+        if let Some((leader, _)) = (0..=u8::MAX).zip(&*self.keys).find(|(_, key)| **key == context.leader) {
+            self.desk.led_by(leader, context.round.view().get());
+        }
+    }
+}
+
+impl Application<Runtime> for Builder {
+    type SigningScheme = Scheme;
+    type Context = Context<Digest, PublicKey>;
+    type Block = Block;
+    type Input = ();
+
+    async fn propose(
+        &mut self,
+        (_, context): (Runtime, Self::Context),
+        ancestry: impl Ancestry<Block>,
+        (): (),
+    ) -> Option<Digested<Block>> {
+        self.note_leader(&context);
+        // Either way a block is due.
+        let _ = tokio::time::timeout(IDLE, self.desk.wanted()).await;
+        Some(self.desk.propose(ancestry.peek()?, context.round.view().get()))
+    }
+
+    /// The engine has checked parent and height.
+    async fn verify(
+        &mut self,
+        (_, context): (Runtime, Self::Context),
+        ancestry: impl Ancestry<Block>,
+    ) -> bool {
+        self.note_leader(&context);
+        ancestry.peek().is_some_and(|block| block.inner().view == context.round.view().get())
+    }
+}
+
+/// A map in memory, replayed from the final blocks after a start.
+#[derive(Debug, Default)]
+pub(crate) struct State {
+    height: u64,
+    values: HashMap<Vec<u8>, Vec<u8>>,
+}
+
+impl State {
+    /// The height of the block that is executed next.
+    pub(crate) const fn next(&self) -> u64 {
+        self.height + 1
+    }
+
+    /// The engine hands a block over at least once; it is executed once.
+    pub(crate) fn execute(&mut self, block: &Block) {
+        if block.height == self.next() {
+            self.height = block.height;
+            for operation in block.operations() {
+                let (key, value) = operation.split_at(KEY_BYTES.min(operation.len()));
+                self.values.insert(key.to_vec(), value.to_vec());
+            }
+        }
+    }
+}
+
+/// Hands final blocks to a task of their own, so that the engine does not wait for them.
+#[derive(Clone, Debug)]
+pub(crate) struct Executor(mpsc::UnboundedSender<Update<Block>>);
+
+impl Executor {
+    pub(crate) fn start(mut state: State, desk: Arc<Desk>) -> Self {
+        let (sender, mut updates) = mpsc::unbounded_channel::<Update<Block>>();
+        tokio::spawn(async move {
+            let mut owed = Vec::new();
+            while let Some(update) = updates.recv().await {
+                let Update::Block(block, acknowledgement) = update else { continue };
+                state.execute(block.inner());
+                desk.executed(&block);
+                owed.push(acknowledgement);
+                if owed.len() == ACKNOWLEDGED_TOGETHER {
+                    for acknowledgement in owed.drain(..) {
+                        acknowledgement.acknowledge();
+                    }
+                }
+            }
+        });
+        Self(sender)
+    }
+}
+
+impl Reporter for Executor {
+    type Activity = Update<Block>;
+
+    fn report(&mut self, update: Update<Block>) -> Feedback {
+        self.0.send(update).map_or(Feedback::Closed, |()| Feedback::Ok)
+    }
+}

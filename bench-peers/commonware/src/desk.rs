@@ -1,0 +1,127 @@
+//! Where clients wait: for a block that takes their operation, then until that block is final.
+
+use crate::block::{BODY_MAX, Block, LENGTH_BYTES};
+use commonware_cryptography::blake3::Digest;
+use commonware_cryptography::{Digested, Digestible as _};
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use tokio::sync::{Notify, oneshot};
+
+/// Told when the operation is done; dropped when it will not be.
+type Client = oneshot::Sender<()>;
+
+/// A block of this validator that is not final yet.
+#[derive(Debug)]
+struct Proposed {
+    height: u64,
+    digest: Digest,
+    clients: Vec<Client>,
+}
+
+#[derive(Debug, Default)]
+struct Lists {
+    /// Who proposed last, and the first view in which it was seen to.
+    leader: Option<(u8, u64)>,
+    /// The view of the last block that was executed.
+    executed: u64,
+    waiting: VecDeque<(Vec<u8>, Client)>,
+    proposed: Vec<Proposed>,
+}
+
+/// The clients of one validator.
+#[derive(Debug)]
+pub(crate) struct Desk {
+    own: u8,
+    lists: Mutex<Lists>,
+    arrived: Notify,
+}
+
+impl Desk {
+    pub(crate) fn new(own: u8) -> Self {
+        Self { own, lists: Mutex::default(), arrived: Notify::new() }
+    }
+
+    fn lists(&self) -> MutexGuard<'_, Lists> {
+        // A panic ends the process.
+        self.lists.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Hands in an operation; it is final and executed when this returns.
+    pub(crate) async fn put(&self, operation: Vec<u8>) -> Result<(), &'static str> {
+        if LENGTH_BYTES + operation.len() > BODY_MAX {
+            return Err("the operation is larger than a block");
+        }
+        let (client, done) = oneshot::channel();
+        {
+            let mut lists = self.lists();
+            if lists.leader.is_none_or(|(leader, _)| leader != self.own) {
+                return Err("this validator does not lead");
+            }
+            lists.waiting.push_back((operation, client));
+        }
+        self.arrived.notify_waiters();
+        done.await.map_err(|_| "the leader changed before the operation was final")
+    }
+
+    /// Who leads, once a block of its term is final.
+    pub(crate) fn leader(&self) -> Option<u8> {
+        let lists = self.lists();
+        lists.leader.filter(|(_, since)| lists.executed >= *since).map(|(leader, _)| leader)
+    }
+
+    /// Notes who proposes in a view.
+    pub(crate) fn led_by(&self, leader: u8, view: u64) {
+        let mut lists = self.lists();
+        if lists.leader.is_none_or(|(known, since)| known != leader && view > since) {
+            lists.leader = Some((leader, view));
+            lists.waiting.clear();
+        }
+    }
+
+    /// Returns when an operation waits.
+    pub(crate) async fn wanted(&self) {
+        // Made before the look, so that it hears what arrives in between.
+        let arrived = self.arrived.notified();
+        if self.lists().waiting.is_empty() {
+            arrived.await;
+        }
+    }
+
+    /// Makes a block of all that waits and fits.
+    pub(crate) fn propose(&self, parent: &Digested<Block>, view: u64) -> Digested<Block> {
+        let mut bytes = 0;
+        let taken: Vec<_> = {
+            let waiting = &mut self.lists().waiting;
+            let fits = |(operation, _): &&(Vec<u8>, Client)| {
+                bytes += LENGTH_BYTES + operation.len();
+                bytes <= BODY_MAX
+            };
+            let number = waiting.iter().take_while(fits).count();
+            waiting.drain(..number).collect()
+        };
+        let (mut body, mut clients) = (Vec::with_capacity(bytes.min(BODY_MAX)), Vec::new());
+        for (operation, client) in taken {
+            Block::append(&mut body, &operation);
+            clients.push(client);
+        }
+        let height = parent.inner().height + 1;
+        let block = Block { parent: parent.digest(), height, view, body: body.into() }.sealed();
+        self.lists().proposed.push(Proposed { height, digest: block.digest(), clients });
+        block
+    }
+
+    /// Answers the clients of a final block, and those of the blocks that lost its height to it.
+    pub(crate) fn executed(&self, block: &Digested<Block>) {
+        let Block { height, view, .. } = *block.inner();
+        let decided: Vec<Proposed> = {
+            let mut lists = self.lists();
+            lists.executed = view;
+            lists.proposed.extract_if(.., |proposed| proposed.height <= height).collect()
+        };
+        let won = decided.into_iter().filter(|proposed| proposed.digest == block.digest());
+        for client in won.flat_map(|proposed| proposed.clients) {
+            // A client that lost patience is no trouble.
+            let _ = client.send(());
+        }
+    }
+}

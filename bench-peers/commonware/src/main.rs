@@ -1,0 +1,66 @@
+//! One validator of a key-value store on commonware's Simplex: `outvote-peer-commonware --id 0
+//! --clients 127.0.0.1:7000 --links 127.0.0.1:7100,127.0.0.1:7101,... --folder DIR`.
+//!
+//! `validator` puts the engine's parts together; `block`, `desk` and `application` are the store.
+
+mod application;
+mod block;
+mod desk;
+mod validator;
+
+use clap::Parser;
+use commonware_allocator::mimalloc::{self, MiMalloc};
+use commonware_runtime::Runner as _;
+use commonware_runtime::tokio::{Config, Runner};
+use outvote_peer_wire::{DONE, Frame, NOT_DONE, PUT, WHO_LEADS, serve};
+use std::error::Error;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use tokio::net::TcpListener;
+use validator::Validator;
+
+/// The engine's own build of the allocator that Outvote has too.
+#[global_allocator]
+static ALLOCATOR: MiMalloc = MiMalloc::new(mimalloc::Config::DEFAULT);
+
+/// Runs one validator of a replicated key-value store.
+#[derive(Debug, Parser)]
+struct Arguments {
+    /// Which of the validators this is.
+    #[arg(long)]
+    id: u8,
+    /// Where it listens to clients.
+    #[arg(long)]
+    clients: SocketAddr,
+    /// Where all validators listen to each other, with commas between them.
+    #[arg(long, value_delimiter = ',', required = true)]
+    links: Vec<SocketAddr>,
+    /// Where votes and blocks are kept.
+    #[arg(long)]
+    folder: PathBuf,
+    /// Views that a leader proposes ahead of the last that a quorum voted for.
+    #[arg(long, default_value_t = 0)]
+    ahead: u64,
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let arguments = Arguments::parse();
+    let threads = std::thread::available_parallelism()?.get();
+    let config = Config::new().with_storage_directory(&arguments.folder).with_worker_threads(threads);
+    Runner::new(config).start(async |runtime| {
+        let listener = TcpListener::bind(arguments.clients).await?;
+        let desk = Validator::new(runtime, arguments.id, &arguments.links)?.start(arguments.ahead).await?;
+        let answer = move |frame: Frame| {
+            let desk = desk.clone();
+            async move {
+                let answer = match frame.kind {
+                    PUT => desk.put(frame.body).await.map(|()| Vec::new()),
+                    WHO_LEADS => desk.leader().map(|leader| vec![leader]).ok_or("nobody leads"),
+                    _ => Err("a frame of an unknown kind"),
+                };
+                answer.map_or_else(|why| (NOT_DONE, why.into()), |body| (DONE, body))
+            }
+        };
+        Ok(serve(listener, answer).await?)
+    })
+}

@@ -1,0 +1,49 @@
+//! A key-value store on commonware's Simplex: what this ecosystem's engine against liars does with
+//! its own links, journal and archive of blocks. Its example orders no client's operations, so the
+//! store is ours.
+
+use super::{About, Foreign, Kind, Programs, System, addresses};
+use crate::cluster::Member;
+use crate::error::PeerError;
+use crate::install::Tools;
+use crate::load::Shape;
+use std::path::{Path, PathBuf};
+
+pub(super) fn rows() -> Vec<System> {
+    let about = About {
+        name: "commonware",
+        system: "commonware",
+        variant: "Simplex with a stable leader, and a store of ours around it",
+        members: 4,
+        tolerates: "1 lying",
+        switched_off: &["client signatures", "TLS to clients", "checked answers", "detection of repeats"],
+        durable: "votes and blocks synced, as it ships; the state is in memory; its own encrypted links between validators",
+        client: "frames over TCP to the leader, who alone answers, 4,096 clients on 8 connections; what waits becomes one block",
+    };
+    let foreign =
+        Foreign { get, prepare, saturating: Shape { kind: "leader", clients: 4096, connections: 8 } };
+    vec![System { about, kind: Kind::Foreign(foreign) }]
+}
+
+fn get(tools: &Tools) -> Result<(PathBuf, String), PeerError> {
+    tools.commonware().map(|program| (program.path, program.version))
+}
+
+fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Member>, PeerError> {
+    let (clients, links) = addresses(members)?;
+    let member = |(number, address): (usize, &String)| Member {
+        program: programs.member.clone(),
+        arguments: [
+            ("--id", number.to_string()),
+            ("--clients", address.clone()),
+            ("--links", links.join(",")),
+            ("--folder", folder.join(format!("m{number}")).display().to_string()),
+        ]
+        .into_iter()
+        .flat_map(|(name, value)| [name.to_owned(), value])
+        .collect(),
+        environment: Vec::new(),
+        address: address.clone(),
+    };
+    Ok(clients.iter().enumerate().map(member).collect())
+}
