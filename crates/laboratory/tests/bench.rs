@@ -8,9 +8,11 @@ mod common;
 use common::demo::signal;
 use common::running::{PATIENCE, Running};
 use common::{Stage, free_ports, until};
+use outvote_bench::cluster::ControlGroup;
 use serde_json::Value;
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
+use std::path::Path;
 
 /// The fields that programs rely on, and what kind of value each has.
 const NUMBERS: [&str; 11] = [
@@ -133,6 +135,7 @@ fn what_cannot_be_measured_is_wrong_usage() {
         ("--freeze-leader", "0"),
         ("--idle", "0"),
         ("--pages", "0"),
+        ("--share", "9"),
         ("--seconds", "18446744073709551615"),
     ] {
         let done = stage.run(&["bench", option, value]);
@@ -170,4 +173,35 @@ fn a_run_that_is_stopped_leaves_neither_its_folder_nor_a_replica_behind() {
     for id in 0..4 {
         TcpListener::bind((Ipv4Addr::LOCALHOST, port + id)).unwrap();
     }
+}
+
+#[test]
+fn with_a_share_each_replica_has_a_control_group_or_the_host_is_said_to_give_none() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["bench", "--share", "70", "--clients", "1", "--warm-up", "600", "--port", &port];
+    if ControlGroup::share("probe", 70).is_err() {
+        let done = stage.run(&options);
+        assert!(done.code == 1 && done.err.contains("takes a control group"), "{done:?}");
+        return;
+    }
+    let mut bench = Running::of(stage.command(&options), &stage, ".");
+    bench.says(&["warming up"]);
+    let (root, pid) = (Path::new("/sys/fs/cgroup"), bench.child.id());
+    let (root, bound) = match root.join("cgroup.controllers").exists() {
+        true => (root.to_owned(), "cpu.max"),
+        false => (root.join("cpu"), "cpu.cfs_quota_us"),
+    };
+    let groups = [0, 1, 2, 3].map(|id| root.join(format!("outvote-{pid}-replica-{id}")));
+    for (id, group) in groups.iter().enumerate() {
+        let read = |file: &str| fs::read_to_string(group.join(file)).unwrap();
+        assert_eq!(read(bound).split_whitespace().next(), Some("7000"));
+        let inside = until("the replica has entered", PATIENCE, || read("cgroup.procs").trim().parse::<u32>().ok());
+        until("it is the replica's program", PATIENCE, || {
+            let command = fs::read_to_string(format!("/proc/{inside}/cmdline")).unwrap();
+            (command.split('\0').nth(1) == Some("start") && command.ends_with(&format!("{id}\0"))).then_some(())
+        });
+    }
+    signal(pid, "INT");
+    until("it ends", PATIENCE, || bench.child.try_wait().unwrap());
+    assert!(groups.iter().all(|group| !group.exists()), "{groups:?}");
 }

@@ -1,5 +1,6 @@
 //! Control groups: bounds on what processes may use, where this machine lets us set some.
 
+use crate::error::BenchError;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -48,6 +49,28 @@ impl ControlGroup {
         Self::make("cpu", name)
     }
 
+    /// A machine of its own for one member: so many percent of a core.
+    ///
+    /// # Errors
+    /// When this machine does not let us.
+    pub fn share(name: &str, percent: u16) -> Result<Self, BenchError> {
+        let held = |group: Self| group.limit_processor(f64::from(percent) / 100.0).map(|()| group);
+        Self::processor(name).and_then(held).map_err(|error| {
+            BenchError::System(io::Error::other(format!(
+                "a share of a core takes a control group below {ROOT} ({error}), which root may make on \
+                 Linux; without a share all members use the whole machine"
+            )))
+        })
+    }
+
+    /// What to put before a command so that it is in this group from its first instruction, and
+    /// keeps its process. Runtimes size their pools of threads by the bound that they find then.
+    #[must_use]
+    pub fn entrance(&self) -> [String; 4] {
+        let processes = self.folder.join("cgroup.procs").display().to_string();
+        ["/bin/sh".into(), "-c".into(), r#"echo $$ > "$0" && exec "$@""#.into(), processes]
+    }
+
     /// The kernel's file that bounds processor time, and the version of control groups.
     #[must_use]
     pub const fn in_words(&self) -> &'static str {
@@ -68,7 +91,7 @@ impl ControlGroup {
     /// # Errors
     /// When the kernel refuses.
     pub fn limit_processor(&self, cores: f64) -> io::Result<()> {
-        let quota_us = ((PERIOD_US as f64 * cores) as u64).max(QUOTA_MIN_US);
+        let quota_us = ((PERIOD_US as f64 * cores).round() as u64).max(QUOTA_MIN_US);
         if self.is_second {
             return fs::write(self.folder.join("cpu.max"), format!("{quota_us} {PERIOD_US}"));
         }

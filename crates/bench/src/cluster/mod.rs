@@ -39,6 +39,8 @@ const STOP_PATIENCE: Duration = Duration::from_secs(10);
 struct Replica {
     process: Option<Process>,
     launch: Launch,
+    /// Its share of a core. It is dropped after the process.
+    group: Option<ControlGroup>,
 }
 
 /// A process for each replica. They end with this value, and with this program.
@@ -61,7 +63,25 @@ impl Cluster {
     /// # Errors
     /// When a process cannot be started.
     pub fn start(program: &Path, app: &'static str, files: ClusterFiles) -> Result<Self, BenchError> {
-        let replicas = (0..files.n()).map(|_| Replica::default()).collect();
+        Self::start_held(program, app, files, None)
+    }
+
+    /// The same with each replica held to a share, in percent of a core, by a control group of its
+    /// own. This program is not held.
+    ///
+    /// # Errors
+    /// When a process cannot be started, or this machine gives no control groups.
+    pub fn start_held(
+        program: &Path,
+        app: &'static str,
+        files: ClusterFiles,
+        share: Option<u16>,
+    ) -> Result<Self, BenchError> {
+        let replica = |id: usize| {
+            let group = share.map(|percent| ControlGroup::share(&format!("replica-{id}"), percent));
+            Ok(Replica { group: group.transpose()?, ..Replica::default() })
+        };
+        let replicas = (0..files.n()).map(replica).collect::<Result<_, BenchError>>()?;
         let mut cluster =
             Self { program: program.into(), app, files, replicas, gone_mib: 0.0, watcher: None };
         (0..cluster.n()).try_for_each(|id| cluster.start_one(id))?;
@@ -99,7 +119,10 @@ impl Cluster {
     /// # Errors
     /// When the process cannot be started.
     pub fn start_one(&mut self, id: usize) -> Result<(), BenchError> {
-        let command = self.replicas[id].launch.command(&self.program, self.app, &self.files.home(id));
+        let Replica { launch, group, .. } = &self.replicas[id];
+        let mut launch = launch.clone();
+        launch.through.splice(..0, group.iter().flat_map(ControlGroup::entrance));
+        let command = launch.command(&self.program, self.app, &self.files.home(id));
         let process = Process::start(command, &self.files.log(id))
             .map_err(|source| BenchError::File { path: self.program.clone(), source })?;
         self.replicas[id].process = Some(process);

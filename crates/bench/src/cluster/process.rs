@@ -86,6 +86,19 @@ impl Process {
         }
     }
 
+    /// Tells it to end, and blocks for so long at most while it lets go of what it holds.
+    pub fn ask_to_end(&mut self, patience: Duration) {
+        // The number of one that has been waited for may be another's by now.
+        if self.ended().is_some() {
+            return;
+        }
+        self.signal(Signal::TERM);
+        let until = Instant::now() + patience;
+        while self.ended().is_none() && Instant::now() < until {
+            std::thread::sleep(LOOK_EVERY);
+        }
+    }
+
     /// Open files.
     #[must_use]
     pub fn open_files(&self) -> usize {

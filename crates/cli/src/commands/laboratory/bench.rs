@@ -82,6 +82,10 @@ pub(crate) struct Bench {
     /// How many replicas; 4 unless told otherwise, and 3 with `--mode federated`.
     #[arg(long)]
     replicas: Option<usize>,
+    /// Holds each replica to so many percent of a core, as if it had a machine of that size; the
+    /// clients are not held. It takes Linux's control groups, and the right to make some.
+    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(10..=6400))]
+    share: Option<u16>,
     /// The first replica's page; the others' ports follow, and the links lie 100 above.
     #[arg(long, default_value_t = 24_000)]
     port: u16,
@@ -203,7 +207,7 @@ impl Bench {
         }
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let app = if self.pages.is_some() { "chat" } else { "kv" };
-        let mut cluster = Cluster::start(&program, app, files).map_err(failure_of)?;
+        let mut cluster = Cluster::start_held(&program, app, files, self.share).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;
         if self.first_commit {
             let report = outvote_bench::first_commit(&cluster, begun).await.map_err(failure_of)?;
