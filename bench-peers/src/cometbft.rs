@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
 /// Transactions in one post: what the server allows by default.
@@ -23,10 +23,11 @@ const FULL_PAUSE: Duration = Duration::from_millis(20);
 const NAME_CHARACTERS: usize = 32;
 
 type Waiting = Arc<Mutex<HashMap<String, oneshot::Sender<()>>>>;
+type Blocks = Arc<Mutex<Vec<(Instant, usize)>>>;
 
-fn locked(waiting: &Waiting) -> MutexGuard<'_, HashMap<String, oneshot::Sender<()>>> {
-    // A map stays valid even if a holder panicked.
-    waiting.lock().unwrap_or_else(PoisonError::into_inner)
+fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    // A map or a list stays valid even if a holder panicked.
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn name_of(encoded: &str) -> String {
@@ -38,6 +39,7 @@ fn name_of(encoded: &str) -> String {
 pub struct Pool {
     submit: mpsc::Sender<String>,
     waiting: Waiting,
+    blocks: Blocks,
 }
 
 impl Pool {
@@ -56,8 +58,15 @@ impl Pool {
         let Some(first) = addresses.first() else { return Err("no validator".to_owned()) };
         let mut reader = HttpClient::new(first);
         let height = height(&mut reader).await?;
-        tokio::spawn(read_blocks(reader, height + 1, waiting.clone()));
-        Ok(Self { submit, waiting })
+        let blocks = Blocks::default();
+        tokio::spawn(read_blocks(reader, height + 1, waiting.clone(), blocks.clone()));
+        Ok(Self { submit, waiting, blocks })
+    }
+
+    /// When each block so far was read, and how many waited for it; without those that nobody did.
+    #[must_use]
+    pub fn blocks(&self) -> Vec<(Instant, usize)> {
+        locked(&self.blocks).clone()
     }
 
     /// Hands in a transaction; it is in a block when this returns.
@@ -169,7 +178,7 @@ pub fn refused(batch: &[String], answers: &Value) -> Vec<String> {
     again
 }
 
-async fn read_blocks(mut client: HttpClient, mut next: u64, waiting: Waiting) {
+async fn read_blocks(mut client: HttpClient, mut next: u64, waiting: Waiting, blocks: Blocks) {
     loop {
         let answer =
             client.post(&call("block", json!({"height": next.to_string()}))).await.unwrap_or_default();
@@ -179,11 +188,15 @@ async fn read_blocks(mut client: HttpClient, mut next: u64, waiting: Waiting) {
         };
         next += 1;
         let mut waiting = locked(&waiting);
+        let before = waiting.len();
         for transaction in transactions {
             if let Some(sender) = waiting.remove(&name_of(transaction)) {
                 // A client that has gone does not wait.
                 let _ = sender.send(());
             }
+        }
+        if waiting.len() < before {
+            locked(&blocks).push((Instant::now(), before - waiting.len()));
         }
     }
 }

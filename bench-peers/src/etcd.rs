@@ -16,6 +16,43 @@ struct PutRequest {
     value: Vec<u8>,
 }
 
+/// `etcdserverpb.RequestOp` that puts.
+#[derive(Clone, PartialEq, prost::Message)]
+struct RequestOp {
+    #[prost(message, optional, tag = "2")]
+    put: Option<PutRequest>,
+}
+
+/// `etcdserverpb.TxnRequest` without conditions.
+#[derive(Clone, PartialEq, prost::Message)]
+struct TxnRequest {
+    #[prost(message, repeated, tag = "2")]
+    success: Vec<RequestOp>,
+}
+
+/// `etcdserverpb.RangeRequest` for one key.
+#[derive(Clone, PartialEq, prost::Message)]
+struct RangeRequest {
+    #[prost(bytes = "vec", tag = "1")]
+    key: Vec<u8>,
+    #[prost(bool, tag = "7")]
+    serializable: bool,
+}
+
+/// `mvccpb.KeyValue`.
+#[derive(Clone, PartialEq, prost::Message)]
+struct KeyValue {
+    #[prost(bytes = "vec", tag = "5")]
+    value: Vec<u8>,
+}
+
+/// `etcdserverpb.RangeResponse`.
+#[derive(Clone, PartialEq, prost::Message)]
+struct RangeResponse {
+    #[prost(message, repeated, tag = "2")]
+    found: Vec<KeyValue>,
+}
+
 /// An answer whose fields are not looked at, and a question without any.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Empty {}
@@ -76,6 +113,27 @@ impl Member {
     /// What etcd says.
     pub async fn put(&self, key: Vec<u8>, value: Vec<u8>) -> Result<(), String> {
         self.unary::<_, Empty>("/etcdserverpb.KV/Put", PutRequest { key, value }).await.map(|_| ())
+    }
+
+    /// Writes up to 128 values in one transaction.
+    ///
+    /// # Errors
+    /// What etcd says.
+    pub async fn put_all(&self, pairs: Vec<(Vec<u8>, Vec<u8>)>) -> Result<(), String> {
+        let puts = pairs.into_iter().map(|(key, value)| RequestOp { put: Some(PutRequest { key, value }) });
+        self.unary::<_, Empty>("/etcdserverpb.KV/Txn", TxnRequest { success: puts.collect() })
+            .await
+            .map(|_| ())
+    }
+
+    /// Reads a value: the latest, or what this member has if `serializable`.
+    ///
+    /// # Errors
+    /// What etcd says.
+    pub async fn get(&self, key: Vec<u8>, serializable: bool) -> Result<Option<Vec<u8>>, String> {
+        let mut answer: RangeResponse =
+            self.unary("/etcdserverpb.KV/Range", RangeRequest { key, serializable }).await?;
+        Ok(answer.found.pop().map(|found| found.value))
     }
 
     /// Whether this member leads.

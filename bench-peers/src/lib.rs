@@ -2,7 +2,7 @@
 //! `recorder` are its own files.
 //!
 //! Reading order: `etcd`, `cometbft` (with `http_client`) and `members` speak to each system;
-//! `target` makes them one; `load` loads it; `failover` kills who leads.
+//! `target` makes them one; `load` loads it; `reads` reads from etcd; `failover` kills who leads.
 
 #[path = "../../crates/bench/src/load/loops.rs"]
 pub mod loops;
@@ -18,7 +18,9 @@ mod target;
 
 mod failover;
 mod load;
+mod reads;
 
 pub use failover::{Failover, failover};
-pub use load::{Load, Measured, measure};
+pub use load::{Load, Measured, measure, rate_of_blocks};
+pub use reads::{Read, Readers, read};
 pub use target::{Kind, Payload, Target};

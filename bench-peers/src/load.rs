@@ -48,11 +48,44 @@ pub struct Measured {
     pub first_failure: Option<String>,
 }
 
-/// Runs a load.
+/// Runs a load of writes.
 ///
 /// # Errors
 /// When the cluster fails it.
 pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, String> {
+    let (from, payload, written) = (Instant::now() + load.warm_up, load.payload.clone(), target.clone());
+    let put = move |client, number| {
+        let (target, operation) = (written.clone(), payload.operation(client, number));
+        async move { target.put(client, operation).await }
+    };
+    let measured = drive(load, put).await?;
+    let by_blocks = match &*target {
+        Target::Pool(pool) => rate_of_blocks(&pool.blocks(), from, from + load.measured),
+        _ => None,
+    };
+    Ok(Measured { ops_per_s: by_blocks.unwrap_or(measured.ops_per_s), ..measured })
+}
+
+/// Operations a second between the first and the last block of a span, if it has two. Where blocks
+/// are a second apart, what ends in the span depends much on where it begins.
+#[must_use]
+pub fn rate_of_blocks(blocks: &[(Instant, usize)], from: Instant, until: Instant) -> Option<f64> {
+    let within: Vec<_> = blocks.iter().filter(|(seen, _)| (from..until).contains(seen)).collect();
+    let ((first, _), later) = within.split_first()?;
+    let between = later.last()?.0 - *first;
+    // Two blocks that were read in one go say nothing of the span.
+    (between >= (until - from) / 4)
+        .then(|| later.iter().map(|(_, count)| count).sum::<usize>() as f64 / between.as_secs_f64())
+}
+
+/// Runs a load of whatever `operation` does for a client and a number.
+pub(crate) async fn drive<Done>(
+    load: &Load,
+    operation: impl Fn(usize, u64) -> Done + Clone + Send + 'static,
+) -> Result<Measured, String>
+where
+    Done: Future<Output = Result<(), String>> + Send,
+{
     let from = Instant::now() + load.warm_up;
     let until = from + load.measured;
     let recorder = Arc::new(Recorder::new(from, until));
@@ -65,14 +98,14 @@ pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, Strin
     };
     let mut tasks = JoinSet::new();
     for (client, schedule) in schedules.into_iter().enumerate() {
-        let (target, recorder, payload) = (target.clone(), recorder.clone(), load.payload.clone());
+        let (operation, recorder) = (operation.clone(), recorder.clone());
         tasks.spawn(async move {
             let mut numbers = 0..;
-            let put = |intended| {
-                let operation = payload.operation(client, numbers.next().unwrap_or_default());
-                put(target.clone(), client, operation, intended, recorder.clone())
+            let begin = move |intended| {
+                let done = operation(client, numbers.next().unwrap_or_default());
+                record(done, client, intended, recorder.clone())
             };
-            loops::run(schedule, under_way, put).await
+            loops::run(schedule, under_way, begin).await
         });
     }
     tokio::time::sleep_until(until.into()).await;
@@ -94,15 +127,14 @@ pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, Strin
     })
 }
 
-/// Writes, and records what came of it.
-async fn put(
-    target: Arc<Target>,
+/// Records what comes of an operation.
+async fn record(
+    done: impl Future<Output = Result<(), String>>,
     client: usize,
-    operation: (Vec<u8>, Vec<u8>),
     intended: Instant,
     recorder: Arc<Recorder>,
 ) -> Result<(), Infallible> {
-    match target.put(client, operation).await {
+    match done.await {
         Ok(()) => recorder.committed(client, intended, Instant::now(), 1),
         Err(why) => {
             recorder.refused(&why);

@@ -1,7 +1,7 @@
 //! The program behind `cargo xtask bench peers` that loads another system: prints one line of JSON.
 
 use clap::Parser;
-use outvote_peer_load::{Kind, Load, Payload, Target, failover, measure};
+use outvote_peer_load::{Kind, Load, Payload, Readers, Target, failover, measure, read};
 use serde::Serialize;
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -35,6 +35,12 @@ struct Arguments {
     /// An open loop of so many operations a second.
     #[arg(long)]
     rate: Option<f64>,
+    /// Measures so many readers of etcd instead, while the clients write; these may be 0.
+    #[arg(long, conflicts_with_all = ["rate", "kill"])]
+    readers: Option<usize>,
+    /// Readers take what a member has, and not the latest.
+    #[arg(long, requires = "readers")]
+    serializable: bool,
     /// Kills who leads instead: the members' processes, in the order of the addresses.
     #[arg(long, value_delimiter = ',')]
     kill: Option<Vec<i32>>,
@@ -61,8 +67,6 @@ async fn run(arguments: &Arguments) -> Result<String, String> {
     if let Some(pids) = &arguments.kill {
         return line(&failover(arguments.kind, &arguments.addresses, pids, &payload).await?);
     }
-    let target =
-        Target::connect(arguments.kind, &arguments.addresses, arguments.clients, arguments.connections);
     let load = Load {
         clients: arguments.clients,
         payload,
@@ -70,6 +74,16 @@ async fn run(arguments: &Arguments) -> Result<String, String> {
         measured: Duration::from_millis(arguments.measured_ms),
         rate: arguments.rate,
     };
+    if let Some(count) = arguments.readers {
+        if arguments.kind != Kind::Etcd {
+            return Err("--readers: only etcd is read".to_owned());
+        }
+        let readers =
+            Readers { count, connections: arguments.connections, serializable: arguments.serializable };
+        return line(&read(&arguments.addresses, readers, &load).await?);
+    }
+    let target =
+        Target::connect(arguments.kind, &arguments.addresses, arguments.clients, arguments.connections);
     line(&measure(Arc::new(target.await?), &load).await?)
 }
 

@@ -40,6 +40,12 @@ impl Payload {
         Self { run, bytes }
     }
 
+    /// Bytes of an operation.
+    #[must_use]
+    pub const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     /// The key and the value of a client's operation.
     #[must_use]
     pub fn operation(&self, client: usize, number: u64) -> (Vec<u8>, Vec<u8>) {

@@ -1,7 +1,9 @@
 //! CometBFT's answers, as they come.
 
 use outvote_peer_load::cometbft::{refused, transactions};
+use outvote_peer_load::rate_of_blocks;
 use serde_json::json;
+use std::time::{Duration, Instant};
 
 fn batch() -> Vec<String> {
     vec!["a".to_owned(), "b".to_owned(), "c".to_owned()]
@@ -26,4 +28,15 @@ fn an_empty_block_is_a_block() {
     assert_eq!(transactions(&block(json!(["eA=="]))), Some(vec!["eA=="]));
     assert_eq!(transactions(&block(json!(null))), Some(Vec::new()));
     assert_eq!(transactions(&json!({"error": {"code": -32603}})), None);
+}
+
+#[test]
+fn a_rate_of_slow_blocks_does_not_depend_on_where_the_span_begins() {
+    let begun = Instant::now();
+    let at = |ms: u64| begun + Duration::from_millis(ms);
+    let blocks: Vec<_> = (0..8).map(|number| (at(number * 1250), 5000)).collect();
+    for from in [100, 1200, 2400] {
+        assert_eq!(rate_of_blocks(&blocks, at(from), at(from + 4000)), Some(4000.0));
+    }
+    assert_eq!(rate_of_blocks(&blocks, at(100), at(2000)), None);
 }

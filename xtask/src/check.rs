@@ -31,8 +31,8 @@ cargo xtask proof [MISTAKE]    how each mistake of proof/epoch.model breaks safe
 cargo xtask torture            real processes under every fault that this host can make:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
 cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/performance.md:
-                               [--ladder | --all | --only SYSTEM,...] [--rounds N] [--seconds S] [--warm-up S] [--quick]
-                               [--output text|json]
+                               [--ladder | --reads | --all | --only SYSTEM,...] [--rounds N] [--seconds S] [--warm-up S]
+                               [--quick] [--output text|json]
 cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back;
                                real processes, into docs/performance.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]

@@ -195,10 +195,12 @@ fn with_a_share_each_replica_has_a_control_group_or_the_host_is_said_to_give_non
     for (id, group) in groups.iter().enumerate() {
         let read = |file: &str| fs::read_to_string(group.join(file)).unwrap();
         assert_eq!(read(bound).split_whitespace().next(), Some("7000"));
-        let inside = until("the replica has entered", PATIENCE, || read("cgroup.procs").trim().parse::<u32>().ok());
+        let inside =
+            until("the replica has entered", PATIENCE, || read("cgroup.procs").trim().parse::<u32>().ok());
         until("it is the replica's program", PATIENCE, || {
             let command = fs::read_to_string(format!("/proc/{inside}/cmdline")).unwrap();
-            (command.split('\0').nth(1) == Some("start") && command.ends_with(&format!("{id}\0"))).then_some(())
+            (command.split('\0').nth(1) == Some("start") && command.ends_with(&format!("{id}\0")))
+                .then_some(())
         });
     }
     signal(pid, "INT");

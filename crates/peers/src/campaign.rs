@@ -1,19 +1,23 @@
 //! All systems in turn, round by round, so that what the machine does meanwhile meets them all.
 
-use crate::cluster::Cluster;
 use crate::error::PeerError;
 use crate::figures::{Measure, Round};
 use crate::install::Tools;
 use crate::ladder::STEPS;
-use crate::load::{Shape, kill_leader, load};
-use crate::plan::{Plan, STEADY_SHARE};
-use crate::report::{Row, Skipped};
-use crate::systems::{self, Foreign, Kind, Programs, System};
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use crate::plan::{Plan, Table};
+use crate::progress::Progress;
+use crate::reads;
+use crate::report::{EACH, Row, Skipped};
+use crate::rivals::is_rival;
+use crate::stage::{Stage, fresh};
+use crate::systems::{self, About, Bench, Kind, Programs, System};
+use crate::work::{Point, Share, Work, machine};
+use std::path::PathBuf;
 
-/// Between a kill and the next: time to start and to catch up.
-const AFTER_KILL: Duration = Duration::from_secs(3);
+/// Loads that a row of the table of systems takes: three, and the kills.
+const LOADS_OF_A_ROW: usize = 4;
+/// Single loads that a system may fail in one turn. After them the rest of it is left out.
+const FAILURES_MAX: usize = 2;
 
 /// What a run stands on.
 #[derive(Clone, Debug)]
@@ -33,7 +37,65 @@ struct Ready {
     programs: Option<(Programs, PathBuf)>,
     version: String,
     rounds: Vec<Round>,
+    /// What failed first.
     trouble: Option<String>,
+    /// Whether it takes no more turns: it measured nothing with the whole machine.
+    is_out: bool,
+}
+
+/// What a system does on one kind of machine.
+enum Turn {
+    /// Its row of the table of systems.
+    Row,
+    /// Single loads.
+    Works(Vec<Work>),
+}
+
+impl Turn {
+    fn of(table: Table, about: &About, share: Share) -> Self {
+        let mut works = match table {
+            Table::Systems if share.is_none() => return Self::Row,
+            Table::Systems if is_rival(about.name, about.system, about.tolerates) => {
+                vec![Work::Saturated, Work::writers(1)]
+            }
+            Table::Systems => Vec::new(),
+            Table::Ladder => {
+                STEPS.map(|step| if about.name == EACH { step.outvote } else { step.etcd }).into()
+            }
+            Table::Reads => reads::works(),
+        };
+        works.dedup();
+        Self::Works(works)
+    }
+
+    fn loads(&self) -> usize {
+        match self {
+            Self::Row => LOADS_OF_A_ROW,
+            Self::Works(works) => works.len(),
+        }
+    }
+}
+
+/// What loads a system.
+enum Driver<'a> {
+    Ours(Bench<'a>),
+    Foreign(Stage<'a>),
+}
+
+impl Driver<'_> {
+    async fn round(&mut self) -> Result<Round, PeerError> {
+        match self {
+            Self::Ours(bench) => bench.round().await,
+            Self::Foreign(stage) => stage.round().await,
+        }
+    }
+
+    async fn work(&mut self, work: Work) -> Result<Measure, PeerError> {
+        match self {
+            Self::Ours(bench) => bench.work(work).await,
+            Self::Foreign(stage) => stage.work(work).await,
+        }
+    }
 }
 
 /// Measures; `say` takes a line about how far it is.
@@ -48,14 +110,22 @@ pub async fn run(
 ) -> Result<(Vec<Row>, Vec<Skipped>), PeerError> {
     let mut skipped = Vec::new();
     let mut ready = Vec::new();
-    let chosen = if plan.is_ladder { systems::on_the_ladder() } else { systems::chosen(&plan.only)? };
+    let chosen =
+        if plan.table == Table::Systems { systems::chosen(&plan.only)? } else { systems::on_the_ladder() };
     for system in chosen {
         // Building takes minutes: after a Ctrl-C no other one is wanted.
         tokio::task::yield_now().await;
         say(&format!("getting {}", system.about.name));
         match get(ground, &system) {
             Ok((programs, version)) => {
-                ready.push(Ready { system, programs, version, rounds: Vec::new(), trouble: None });
+                ready.push(Ready {
+                    system,
+                    programs,
+                    version,
+                    rounds: Vec::new(),
+                    trouble: None,
+                    is_out: false,
+                });
             }
             Err(why) => {
                 say(&format!("skipped {}: {why}", system.about.name));
@@ -63,16 +133,16 @@ pub async fn run(
             }
         }
     }
+    let machines = plan.machines();
+    let loads = |one: &Ready| -> usize {
+        machines.iter().map(|share| Turn::of(plan.table, &one.system.about, *share).loads()).sum()
+    };
+    let progress = Progress::new(plan.rounds * ready.iter().map(loads).sum::<usize>(), say);
+    let campaign = Campaign { ground, plan, progress };
     for number in 1..=plan.rounds {
-        for one in ready.iter_mut().filter(|one| one.trouble.is_none()) {
-            let name = one.system.about.name;
-            let told = |words: &str| say(&format!("round {number} of {}, {name}: {words}", plan.rounds));
-            match round(ground, one, plan, &told).await {
-                Ok(round) => one.rounds.push(round),
-                Err(why) => {
-                    told(&format!("failed: {why}"));
-                    one.trouble = Some(why.to_string());
-                }
+        for share in &machines {
+            for one in &mut ready {
+                campaign.take_turn(one, number, *share).await;
             }
         }
     }
@@ -99,99 +169,116 @@ fn get(ground: &Ground, system: &System) -> Result<(Option<(Programs, PathBuf)>,
     }
 }
 
-fn fresh(folder: &Path) -> Result<(), PeerError> {
-    let failed = |source| PeerError::File { path: folder.to_path_buf(), source };
-    if folder.exists() {
-        std::fs::remove_dir_all(folder).map_err(failed)?;
-    }
-    std::fs::create_dir_all(folder).map_err(failed)
-}
-
-async fn round(ground: &Ground, one: &Ready, plan: &Plan, say: &dyn Fn(&str)) -> Result<Round, PeerError> {
-    let folder = ground.folder.join(one.system.about.name);
-    fresh(&folder)?;
-    let done = match (one.system.kind, &one.programs) {
-        (Kind::Foreign(foreign), Some((programs, load))) => {
-            let members = one.system.about.members;
-            Stage { foreign, programs, load, members, plan, folder: &folder, say }.round().await
-        }
-        (Kind::Ours(ours), _) => systems::round_of_ours(&ground.outvote, ours, plan, &folder).await,
-        (Kind::Foreign(_), None) => unreachable!("whatever is not ours was got with its programs"),
-    };
-    let round = done?;
-    if plan.is_ladder {
-        let rates: Vec<f64> = round.ladder.iter().map(|step| step.ops_per_s).collect();
-        say(&format!("{rates:.0?} a second"));
-    } else {
-        say(&format!(
-            "{:.0} a second; one in flight {:.2} ms; p99 at 70 % {:.1} ms; leader killed {:.0?} ms",
-            round.saturated.ops_per_s,
-            round.one_in_flight.latency_ms.p50,
-            round.steady.latency_ms.p99,
-            round.failovers_ms
-        ));
-    }
-    // What a failure leaves behind is looked at; what went well is not.
-    fresh(&folder)?;
-    Ok(round)
-}
-
-/// Somebody else's system in one round: a fresh cluster for each measurement, as ours gets.
-struct Stage<'a> {
-    foreign: Foreign,
-    programs: &'a Programs,
-    load: &'a Path,
-    members: usize,
+struct Campaign<'a> {
+    ground: &'a Ground,
     plan: &'a Plan,
-    folder: &'a Path,
-    say: &'a dyn Fn(&str),
+    progress: Progress<'a>,
 }
 
-impl Stage<'_> {
-    fn start(&self) -> Result<Cluster, PeerError> {
-        fresh(self.folder)?;
-        let members = (self.foreign.prepare)(self.programs, self.folder, self.members)?;
-        Cluster::start(members, self.folder)
-    }
-
-    /// Measures; a cluster that does not serve at all gets a second start, for not every system
-    /// survives every first one.
-    async fn measure(&self, clients: usize, rate: Option<f64>) -> Result<Measure, PeerError> {
-        let shape = Shape { clients, ..self.foreign.saturating };
-        let mut cluster = self.start()?;
-        let first = load(self.load, &mut cluster, shape, rate, self.plan, self.folder).await;
-        let Err(why) = first else { return first };
-        (self.say)(&format!("started again, since it did not serve: {why}"));
-        drop(cluster);
-        let mut cluster = self.start()?;
-        load(self.load, &mut cluster, shape, rate, self.plan, self.folder).await
-    }
-
-    async fn round(&self) -> Result<Round, PeerError> {
-        if self.plan.is_ladder {
-            let mut ladder = Vec::with_capacity(STEPS.len());
-            for step in STEPS {
-                ladder.push(self.measure(step.etcd_clients, None).await?);
-            }
-            return Ok(Round { ladder, ..Round::default() });
+impl Campaign<'_> {
+    /// Whatever fails, what was measured before stays.
+    async fn take_turn(&self, one: &mut Ready, number: usize, share: Share) {
+        let (plan, about) = (self.plan, &one.system.about);
+        let turn = Turn::of(plan.table, about, share);
+        if one.is_out || turn.loads() == 0 {
+            return self.progress.leave_out(turn.loads());
         }
-        let clients = self.foreign.saturating.clients;
-        let saturated = self.measure(clients, None).await?;
-        let one_in_flight = self.measure(1, None).await?;
-        let steady = self.measure(clients, Some(saturated.ops_per_s * STEADY_SHARE)).await?;
-        let mut measured = Round { saturated, one_in_flight, steady, ..Round::default() };
-        let mut cluster = self.start()?;
-        for _ in 0..self.plan.kills {
-            match kill_leader(self.load, &mut cluster, self.foreign.saturating, self.folder).await {
-                Ok(ms) => measured.failovers_ms.push(ms),
-                // What it does with all members alive stands all the same.
-                Err(why) => {
-                    measured.remark = Some(format!("after the kill of its leader: {why}"));
-                    return Ok(measured);
-                }
+        let place = format!("round {number} of {}, {}, {}", plan.rounds, machine(share), about.name);
+        let tell = |loads: usize, words: &str| self.progress.tell(loads, &format!("{place}: {words}"));
+        let say = |words: &str| tell(0, words);
+        let folder =
+            self.ground.folder.join(format!("{}-{number}-{}", about.name, share.unwrap_or_default()));
+        let mut driver = match (one.system.kind, &one.programs) {
+            (Kind::Ours(ours), _) => {
+                Driver::Ours(Bench { program: &self.ground.outvote, ours, share, plan, folder: &folder })
             }
-            tokio::time::sleep(AFTER_KILL).await;
+            (Kind::Foreign(foreign), Some((programs, load))) => {
+                let (members, folder) = (about.members, &folder);
+                Driver::Foreign(Stage {
+                    foreign,
+                    programs,
+                    load,
+                    members,
+                    share,
+                    plan,
+                    folder,
+                    say: &say,
+                    read: None,
+                })
+            }
+            (Kind::Foreign(_), None) => unreachable!("whatever is not ours was got with its programs"),
+        };
+        let (round, failures) = match (fresh(&folder), turn) {
+            (Err(why), _) => (None, vec![why.to_string()]),
+            (Ok(()), Turn::Row) => row(&mut driver, &tell).await,
+            (Ok(()), Turn::Works(works)) => points(&mut driver, share, works, &tell).await,
+        };
+        drop(driver);
+        one.is_out = share.is_none() && round.is_none();
+        match (round, one.rounds.get_mut(number - 1)) {
+            (Some(round), Some(begun)) => begun.points.extend(round.points),
+            (round, _) => one.rounds.extend(round),
         }
-        Ok(measured)
+        // What a failure leaves behind is looked at; what went well is not.
+        if failures.is_empty() {
+            let _ = std::fs::remove_dir_all(&folder);
+        }
+        one.trouble = one.trouble.take().or(failures.into_iter().next());
     }
+}
+
+/// What a turn measured, if anything, and what failed.
+type Outcome = (Option<Round>, Vec<String>);
+
+async fn row(driver: &mut Driver<'_>, tell: &dyn Fn(usize, &str)) -> Outcome {
+    match driver.round().await {
+        Ok(round) => {
+            let words = format!(
+                "{:.0} a second; one in flight {:.2} ms; p99 at 70 % {:.1} ms; leader killed {:.0?} ms",
+                round.saturated.ops_per_s,
+                round.one_in_flight.latency_ms.p50,
+                round.steady.latency_ms.p99,
+                round.failovers_ms
+            );
+            tell(LOADS_OF_A_ROW, &words);
+            (Some(round), Vec::new())
+        }
+        Err(why) => {
+            tell(LOADS_OF_A_ROW, &format!("failed: {why}"));
+            (None, vec![why.to_string()])
+        }
+    }
+}
+
+async fn points(
+    driver: &mut Driver<'_>,
+    share: Share,
+    works: Vec<Work>,
+    tell: &dyn Fn(usize, &str),
+) -> Outcome {
+    let (mut points, mut failures) = (Vec::new(), Vec::new());
+    for work in works {
+        let what = work.in_words();
+        if failures.len() >= FAILURES_MAX {
+            tell(1, &format!("{what}: left out"));
+            continue;
+        }
+        match driver.work(work).await {
+            Ok(measure) => {
+                tell(
+                    1,
+                    &format!(
+                        "{what}: {:.0} a second, p50 {:.2} ms",
+                        measure.ops_per_s, measure.latency_ms.p50
+                    ),
+                );
+                points.push(Point { share, work, measure });
+            }
+            Err(why) => {
+                tell(1, &format!("{what}: failed: {why}"));
+                failures.push(format!("{}, {what}: {why}", machine(share)));
+            }
+        }
+    }
+    ((!points.is_empty()).then(|| Round { points, ..Round::default() }), failures)
 }

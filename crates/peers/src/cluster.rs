@@ -2,7 +2,8 @@
 
 use crate::error::PeerError;
 use crate::processes::{last_words, start, tied};
-use outvote_bench::cluster::Process;
+use crate::work::Share;
+use outvote_bench::cluster::{ControlGroup, Process};
 use std::path::{Path, PathBuf};
 
 /// How one member is started.
@@ -23,16 +24,20 @@ pub struct Member {
 pub(crate) struct Cluster {
     members: Vec<Member>,
     processes: Vec<Process>,
+    /// One for each member, or none. They are dropped after the processes.
+    groups: Vec<ControlGroup>,
     folder: PathBuf,
 }
 
 impl Cluster {
-    /// Starts all members.
+    /// Starts all members, each on its share of a core from its first instruction.
     ///
     /// # Errors
     /// When one cannot be started.
-    pub(crate) fn start(members: Vec<Member>, folder: &Path) -> Result<Self, PeerError> {
-        let mut cluster = Self { members, processes: Vec::new(), folder: folder.to_path_buf() };
+    pub(crate) fn start(members: Vec<Member>, share: Share, folder: &Path) -> Result<Self, PeerError> {
+        let group = |number| Some(ControlGroup::share(&format!("member-{number}"), share?));
+        let groups = (0..members.len()).filter_map(group).collect::<Result<_, _>>()?;
+        let mut cluster = Self { members, processes: Vec::new(), groups, folder: folder.to_path_buf() };
         for number in 0..cluster.members.len() {
             let process = cluster.launch(number)?;
             cluster.processes.push(process);
@@ -42,7 +47,14 @@ impl Cluster {
 
     fn launch(&self, number: usize) -> Result<Process, PeerError> {
         let member = &self.members[number];
-        let mut command = tied(&member.program);
+        let mut command = match self.groups.get(number).map(ControlGroup::entrance) {
+            Some([shell, words @ ..]) => {
+                let mut command = tied(Path::new(&shell));
+                command.args(words).arg(&member.program);
+                command
+            }
+            None => tied(&member.program),
+        };
         command.args(&member.arguments).envs(member.environment.iter().cloned()).current_dir(&self.folder);
         start(command, &self.folder.join(format!("member-{number}.txt")))
     }

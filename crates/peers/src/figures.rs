@@ -1,6 +1,7 @@
 //! The arithmetic: medians over rounds, and ratios of medians.
 
 use crate::error::PeerError;
+use crate::work::Point;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -20,6 +21,8 @@ pub struct Measure {
     pub ops_per_s: f64,
     /// From the intended start to the answer.
     pub latency_ms: Milliseconds,
+    /// Where the operations are reads: what others wrote meanwhile, a second.
+    pub writes_per_s: f64,
 }
 
 impl Measure {
@@ -32,7 +35,8 @@ impl Measure {
         let read = || {
             let latency = &value["latency_ms"];
             let latency_ms = Milliseconds { p50: number(&latency["p50"])?, p99: number(&latency["p99"])? };
-            Some(Self { ops_per_s: number(&value["ops_per_s"])?, latency_ms })
+            let writes_per_s = number(&value["writes_per_s"]).unwrap_or_default();
+            Some(Self { ops_per_s: number(&value["ops_per_s"])?, latency_ms, writes_per_s })
         };
         read().ok_or_else(|| PeerError::Program { program: "load".into(), why: format!("says {value}") })
     }
@@ -51,8 +55,8 @@ pub struct Round {
     pub failovers_ms: Vec<f64>,
     /// Changes of leader beyond one for each of those, also when they came back.
     pub needless_changes: Option<u64>,
-    /// What it wrote at each step of the ladder; empty where nothing else was measured.
-    pub ladder: Vec<Measure>,
+    /// Single loads: the ladder, reads, and what was measured on machines of one size.
+    pub points: Vec<Point>,
     /// What went wrong when a leader was killed.
     pub remark: Option<String>,
 }

@@ -8,8 +8,9 @@ use std::process::{Command, Stdio};
 /// etcd's server, of a line that its makers support. Distributions ship older ones.
 const ETCD_MODULE: &str = "go.etcd.io/etcd/server/v3";
 const ETCD_VERSION: &str = "v3.7.5";
-/// CometBFT's command, of the line that its users run.
-const COMETBFT: &str = "github.com/cometbft/cometbft/cmd/cometbft@v0.38.26";
+/// CometBFT's command, of the line that its makers support.
+const COMETBFT: &str = "github.com/cometbft/cometbft/cmd/cometbft";
+const COMETBFT_VERSION: &str = "0.38.27";
 
 /// Where programs are kept, and where those of `bench-peers` are built from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,12 +65,12 @@ fn version_in(sources: &Path, package: &str) -> String {
     locked_version(&lock, package).unwrap_or_else(|| "unknown".to_owned())
 }
 
-/// A program and what it calls its version.
+/// A program and its version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
     /// Where it is.
     pub path: PathBuf,
-    /// In its own words.
+    /// Which one it is.
     pub version: String,
 }
 
@@ -96,17 +97,18 @@ impl Tools {
     /// # Errors
     /// When there is no Go, or it cannot build it.
     pub fn cometbft(&self) -> Result<Program, PeerError> {
-        let bin = self.folder.join("bin");
+        let bin = self.folder.join(format!("cometbft-v{COMETBFT_VERSION}"));
         let path = bin.join("cometbft");
         if !path.is_file() {
-            let built = done(Command::new("go").args(["install", COMETBFT]).env("GOBIN", &bin));
+            let command = format!("{COMETBFT}@v{COMETBFT_VERSION}");
+            let built = done(Command::new("go").args(["install", &command]).env("GOBIN", &bin));
             built.map_err(|why| PeerError::Missing {
                 program: "CometBFT",
-                why: format!("{why}; it takes Go, which `go install {COMETBFT}` needs"),
+                why: format!("{why}; it takes Go, which `go install {command}` needs"),
             })?;
         }
-        let version = first_line(&path, "version");
-        Ok(Program { path, version })
+        // Its own word for it lags behind its module's.
+        Ok(Program { path, version: COMETBFT_VERSION.to_owned() })
     }
 
     /// The programs of `bench-peers`, by Cargo.

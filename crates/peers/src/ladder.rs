@@ -1,72 +1,97 @@
 //! The ladder: what Outvote and etcd write while more and more is under way.
 
-use crate::figures::{Measure, median, ratio};
+use crate::figures::{median, ratio};
 use crate::report::Row;
 use crate::systems::Signed;
+use crate::work::{Share, Work, figure};
 use serde::Serialize;
 
 /// A load of the ladder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step {
     /// What the table calls it.
     pub words: &'static str,
-    /// Clients of Outvote, each with a key of its own.
-    pub clients: usize,
-    /// Requests of each under way.
-    pub in_flight: usize,
-    /// What one signature covers.
-    pub signed: Signed,
-    /// Clients of etcd with one operation under way each.
-    pub etcd_clients: usize,
+    /// What Outvote's clients do.
+    pub outvote: Work,
+    /// What etcd's do.
+    pub etcd: Work,
+    /// The ratio that machines of one size should reach.
+    pub goal: Option<f64>,
 }
 
-const fn step(words: &'static str, clients: usize, in_flight: usize, signed: Signed) -> Step {
-    // Beyond some thousand etcd does no more.
-    let etcd_clients = match signed {
-        Signed::Each => clients * in_flight,
-        Signed::Envelope50 => 1024,
-    };
-    Step { words, clients, in_flight, signed, etcd_clients }
+const fn step(words: &'static str, clients: usize, in_flight: usize, goal: f64) -> Step {
+    let outvote = Work::Writes { clients, in_flight, signed: Signed::Each };
+    Step { words, outvote, etcd: Work::writers(clients * in_flight), goal: Some(goal) }
 }
 
 /// From one client to as many operations as a machine is kept busy with.
 pub const STEPS: [Step; 6] = [
-    step("1", 1, 1, Signed::Each),
-    step("16", 16, 1, Signed::Each),
-    step("64", 64, 1, Signed::Each),
-    step("256", 256, 1, Signed::Each),
-    step("256 with 4 each", 256, 4, Signed::Each),
-    step("64 with envelopes of 50", 64, 1, Signed::Envelope50),
+    step("1", 1, 1, 1.0),
+    step("16", 16, 1, 2.5),
+    step("64", 64, 1, 2.0),
+    step("256", 256, 1, 2.0),
+    step("256 with 4 each", 256, 4, 2.5),
+    Step {
+        words: "64 with envelopes of 50",
+        outvote: Work::Writes { clients: 64, in_flight: 1, signed: Signed::Envelope50 },
+        // Beyond some thousand etcd does no more.
+        etcd: Work::writers(1024),
+        goal: None,
+    },
 ];
+
+/// What both did on one kind of machine, a second.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+pub struct Pair {
+    /// The members' machines.
+    pub share: Share,
+    /// Four byzantine replicas.
+    pub outvote: Option<f64>,
+    /// etcd with three members.
+    pub etcd: Option<f64>,
+    /// The first divided by the second.
+    pub ratio: Option<f64>,
+}
+
+impl Pair {
+    /// Medians over the rounds of what each of both did.
+    pub(crate) fn of(share: Share, both: [(Option<&Row>, Work); 2]) -> Self {
+        let [outvote, etcd] = both.map(|(row, work)| figure(row, share, work, |measure| measure.ops_per_s));
+        Self { share, outvote, etcd, ratio: ratio(outvote, etcd) }
+    }
+
+    /// Whether either of both was measured.
+    pub(crate) const fn is_known(&self) -> bool {
+        self.outvote.is_some() || self.etcd.is_some()
+    }
+}
 
 /// A line of the table.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Rung {
     /// The clients.
     pub clients: &'static str,
-    /// What Outvote wrote, a second.
-    pub outvote: Option<f64>,
-    /// What etcd with three members wrote, a second.
-    pub etcd: Option<f64>,
-    /// The first divided by the second.
-    pub ratio: Option<f64>,
+    /// On one shared machine.
+    #[serde(flatten)]
+    pub shared: Pair,
+    /// On machines of one size, for each share.
+    pub held: Vec<Pair>,
+    /// What the median of their ratios should be at least.
+    pub goal: Option<f64>,
+    /// Whether it is.
+    pub is_met: Option<bool>,
 }
 
 /// Medians over the rounds, one line for each step that either of both has climbed.
 #[must_use]
-pub fn rungs(ours: Option<&Row>, reference: Option<&Row>) -> Vec<Rung> {
-    let written = |row: Option<&Row>, step: usize| {
-        let rounds = row.into_iter().flat_map(|row| &row.rounds);
-        let measured: Vec<f64> = rounds
-            .filter_map(|round| round.ladder.get(step))
-            .map(|measure: &Measure| measure.ops_per_s)
-            .collect();
-        median(&measured)
+pub fn rungs(ours: Option<&Row>, reference: Option<&Row>, shares: &[u16]) -> Vec<Rung> {
+    let rung = |step: &Step| {
+        let pair = |share| Pair::of(share, [(ours, step.outvote), (reference, step.etcd)]);
+        let held: Vec<Pair> = shares.iter().map(|percent| pair(Some(*percent))).collect();
+        let middle = median(&held.iter().filter_map(|pair| pair.ratio).collect::<Vec<_>>());
+        let is_met = middle.zip(step.goal).map(|(ratio, goal)| ratio >= goal);
+        Rung { clients: step.words, shared: pair(None), held, goal: step.goal, is_met }
     };
-    let rung = |(step, Step { words, .. }): (usize, &Step)| {
-        let (outvote, etcd) = (written(ours, step), written(reference, step));
-        Rung { clients: words, outvote, etcd, ratio: ratio(outvote, etcd) }
-    };
-    let rungs = STEPS.iter().enumerate().map(rung);
-    rungs.filter(|rung| rung.outvote.is_some() || rung.etcd.is_some()).collect()
+    let is_known = |rung: &Rung| rung.shared.is_known() || rung.held.iter().any(Pair::is_known);
+    STEPS.iter().map(rung).filter(is_known).collect()
 }

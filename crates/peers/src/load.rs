@@ -5,6 +5,7 @@ use crate::error::PeerError;
 use crate::figures::Measure;
 use crate::plan::{PAYLOAD_BYTES, Plan};
 use crate::processes::{answer_of, tied};
+use crate::work::Reads;
 use serde_json::Value;
 use std::path::Path;
 use std::process::Command;
@@ -24,6 +25,28 @@ pub struct Shape {
     pub connections: usize,
 }
 
+/// What clients do besides a closed loop of writes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Besides {
+    /// Nothing.
+    Nothing,
+    /// They begin so many a second, however the others fare.
+    Rate(f64),
+    /// So many read, and it is these who are measured.
+    Readers(usize, Reads),
+}
+
+/// How long a load runs before it is measured, and then. CometBFT's blocks are a second or more
+/// apart under load, and a rate takes several.
+fn spans(shape: Shape, plan: &Plan) -> (Duration, Duration) {
+    let (warm_up, measured) = match (shape.kind, shape.clients) {
+        ("cometbft", 1) => (0, 3),
+        ("cometbft", _) => (2, 5),
+        _ => (0, 0),
+    };
+    (plan.warm_up.max(Duration::from_secs(warm_up)), plan.measured.max(Duration::from_secs(measured)))
+}
+
 fn command(program: &Path, cluster: &Cluster, shape: Shape) -> Command {
     let mut command = tied(program);
     command.args([shape.kind, "--addresses", &cluster.addresses()]);
@@ -32,7 +55,7 @@ fn command(program: &Path, cluster: &Cluster, shape: Shape) -> Command {
     command
 }
 
-/// Loads a cluster: a closed loop of so many clients, or an open one at a rate.
+/// Loads a cluster with so many clients.
 ///
 /// # Errors
 /// What the load program says.
@@ -40,18 +63,24 @@ pub(crate) async fn load(
     program: &Path,
     cluster: &mut Cluster,
     shape: Shape,
-    rate: Option<f64>,
+    besides: Besides,
     plan: &Plan,
     folder: &Path,
 ) -> Result<Measure, PeerError> {
     let mut command = command(program, cluster, shape);
     command.args(["--clients", &shape.clients.to_string()]);
-    command.args(["--warm-up-ms", &plan.warm_up.as_millis().to_string()]);
-    command.args(["--measured-ms", &plan.measured.as_millis().to_string()]);
-    if let Some(rate) = rate {
-        command.args(["--rate", &format!("{rate:.1}")]);
+    let (warm_up, measured) = spans(shape, plan);
+    command.args(["--warm-up-ms", &warm_up.as_millis().to_string()]);
+    command.args(["--measured-ms", &measured.as_millis().to_string()]);
+    match besides {
+        Besides::Nothing => {}
+        Besides::Rate(rate) => _ = command.args(["--rate", &format!("{rate:.1}")]),
+        Besides::Readers(readers, reads) => {
+            command.args(["--readers", &readers.to_string()]);
+            command.args((reads == Reads::Agreed).then_some("--serializable"));
+        }
     }
-    let answer = answer_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await;
+    let answer = answer_of(program, command, folder, warm_up + measured + PATIENCE).await;
     cluster.check()?;
     Measure::read(&parsed(&answer?)?)
 }

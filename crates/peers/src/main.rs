@@ -1,9 +1,9 @@
 //! The program behind `cargo xtask bench peers`.
 
 use clap::{Parser, ValueEnum};
-use outvote_bench::cluster::told_to_end;
+use outvote_bench::cluster::{ControlGroup, told_to_end};
 use outvote_bench::document::{host, today};
-use outvote_peers::{Ground, PeerError, Plan, Tools, page, report::PeersReport, run, systems};
+use outvote_peers::{Ground, PeerError, Plan, Table, Tools, page, report::PeersReport, run, systems};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -18,12 +18,15 @@ struct Arguments {
     /// Only what is called so, or begins so, such as etcd-3,federated or cometbft.
     #[arg(long, value_name = "SYSTEM", value_delimiter = ',')]
     only: Vec<String>,
-    /// Also what few would pick: etcd with four members, and CometBFT.
-    #[arg(long, conflicts_with_all = ["only", "ladder"])]
+    /// Also what few would pick: etcd with four members.
+    #[arg(long, conflicts_with_all = ["only", "ladder", "reads"])]
     all: bool,
     /// Only the first table of the page: ours and etcd, while more and more is under way.
     #[arg(long, conflicts_with = "only")]
     ladder: bool,
+    /// Only the table of reads: ours and etcd, alone and while others write.
+    #[arg(long, conflicts_with_all = ["only", "ladder"])]
+    reads: bool,
     /// One short round: rough figures, and the page stays as it is.
     #[arg(long)]
     quick: bool,
@@ -99,7 +102,16 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     } else {
         arguments.only.clone()
     };
-    plan.is_ladder = arguments.ladder;
+    plan.table = match (arguments.ladder, arguments.reads) {
+        (true, _) => Table::Ladder,
+        (_, true) => Table::Reads,
+        _ => Table::Systems,
+    };
+    plan.shares = plan.table.shares();
+    if let Err(why) = ControlGroup::share("probe", 100) {
+        say(&format!("machines of one size are left out: {why}"));
+        plan.shares.clear();
+    }
     plan.rounds = arguments.rounds.unwrap_or(plan.rounds).max(1);
     plan.measured = arguments.seconds.map_or(plan.measured, Duration::from_secs);
     plan.warm_up = arguments.warm_up.map_or(plan.warm_up, Duration::from_secs);
@@ -122,11 +134,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
         return Err(PeerError::Nothing(folder.into()));
     }
     if let Some(docs) = arguments.docs.as_deref().filter(|_| is_for_the_page(arguments)) {
-        if arguments.ladder {
-            page::write_ladder(&report, docs)?
-        } else {
-            page::write(&report, docs)?
-        }
+        page::write(&report, docs)?;
         say(&format!("wrote {}", docs.join("performance.md").display()));
     }
     if is_whole {
@@ -148,7 +156,12 @@ fn command(arguments: &Arguments) -> String {
     if !arguments.only.is_empty() {
         words += &format!(" --only {}", arguments.only.join(","));
     }
-    let switches = [("all", arguments.all), ("ladder", arguments.ladder), ("quick", arguments.quick)];
+    let switches = [
+        ("all", arguments.all),
+        ("ladder", arguments.ladder),
+        ("reads", arguments.reads),
+        ("quick", arguments.quick),
+    ];
     words.extend(switches.iter().filter(|(_, is_on)| *is_on).map(|(name, _)| format!(" --{name}")));
     let rounds = arguments.rounds.and_then(|rounds| u64::try_from(rounds).ok());
     let numbers = [("rounds", rounds), ("seconds", arguments.seconds), ("warm-up", arguments.warm_up)];

@@ -1,20 +1,28 @@
-//! The section of the page about performance: the figures of a run, and drawings beside it. What
+//! The sections of the page about performance: the figures of a run, and drawings beside it. What
 //! they mean stands before them, and is written by people.
 
 use crate::error::PeerError;
 use crate::figures::Milliseconds;
 use crate::goals::Goal;
-use crate::ladder::Rung;
-use crate::plots::bars;
+use crate::ladder::Pair;
+use crate::plan::Table;
+use crate::plots::{bars, ratios};
 use crate::report::{PeersReport, Row};
+use crate::tables::{self, number};
+use crate::work::machine;
 use outvote_bench::document::{cell, grouped, milliseconds, replaced, table, wrapped};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Before the ladder.
 pub const LADDER_BEGIN: &str = "<!-- ladder: written by `cargo xtask bench peers` -->";
 /// After it.
 pub const LADDER_END: &str = "<!-- ladder: end -->";
-/// Before the section.
+/// Before the reads.
+pub const READS_BEGIN: &str = "<!-- reads: written by `cargo xtask bench peers` -->";
+/// After them.
+pub const READS_END: &str = "<!-- reads: end -->";
+/// Before the table of systems.
 pub const BEGIN: &str = "<!-- peers: what stands from here is written by `cargo xtask bench peers` -->";
 /// After it.
 pub const END: &str = "<!-- peers: end -->";
@@ -30,10 +38,6 @@ const HEAD: [&str; 9] = [
     "leader killed",
     "switched off",
 ];
-
-fn number(value: Option<f64>) -> String {
-    value.map_or_else(|| "not measured".to_owned(), grouped)
-}
 
 fn both(latency: Milliseconds) -> String {
     format!("{} / {}", milliseconds(latency.p50), milliseconds(latency.p99))
@@ -69,21 +73,33 @@ fn goals(report: &PeersReport) -> String {
     "\n".to_owned() + &table(&head, report.goals.iter().map(cells))
 }
 
-/// The first table of the page, without its markers.
-#[must_use]
-pub fn ladder(report: &PeersReport) -> String {
-    let ratio =
-        |ratio: Option<f64>| ratio.map_or_else(|| "not measured".to_owned(), |ratio| format!("{ratio:.2}"));
-    let cells = |rung: &Rung| {
-        vec![rung.clients.to_owned(), number(rung.outvote), number(rung.etcd), ratio(rung.ratio)]
-    };
-    let head = ["clients", "Outvote, writes a second", "etcd, 3 members", "ratio"];
-    table(&head, report.ladder.iter().map(cells)) + "\n" + &wrapped(&made(report), "") + "\n"
+/// A table, its drawing, and how both were made.
+fn beside_etcd(report: &PeersReport, table: &str) -> String {
+    let made = format!("{}. Made on {} by `{}`.", report.host, report.date, report.command);
+    format!("{table}{}\n{}\n{}", shown(report), wrapped(&made, ""), lacking(report))
 }
 
-/// The machine, the day and the command.
-fn made(report: &PeersReport) -> String {
-    format!("{}. Made on {} by `{}`.", report.host, report.date, report.command)
+fn shown(report: &PeersReport) -> String {
+    drawings(report)
+        .iter()
+        .map(|(file, title, _)| format!("\n![{title}](performance/{file}.svg)\n"))
+        .collect()
+}
+
+/// What was not measured, and why.
+fn lacking(report: &PeersReport) -> String {
+    let mut text = String::new();
+    if report.shares.is_empty() {
+        text += "\nThis host gives no control groups, so machines of one size were not measured.\n";
+    }
+    if !report.skipped.is_empty() {
+        text += "\nNot run, or not to the end:\n\n";
+        let reason = |reason: &str| cell(&without_folders(reason));
+        text += &list(
+            report.skipped.iter().map(|skipped| format!("`{}`: {}", skipped.name, reason(&skipped.reason))),
+        );
+    }
+    text
 }
 
 /// A list, each entry in lines of its own.
@@ -91,9 +107,17 @@ fn list(entries: impl Iterator<Item = String>) -> String {
     entries.map(|entry| wrapped(&format!("- {entry}"), "  ") + "\n").collect()
 }
 
-/// The section, without its markers.
+/// The section of what was measured, without its markers.
 #[must_use]
 pub fn section(report: &PeersReport) -> String {
+    match report.table {
+        Table::Systems => systems(report),
+        Table::Ladder => beside_etcd(report, &tables::ladder(report)),
+        Table::Reads => beside_etcd(report, &tables::reads(report)),
+    }
+}
+
+fn systems(report: &PeersReport) -> String {
     let about = format!(
         "**This run.** {}. {} bytes an operation, {} of {:.0} s for each load. {}Made on {} by `{}`.",
         report.host,
@@ -105,10 +129,11 @@ pub fn section(report: &PeersReport) -> String {
         report.command
     );
     let mut text = wrapped(&about, "") + "\n\n" + &table(&HEAD, report.rows.iter().map(cells));
-    text += &goals(report);
-    for (file, title, ..) in plots() {
-        text += &format!("\n![{title}](performance/{file}.svg)\n");
+    if !report.rivals.is_empty() {
+        text += &format!("\n{}", tables::rivals(report));
     }
+    text += &goals(report);
+    text += &shown(report);
     text += "\nVersions, and how each was loaded at its best:\n\n";
     text += &list(
         report
@@ -120,13 +145,7 @@ pub fn section(report: &PeersReport) -> String {
         let remark = row.rounds.iter().find_map(|round| round.remark.as_ref())?;
         Some(format!("`{}`, {}.", row.name, cell(remark)))
     }));
-    if !report.skipped.is_empty() {
-        text += "\nNot run, or not to the end:\n\n";
-        let reason = |reason: &str| cell(&without_folders(reason));
-        text += &list(
-            report.skipped.iter().map(|skipped| format!("`{}`: {}", skipped.name, reason(&skipped.reason))),
-        );
-    }
+    text += &lacking(report);
     text.trim_end().to_owned() + "\n"
 }
 
@@ -158,16 +177,48 @@ fn plots() -> [(&'static str, &'static str, &'static str, usize, Pick); 4] {
     ]
 }
 
-/// Writes the first table alone into `performance.md`.
-///
-/// # Errors
-/// When the page cannot be read or written, or lacks the markers.
-pub fn write_ladder(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
-    let path = docs.join("performance.md");
-    let failed = |source| PeerError::File { path: path.clone(), source };
-    let page = std::fs::read_to_string(&path).map_err(failed)?;
-    let page = replaced(&page, (LADDER_BEGIN, LADDER_END), &ladder(report), &path)?;
-    std::fs::write(&path, page).map_err(failed)
+/// The drawings of what was measured: file, title, and the drawing.
+fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
+    let machines = || [None].into_iter().chain(report.shares.iter().copied().map(Some));
+    match report.table {
+        Table::Systems => plots()
+            .map(|(file, title, unit, decimals, pick)| {
+                (file, title, bars(report, title, unit, decimals, pick))
+            })
+            .into(),
+        Table::Ladder => {
+            let title = "Writes a second by etcd's, for so many clients (more is better)";
+            let rungs = report.ladder.iter();
+            let groups =
+                rungs.map(|rung| (rung.clients.to_owned(), [&[rung.shared], &rung.held[..]].concat()));
+            let legend: Vec<String> = machines().map(machine).collect();
+            vec![("peers-ladder", title, ratios(title, &legend, &groups.collect::<Vec<_>>()))]
+        }
+        Table::Reads => {
+            let title = "Reads a second by etcd's (more is better)";
+            let both = |share| {
+                ["read_latest by linearizable", "read by serializable"]
+                    .map(|reads| format!("{reads}, {}", machine(share)))
+            };
+            let legend: Vec<String> = machines().flat_map(both).collect();
+            vec![("peers-reads", title, ratios(title, &legend, &crowds(report)))]
+        }
+    }
+}
+
+/// For each crowd both kinds of reads, machine by machine.
+fn crowds(report: &PeersReport) -> Vec<(String, Vec<Pair>)> {
+    let mut crowds: BTreeMap<_, Vec<Pair>> = BTreeMap::new();
+    for line in &report.reads {
+        let pairs = crowds.entry((line.writers, line.readers)).or_default();
+        // A machine on which this crowd was not measured keeps its place in the legend.
+        if line.latest.share.is_some() && pairs.is_empty() {
+            pairs.extend([Pair::default(); 2]);
+        }
+        pairs.extend([line.latest, line.agreed]);
+    }
+    let name = |writers, readers: usize| format!("{} reading, {writers} writing", grouped(readers as f64));
+    crowds.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
 }
 
 /// Writes the section into `performance.md`, and drawings beside it.
@@ -179,14 +230,19 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
         let path = path.to_path_buf();
         move |source| PeerError::File { path, source }
     };
-    let (path, drawings) = (docs.join("performance.md"), docs.join("performance"));
+    let markers = match report.table {
+        Table::Systems => (BEGIN, END),
+        Table::Ladder => (LADDER_BEGIN, LADDER_END),
+        Table::Reads => (READS_BEGIN, READS_END),
+    };
+    let (path, folder) = (docs.join("performance.md"), docs.join("performance"));
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
-    let page = replaced(&page, (BEGIN, END), &section(report), &path)?;
-    std::fs::create_dir_all(&drawings).map_err(failed(&drawings))?;
+    let page = replaced(&page, markers, &section(report), &path)?;
+    std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
     std::fs::write(&path, page).map_err(failed(&path))?;
-    for (file, title, unit, decimals, pick) in plots() {
-        let path = drawings.join(format!("{file}.svg"));
-        std::fs::write(&path, bars(report, title, unit, decimals, pick)).map_err(failed(&path))?;
+    for (file, _, drawing) in drawings(report) {
+        let path = folder.join(format!("{file}.svg"));
+        std::fs::write(&path, drawing).map_err(failed(&path))?;
     }
     Ok(())
 }

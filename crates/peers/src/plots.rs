@@ -1,23 +1,21 @@
-//! Bars: one for each system.
+//! Bars: one for each system, or for each ratio to etcd.
 
+use crate::ladder::Pair;
 use crate::report::{PeersReport, Row};
 use outvote_bench::svg::{Anchor, Svg};
 
 const OURS: &str = "#2a9d5c";
 const OTHERS: &str = "#1f4e79";
+/// The bars of a group of ratios, in their order.
+const SHADES: [&str; 4] = ["#8a949e", "#9bd3b0", "#57b982", "#1d7543"];
+/// Pixels of a ratio's line.
+const THIN: f64 = 14.0;
 /// Pixels of a bar's line.
 const BAR: f64 = 24.0;
 /// Where bars begin.
 const LEFT: f64 = 330.0;
 /// How long the longest bar is.
 const LENGTH: f64 = 400.0;
-
-/// What a row is called beside its bar.
-fn label(row: &Row) -> String {
-    let variant = row.variant.split(':').next().unwrap_or_default();
-    let variant = if variant.is_empty() { String::new() } else { format!(", {variant}") };
-    format!("{} ({}){variant}", row.system, row.members)
-}
 
 /// Bars of one figure, for those rows that have it.
 pub(crate) fn bars(
@@ -36,7 +34,7 @@ pub(crate) fn bars(
         let top = 34.0 + BAR * number as f64;
         let fill = if row.system == "Outvote" { OURS } else { OTHERS };
         let length = (LENGTH * value / most).max(1.0);
-        svg.text((LEFT - 8.0, top + 14.0), 12.0, Anchor::End, &label(row));
+        svg.text((LEFT - 8.0, top + 14.0), 12.0, Anchor::End, &row.short_name());
         svg.rectangle((LEFT, top + 2.0), (length, BAR - 8.0), fill);
         svg.text(
             (LEFT + length + 6.0, top + 14.0),
@@ -44,6 +42,35 @@ pub(crate) fn bars(
             Anchor::Start,
             &format!("{value:.decimals$} {unit}"),
         );
+    }
+    svg.finished(title)
+}
+
+/// Ratios to etcd in named groups, each with a bar for every entry of the legend.
+pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<Pair>)]) -> String {
+    let (left, length) = (190.0, LEFT + LENGTH - 130.0);
+    let all = groups.iter().flat_map(|(_, pairs)| pairs).filter_map(|pair| pair.ratio);
+    let unit = length / all.fold(1.0, f64::max);
+    let (first, high) = (50.0 + THIN * legend.len() as f64, THIN * legend.len() as f64 + 10.0);
+    let bottom = first + high * groups.len() as f64;
+    let mut svg = Svg::new(left + length + 60.0, bottom + 22.0);
+    svg.text((10.0, 20.0), 14.0, Anchor::Start, title);
+    for (place, (words, shade)) in legend.iter().zip(SHADES).enumerate() {
+        let top = 34.0 + THIN * place as f64;
+        svg.rectangle((left, top + 1.0), (THIN, THIN - 2.0), shade);
+        svg.text((left + THIN + 6.0, top + 11.0), 11.0, Anchor::Start, words);
+    }
+    svg.line((left + unit, first - 6.0), (left + unit, bottom), OTHERS, 1.0);
+    svg.text((left + unit, bottom + 14.0), 12.0, Anchor::Middle, "as much as etcd");
+    for (number, (name, pairs)) in groups.iter().enumerate() {
+        let top = first + high * number as f64;
+        svg.text((left - 8.0, top + high / 2.0 - 1.0), 12.0, Anchor::End, name);
+        for (place, (pair, shade)) in pairs.iter().zip(SHADES).enumerate() {
+            let Some(ratio) = pair.ratio else { continue };
+            let top = top + THIN * place as f64;
+            svg.rectangle((left, top + 1.0), (unit * ratio, THIN - 2.0), shade);
+            svg.text((left + unit * ratio + 6.0, top + 11.0), 11.0, Anchor::Start, &format!("{ratio:.2}"));
+        }
     }
     svg.finished(title)
 }

@@ -9,6 +9,19 @@ use std::time::Duration;
 /// Asks the kernel to kill a process when its parent is gone; of Debian's `util-linux`.
 const TIES: &str = "/usr/bin/setpriv";
 
+/// How long a program may take to clear up when it is not wanted any more.
+const LAST_MOMENTS: Duration = Duration::from_secs(2);
+
+/// A process that is asked to end before it is killed: `outvote bench` has control groups to
+/// remove.
+struct Asked(Process);
+
+impl Drop for Asked {
+    fn drop(&mut self) {
+        self.0.ask_to_end(LAST_MOMENTS);
+    }
+}
+
 /// A command whose process the kernel kills when this program is gone, where the host can do that.
 pub(crate) fn tied(program: &Path) -> Command {
     if Path::new(TIES).is_file() {
@@ -41,9 +54,9 @@ pub(crate) async fn answer_of(
 ) -> Result<String, PeerError> {
     let log = folder.join("answer.txt");
     std::fs::write(&log, "").map_err(|source| PeerError::File { path: log.clone(), source })?;
-    let mut process = start(command, &log)?;
-    let status = process.end(patience).await;
-    let words = process.said();
+    let mut process = Asked(start(command, &log)?);
+    let status = process.0.end(patience).await;
+    let words = process.0.said();
     let how = match status {
         Some(status) if status.success() => return Ok(words),
         Some(status) => status.to_string(),

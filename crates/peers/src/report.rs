@@ -4,8 +4,11 @@
 use crate::figures::{Medians, Milliseconds, Round, medians, ratio};
 use crate::goals::{Goal, figures, goals};
 use crate::ladder::{Rung, rungs};
-use crate::plan::{PAYLOAD_BYTES, Plan};
+use crate::plan::{PAYLOAD_BYTES, Plan, Table};
+use crate::reads::{Reading, readings};
+use crate::rivals::{Rival, rivals};
 use crate::systems::System;
+use crate::tables;
 use serde::Serialize;
 use std::ops::Add as _;
 
@@ -86,6 +89,13 @@ impl Row {
             rounds,
         }
     }
+
+    /// The program, its members, and its variant without the details.
+    pub(crate) fn short_name(&self) -> String {
+        let variant = self.variant.split(':').next().unwrap_or_default();
+        let variant = if variant.is_empty() { String::new() } else { format!(", {variant}") };
+        format!("{} ({}){variant}", self.system, self.members)
+    }
 }
 
 /// What could not be run, or not to the end.
@@ -150,6 +160,15 @@ pub struct PeersReport {
     pub goals: Vec<Goal>,
     /// Both, while more and more is under way.
     pub ladder: Vec<Rung>,
+    /// Both, read.
+    pub reads: Vec<Reading>,
+    /// Who outvotes a liar.
+    pub rivals: Vec<Rival>,
+    /// The sizes of members' machines, in percent of a core; none without control groups.
+    pub shares: Vec<u16>,
+    /// What was measured.
+    #[serde(skip)]
+    pub table: Table,
 }
 
 /// A figure that there is: zero stands for none.
@@ -180,6 +199,8 @@ impl PeersReport {
         command: String,
         date: String,
     ) -> Self {
+        let (ours, reference, machines) = (row(&rows, EACH), row(&rows, REFERENCE), plan.machines());
+        let is_ladder = plan.table == Table::Ladder;
         Self {
             host,
             payload_bytes: PAYLOAD_BYTES,
@@ -190,7 +211,11 @@ impl PeersReport {
             date,
             ratios_to_etcd: ratios(&rows),
             goals: goals(&rows),
-            ladder: rungs(row(&rows, EACH), row(&rows, REFERENCE)),
+            ladder: if is_ladder { rungs(ours, reference, &plan.shares) } else { Vec::new() },
+            reads: readings(ours, reference, &machines),
+            rivals: rivals(&rows, &machines),
+            shares: plan.shares.clone(),
+            table: plan.table,
             rows,
             skipped,
         }
@@ -199,12 +224,23 @@ impl PeersReport {
     /// For people.
     #[must_use]
     pub fn in_words(&self) -> String {
+        let mut words = match self.table {
+            Table::Systems => self.systems_in_words() + "\n" + &tables::rivals(self),
+            Table::Ladder => tables::ladder(self),
+            Table::Reads => tables::reads(self),
+        };
+        for skipped in &self.skipped {
+            words += &format!("not run: {}: {}\n", skipped.name, skipped.reason);
+        }
+        words.trim_end().to_owned()
+    }
+
+    fn systems_in_words(&self) -> String {
         let mut words = format!(
             "{:<20} {:>7} {:>10} {:>12} {:>12} {:>12}  switched off\n",
             "system", "members", "ops/s", "one, p50 ms", "70 %, p99 ms", "failover ms"
         );
-        // On the ladder nothing else is measured.
-        for row in self.rows.iter().filter(|row| row.ops_per_s > Some(0.0)) {
+        for row in &self.rows {
             words += &format!(
                 "{:<20} {:>7} {:>10.0} {:>12.2} {:>12.1} {:>12}  {}\n",
                 row.name,
@@ -215,14 +251,6 @@ impl PeersReport {
                 row.failover_ms.map_or_else(|| "-".to_owned(), |ms| format!("{ms:.0}")),
                 row.switched_off.join(", ")
             );
-        }
-        for skipped in &self.skipped {
-            words += &format!("not run: {}: {}\n", skipped.name, skipped.reason);
-        }
-        for Rung { clients, outvote, etcd, ratio } in &self.ladder {
-            let figures = [*outvote, *etcd].map(Option::unwrap_or_default);
-            let ratio = ratio.unwrap_or_default();
-            words += &format!("{clients:<24} {:>10.0} {:>10.0} {ratio:>6.2}\n", figures[0], figures[1]);
         }
         let ratios = self.ratios_to_etcd;
         let told = |name: &str, value: Option<f64>| {

@@ -3,13 +3,19 @@
 
 use outvote_peers::figures::{Measure, Milliseconds, Round, median, medians, ratio};
 use outvote_peers::goals::{Goal, goals};
-use outvote_peers::ladder::rungs;
+use outvote_peers::ladder::{STEPS, rungs};
 use outvote_peers::report::{Row, ratios};
+use outvote_peers::rivals::rivals;
 use outvote_peers::systems::all;
+use outvote_peers::work::{Point, Share, Work};
 use serde_json::json;
 
 fn measure(ops_per_s: f64, p50: f64, p99: f64) -> Measure {
-    Measure { ops_per_s, latency_ms: Milliseconds { p50, p99 } }
+    Measure { ops_per_s, latency_ms: Milliseconds { p50, p99 }, ..Measure::default() }
+}
+
+fn point(share: Share, work: Work, rate: f64) -> Point {
+    Point { share, work, measure: measure(rate, 1000.0 / rate, 2.0) }
 }
 
 fn round(scale: f64, failovers_ms: Vec<f64>) -> Round {
@@ -80,15 +86,60 @@ fn ratios_divide_ours_by_etcd_with_three_members() {
 #[test]
 fn the_ladder_holds_medians_against_each_other() {
     let climbed = |rates: &[f64]| Round {
-        ladder: rates.iter().map(|rate| measure(*rate, 1.0, 2.0)).collect(),
-        ..round(1.0, Vec::new())
+        points: STEPS.iter().zip(rates).map(|(step, rate)| point(None, step.outvote, *rate)).collect(),
+        ..Round::default()
     };
     let ours = row("outvote", vec![climbed(&[10.0, 60.0]), climbed(&[30.0, 80.0]), climbed(&[20.0, 70.0])]);
     let reference = row("etcd-3", vec![climbed(&[40.0])]);
-    let rungs = rungs(Some(&ours), Some(&reference));
-    let figures = rungs.iter().map(|rung| (rung.clients, rung.outvote, rung.etcd, rung.ratio));
+    let rungs = rungs(Some(&ours), Some(&reference), &[40]);
+    let figures =
+        rungs.iter().map(|rung| (rung.clients, rung.shared.outvote, rung.shared.etcd, rung.shared.ratio));
     let expected = [("1", Some(20.0), Some(40.0), Some(0.5)), ("16", Some(70.0), None, None)];
     assert_eq!(figures.collect::<Vec<_>>(), expected);
+    assert!(rungs.iter().all(|rung| rung.is_met.is_none()), "nothing was measured on a share");
+}
+
+#[test]
+fn a_goal_of_the_ladder_is_held_against_the_middle_ratio_of_the_shares() {
+    let is_met = |ours: [f64; 3]| {
+        let climbed = |name, rates: [f64; 3]| {
+            let points = [20, 30, 40]
+                .into_iter()
+                .zip(rates)
+                .map(|(share, rate)| point(Some(share), Work::writers(64), rate));
+            let points = points.chain([point(None, Work::writers(64), 1.0)]).collect();
+            row(name, vec![Round { points, ..Round::default() }])
+        };
+        let (ours, reference) = (climbed("outvote", ours), climbed("etcd-3", [100.0, 200.0, 300.0]));
+        rungs(Some(&ours), Some(&reference), &[20, 30, 40])[0].is_met
+    };
+    assert_eq!(is_met([100.0, 400.0, 900.0]), Some(true));
+    assert_eq!(is_met([900.0, 390.0, 590.0]), Some(false));
+}
+
+#[test]
+fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
+    let held = |scale, saturated, alone| {
+        let points =
+            vec![point(Some(40), Work::Saturated, saturated), point(Some(40), Work::writers(1), alone)];
+        vec![Round { points, ..round(scale, Vec::new()) }]
+    };
+    let rows = [
+        row("outvote", held(2.0, 900.0, 500.0)),
+        row("outvote-7", held(1.0, 1.0, 1.0)),
+        row("etcd-3", held(1.0, 1.0, 1.0)),
+        row("cometbft-tuned", held(0.5, 300.0, 10.0)),
+    ];
+    let found = rivals(&rows, &[None, Some(40)]);
+    let found = found.iter().map(|rival| (rival.name, rival.writes_ratio, rival.wait_ratio, rival.goal));
+    let expected = [
+        ("outvote", Some(1.0), Some(1.0), None),
+        ("cometbft-tuned", Some(4.0), Some(0.25), None),
+        ("outvote", Some(1.0), Some(1.0), None),
+        ("cometbft-tuned", Some(3.0), Some(50.0), Some(3.0)),
+    ];
+    assert_eq!(found.collect::<Vec<_>>(), expected);
+    assert!(rivals(&rows[..3], &[None]).is_empty(), "no other was measured");
 }
 
 // Round for round: 1,000 writes a second, p50 1 ms, p99 at 70 % 5 ms, each times the scale.

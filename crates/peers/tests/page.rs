@@ -3,31 +3,40 @@
 
 use outvote_bench::document::replaced;
 use outvote_peers::figures::{Measure, Milliseconds, Round};
-use outvote_peers::page::{BEGIN, END, LADDER_BEGIN, LADDER_END, section, write, write_ladder};
+use outvote_peers::page::{BEGIN, END, LADDER_BEGIN, LADDER_END, READS_BEGIN, READS_END, section, write};
 use outvote_peers::report::{PeersReport, Row, Skipped};
 use outvote_peers::systems::{all, chosen};
-use outvote_peers::{Plan, locked_version};
+use outvote_peers::work::{Point, Reads, Work};
+use outvote_peers::{Plan, Table, locked_version};
 use std::path::Path;
 use std::process::Command;
 
 fn report() -> PeersReport {
-    let measure = Measure { ops_per_s: 12_345.6, latency_ms: Milliseconds { p50: 0.93, p99: 17.2 } };
+    report_of(&Plan::quick())
+}
+
+fn report_of(plan: &Plan) -> PeersReport {
+    let latency_ms = Milliseconds { p50: 0.93, p99: 17.2 };
+    let measure = Measure { ops_per_s: 12_345.6, latency_ms, writes_per_s: 700.0 };
+    let read = Work::Reads { readers: 1024, writers: 16, reads: Reads::Latest };
+    let points =
+        |share| [Work::Saturated, Work::writers(16), read].map(|work| Point { share, work, measure });
     let round = Round {
         saturated: measure,
         one_in_flight: measure,
         steady: measure,
         failovers_ms: vec![1700.0],
         needless_changes: Some(0),
-        ladder: vec![measure; 2],
+        points: [points(None), points(Some(40))].concat(),
         remark: None,
     };
     let all = all();
     let skipped = all.iter().find(|system| system.about.name == "cometbft").unwrap();
-    let rows = all.iter().filter(|system| system.about.system != "CometBFT");
+    let rows = all.iter().filter(|system| system.about.name != "cometbft");
     let rows = rows.map(|system| Row::new(system, "1.2.3".to_owned(), vec![round.clone()])).collect();
     let skipped = vec![Skipped::new(skipped, "/tools/bin/go: no Go | here".to_owned())];
     PeersReport::new(
-        &Plan::quick(),
+        plan,
         (rows, skipped),
         "2 cores".to_owned(),
         "cargo xtask bench peers --quick".to_owned(),
@@ -83,17 +92,64 @@ fn only_what_stands_between_the_markers_is_replaced() {
 #[test]
 fn every_drawing_that_the_section_shows_is_written() {
     let docs = tempfile::tempdir().unwrap();
-    let empty = format!("{LADDER_BEGIN}\n{LADDER_END}\n{BEGIN}\n{END}\n");
+    let empty = format!("{LADDER_BEGIN}\n{LADDER_END}\n{READS_BEGIN}\n{READS_END}\n{BEGIN}\n{END}\n");
     std::fs::write(docs.path().join("performance.md"), empty).unwrap();
-    write(&report(), docs.path()).unwrap();
-    write_ladder(&report(), docs.path()).unwrap();
+    for table in [Table::Systems, Table::Ladder, Table::Reads] {
+        write(&report_of(&Plan { table, shares: table.shares(), ..Plan::quick() }), docs.path()).unwrap();
+    }
     let page = std::fs::read_to_string(docs.path().join("performance.md")).unwrap();
-    assert!(page.contains("| 16 | 12,346 | 12,346 | 1.00 |"), "{page}");
+    let same = "12,346 / 12,346 = **1.00**";
+    for line in [
+        format!("| 16 | {same} | not measured | not measured | {same} | 2.5: missed |"),
+        format!("| 40 % of a core each | 1,024 | 16 | {same} | not measured | 700 / 700 |"),
+        "| 40 % of a core each | CometBFT (4), tuned | 12,346 | 1.00 | 3: missed |".to_owned(),
+    ] {
+        assert!(page.contains(&line), "{line} in {page}");
+    }
     let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
-    assert_eq!(shown.len(), 4, "{page}");
+    assert_eq!(shown.len(), 6, "{page}");
     for drawing in shown {
         assert!(std::fs::read_to_string(docs.path().join(drawing)).unwrap().starts_with("<svg"), "{drawing}");
     }
+}
+
+#[test]
+fn without_control_groups_the_ladder_has_the_shared_machine_alone_and_says_why() {
+    let text = section(&report_of(&Plan { table: Table::Ladder, shares: Vec::new(), ..Plan::quick() }));
+    assert!(
+        text.starts_with("| clients | one shared machine |\n") && text.contains("no control groups"),
+        "{text}"
+    );
+}
+
+// In place of `outvote` stands a script that fails one load and answers the others; etcd cannot be
+// had.
+#[test]
+fn a_load_that_fails_loses_no_other_figure() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = r#"case "$*" in *"--clients=16 "*) echo broken; exit 1;; esac
+        echo '{"ops_per_s": 77, "latency_ms": {"p50": 1, "p99": 2}}'"#;
+    let program = folder.path().join("outvote");
+    // By another process: a file that one of our threads holds open for writing cannot be run.
+    let mut made = Command::new("/bin/sh");
+    made.args(["-c", r#"printf '#!/bin/sh\n%s\n' "$1" > "$0" && chmod +x "$0""#]).arg(&program).arg(script);
+    assert!(made.status().unwrap().success());
+    std::fs::write(folder.path().join("performance.md"), format!("{LADDER_BEGIN}\n{LADDER_END}\n")).unwrap();
+    let mut run = Command::new(env!("CARGO_BIN_EXE_outvote-peers"));
+    run.args(["--ladder", "--rounds", "1", "--program"])
+        .arg(program)
+        .env("PATH", folder.path().join("nowhere"));
+    for option in ["--tools", "--sources", "--docs"] {
+        run.arg(option).arg(folder.path());
+    }
+    let done = run.output().unwrap();
+    let page = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
+    for words in
+        ["| 1 | 77 / not measured |", "| 256 | 77 / not measured |", "16 writing", "broken", "`etcd-3`"]
+    {
+        assert!(page.contains(words) && !page.contains("| 16 |"), "{words} in {page}: {done:?}");
+    }
+    assert!(String::from_utf8_lossy(&done.stderr).contains("[0:00 left]"), "{done:?}");
 }
 
 #[test]
@@ -122,7 +178,10 @@ fn names_choose_rows_and_beginnings_choose_all_that_begin_so() {
     assert_eq!(names(&["outvote", "Federated-3"]).unwrap(), ["federated-3", "outvote"]);
     assert_eq!(names(&["federated"]).unwrap().len(), 5);
     let usual = names(&[]).unwrap();
-    assert!(usual.contains(&"openraft-3") && !usual.contains(&"cometbft"), "{usual:?}");
+    assert!(
+        usual.contains(&"openraft-3") && usual.contains(&"cometbft") && !usual.contains(&"etcd-4"),
+        "{usual:?}"
+    );
     assert!(names(&["zookeeper"]).unwrap_err().to_string().contains("etcd-3"));
 }
 

@@ -14,7 +14,7 @@ use crate::report::{EACH, REFERENCE};
 use outvote_bench::cluster::{LINKS_ABOVE, free_ports};
 use std::path::{Path, PathBuf};
 
-pub(crate) use outvote::round as round_of_ours;
+pub(crate) use outvote::Bench;
 pub use outvote::{Ours, Signed};
 
 /// What a row of the table says of a system.
@@ -83,8 +83,8 @@ pub struct System {
     pub kind: Kind,
 }
 
-/// What takes long, and what few would pick: measured when it is asked for.
-const UNUSUAL: [&str; 3] = ["etcd-4", "cometbft", "cometbft-tuned"];
+/// What few would pick: measured when it is asked for.
+const UNUSUAL: [&str; 1] = ["etcd-4"];
 
 /// All of them, in the order of the table.
 #[must_use]
@@ -97,7 +97,7 @@ pub fn all() -> Vec<System> {
     all
 }
 
-/// Those that are held against each other on the ladder.
+/// Those that are held against each other on the ladder, and in reads.
 #[must_use]
 pub fn on_the_ladder() -> Vec<System> {
     all().into_iter().filter(|system| [EACH, REFERENCE].contains(&system.about.name)).collect()

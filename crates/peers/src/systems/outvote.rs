@@ -3,12 +3,13 @@
 use super::{About, Kind, System};
 use crate::error::PeerError;
 use crate::figures::{Measure, Round};
-use crate::ladder::STEPS;
 use crate::load::parsed;
 use crate::plan::{PAYLOAD_BYTES, Plan, STEADY_SHARE};
 use crate::processes::{answer_of, tied};
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE};
+use crate::work::{Reads, Share, Work};
 use outvote_bench::cluster::free_ports;
+use serde::Serialize;
 use std::path::Path;
 use std::time::Duration;
 
@@ -18,7 +19,8 @@ const CLIENTS: usize = 256;
 const PATIENCE: Duration = Duration::from_secs(180);
 
 /// Who signs what.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Signed {
     /// Each operation by a key of its own.
     Each,
@@ -113,64 +115,67 @@ fn row(
     System { about, kind: Kind::Ours(Ours { trust, members, signed }) }
 }
 
-/// Measures one round.
-///
-/// # Errors
-/// What `outvote bench` says.
-pub(crate) async fn round(
-    program: &Path,
-    ours: Ours,
-    plan: &Plan,
-    folder: &Path,
-) -> Result<Round, PeerError> {
-    let bench = |arguments: Vec<String>| bench(program, ours, arguments, plan, folder);
-    let loaded = |signed: Signed, clients: usize, more: [String; 2]| -> Vec<String> {
-        let signed = signed.arguments().iter().map(|word| (*word).to_owned());
-        ["--clients".to_owned(), clients.to_string()].into_iter().chain(more).chain(signed).collect()
-    };
-    let in_flight = |count: usize| ["--in-flight".to_owned(), count.to_string()];
-    if plan.is_ladder {
-        let mut ladder = Vec::with_capacity(STEPS.len());
-        for step in STEPS {
-            let load = loaded(step.signed, step.clients, in_flight(step.in_flight));
-            ladder.push(Measure::read(&bench(load).await?)?);
-        }
-        return Ok(Round { ladder, ..Round::default() });
-    }
-    let signed = ours.signed;
-    let saturated = bench(loaded(signed, CLIENTS, in_flight(signed.in_flight()))).await?;
-    let saturated = Measure::read(&saturated)?;
-    let one_in_flight = Measure::read(&bench(loaded(signed, 1, in_flight(1))).await?)?;
-    let rate = (saturated.ops_per_s * STEADY_SHARE).max(1.0);
-    let even = ["--rate".to_owned(), format!("{rate:.0}")];
-    let steady = Measure::read(&bench(loaded(signed, CLIENTS, even)).await?)?;
-    let mut round = Round { saturated, one_in_flight, steady, ..Round::default() };
-    // A leader's death has nothing to do with who signs how much, and one that is alone has no
-    // successor.
-    if signed == Signed::Each && ours.members > 1 {
-        let killed = bench(vec!["--kill-leader".to_owned(), plan.kills.to_string()]).await?;
-        let each_ms = killed["each_ms"].as_array().into_iter().flatten();
-        round.failovers_ms = each_ms.filter_map(serde_json::Value::as_f64).collect();
-        round.needless_changes = killed["needless_changes"].as_u64();
-    }
-    Ok(round)
+/// One of our clusters on one kind of machine.
+pub(crate) struct Bench<'a> {
+    pub(crate) program: &'a Path,
+    pub(crate) ours: Ours,
+    pub(crate) share: Share,
+    pub(crate) plan: &'a Plan,
+    pub(crate) folder: &'a Path,
 }
 
-async fn bench(
-    program: &Path,
-    ours: Ours,
-    arguments: Vec<String>,
-    plan: &Plan,
-    folder: &Path,
-) -> Result<serde_json::Value, PeerError> {
-    let mut command = tied(program);
-    command.args(["--output", "json", "bench", "--payload", &PAYLOAD_BYTES.to_string()]);
-    command.args(["--mode", ours.trust.name(), "--replicas", &ours.members.to_string()]);
-    command.args(["--seconds", &plan.measured.as_secs().to_string()]);
-    command.args(["--warm-up", &plan.warm_up.as_secs().to_string()]);
-    command.args(["--port", &free_ports(ours.members)?.to_string()]);
-    command.args(arguments);
-    // Its clusters lie on the same disk as everybody's.
-    command.env("TMPDIR", folder);
-    parsed(&answer_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
+impl Bench<'_> {
+    /// Measures a single load.
+    pub(crate) async fn work(&self, work: Work) -> Result<Measure, PeerError> {
+        let own = self.ours.signed;
+        let (numbers, words) = match work {
+            Work::Saturated => ([("--clients", CLIENTS), ("--in-flight", own.in_flight())], own.arguments()),
+            Work::Writes { clients, in_flight, signed } => {
+                ([("--clients", clients), ("--in-flight", in_flight)], signed.arguments())
+            }
+            Work::Reads { readers, writers, reads } => {
+                let words: &[&str] = match reads {
+                    Reads::Latest => &["--reads", "latest"],
+                    Reads::Agreed => &["--reads", "agreed"],
+                };
+                ([("--clients", writers), ("--readers", readers)], words)
+            }
+        };
+        Measure::read(&self.run(&numbers, words).await?)
+    }
+
+    /// Measures a row of the table of systems.
+    pub(crate) async fn round(&self) -> Result<Round, PeerError> {
+        let signed = self.ours.signed;
+        let saturated = self.work(Work::Saturated).await?;
+        let one_in_flight = self.work(Work::Writes { clients: 1, in_flight: 1, signed }).await?;
+        let rate = (saturated.ops_per_s * STEADY_SHARE).max(1.0) as usize;
+        let steady = self.run(&[("--clients", CLIENTS), ("--rate", rate)], signed.arguments()).await?;
+        let mut round =
+            Round { saturated, one_in_flight, steady: Measure::read(&steady)?, ..Round::default() };
+        // A leader's death has nothing to do with who signs how much, and one that is alone has no
+        // successor.
+        if signed == Signed::Each && self.ours.members > 1 {
+            let killed = self.run(&[("--kill-leader", self.plan.kills)], &[]).await?;
+            let each_ms = killed["each_ms"].as_array().into_iter().flatten();
+            round.failovers_ms = each_ms.filter_map(serde_json::Value::as_f64).collect();
+            round.needless_changes = killed["needless_changes"].as_u64();
+        }
+        Ok(round)
+    }
+
+    async fn run(&self, numbers: &[(&str, usize)], words: &[&str]) -> Result<serde_json::Value, PeerError> {
+        let Self { program, ours, share, plan, folder } = *self;
+        let mut command = tied(program);
+        command.args(["--output", "json", "bench", "--payload", &PAYLOAD_BYTES.to_string()]);
+        command.args(["--mode", ours.trust.name(), "--replicas", &ours.members.to_string()]);
+        command.args(["--seconds", &plan.measured.as_secs().to_string()]);
+        command.args(["--warm-up", &plan.warm_up.as_secs().to_string()]);
+        command.args(["--port", &free_ports(ours.members)?.to_string()]);
+        command.args(share.map(|percent| format!("--share={percent}")));
+        command.args(numbers.iter().map(|(name, number)| format!("{name}={number}"))).args(words);
+        // Its clusters lie on the same disk as everybody's.
+        command.env("TMPDIR", folder);
+        parsed(&answer_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
+    }
 }

@@ -1,0 +1,35 @@
+//! How far a run is, and how long it will still take.
+
+use std::cell::Cell;
+use std::time::Instant;
+
+/// Counts loads.
+pub(crate) struct Progress<'a> {
+    say: &'a dyn Fn(&str),
+    begun: Instant,
+    /// Loads that were tried.
+    done: Cell<usize>,
+    /// Those that are still to come.
+    left: Cell<usize>,
+}
+
+impl<'a> Progress<'a> {
+    /// Before the first of so many loads.
+    pub(crate) fn new(loads: usize, say: &'a dyn Fn(&str)) -> Self {
+        Self { say, begun: Instant::now(), done: Cell::new(0), left: Cell::new(loads) }
+    }
+
+    /// So many will not be tried.
+    pub(crate) fn leave_out(&self, loads: usize) {
+        self.left.set(self.left.get().saturating_sub(loads));
+    }
+
+    /// So many were tried, with this outcome.
+    pub(crate) fn tell(&self, loads: usize, words: &str) {
+        self.leave_out(loads);
+        self.done.set(self.done.get() + loads);
+        let each = self.begun.elapsed().as_secs_f64() / self.done.get().max(1) as f64;
+        let seconds = (each * self.left.get() as f64) as u64;
+        (self.say)(&format!("[{}:{:02} left] {words}", seconds / 60, seconds % 60));
+    }
+}

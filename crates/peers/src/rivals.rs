@@ -1,0 +1,56 @@
+//! Four byzantine replicas beside the other systems that outvote a liar.
+
+use crate::figures::ratio;
+use crate::report::{EACH, Row, row, some};
+use crate::work::{Share, Work, figure};
+use serde::Serialize;
+
+/// Ours should write so many times as much as this row, on machines of one size.
+const GOAL: (&str, f64) = ("cometbft-tuned", 3.0);
+
+/// A system on one kind of machine.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Rival {
+    /// What `--only` calls its row.
+    pub name: &'static str,
+    /// The members' machines.
+    pub share: Share,
+    /// What it writes when saturated, a second.
+    pub ops_per_s: Option<f64>,
+    /// What ours writes, divided by that.
+    pub writes_ratio: Option<f64>,
+    /// How long a client that is alone waits: p50, milliseconds.
+    pub wait_ms: Option<f64>,
+    /// That, divided by the wait for ours.
+    pub wait_ratio: Option<f64>,
+    /// What the ratio of writes should be at least.
+    pub goal: Option<f64>,
+}
+
+/// Whether a system is among those that are held against each other here.
+pub(crate) fn is_rival(name: &str, system: &str, tolerates: &str) -> bool {
+    name == EACH || (system != "Outvote" && tolerates.ends_with("lying"))
+}
+
+/// Ours and the others, machine by machine; nothing where no other was measured.
+#[must_use]
+pub fn rivals(rows: &[Row], machines: &[Share]) -> Vec<Rival> {
+    let all: Vec<&Row> = rows.iter().filter(|row| is_rival(row.name, row.system, row.tolerates)).collect();
+    if all.iter().all(|row| row.name == EACH) {
+        return Vec::new();
+    }
+    let figures = |row: Option<&Row>, share: Share| match (row, share) {
+        (Some(row), None) => (row.ops_per_s, some(row.one_in_flight_ms.p50)),
+        _ => (
+            figure(row, share, Work::Saturated, |measure| measure.ops_per_s),
+            figure(row, share, Work::writers(1), |measure| measure.latency_ms.p50).and_then(some),
+        ),
+    };
+    let rival = |share: Share, other: &Row| {
+        let ((ops_per_s, wait_ms), ours) = (figures(Some(other), share), figures(row(rows, EACH), share));
+        let goal = (other.name == GOAL.0 && share.is_some()).then_some(GOAL.1);
+        let (writes_ratio, wait_ratio) = (ratio(ours.0, ops_per_s), ratio(wait_ms, ours.1));
+        Rival { name: other.name, share, ops_per_s, writes_ratio, wait_ms, wait_ratio, goal }
+    };
+    machines.iter().flat_map(|share| all.iter().map(|other| rival(*share, other))).collect()
+}

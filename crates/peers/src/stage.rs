@@ -1,0 +1,96 @@
+//! Somebody else's system under load: a fresh cluster for each load of writes, as ours gets.
+
+use crate::cluster::Cluster;
+use crate::error::PeerError;
+use crate::figures::{Measure, Round};
+use crate::load::{Besides, Shape, kill_leader, load};
+use crate::plan::{Plan, STEADY_SHARE};
+use crate::systems::{Foreign, Programs};
+use crate::work::{Share, Work};
+use std::path::Path;
+use std::time::Duration;
+
+/// Between a kill and the next: time to start and to catch up.
+const AFTER_KILL: Duration = Duration::from_secs(3);
+
+/// Empties a folder, or makes it.
+pub(crate) fn fresh(folder: &Path) -> Result<(), PeerError> {
+    let failed = |source| PeerError::File { path: folder.to_path_buf(), source };
+    if folder.exists() {
+        std::fs::remove_dir_all(folder).map_err(failed)?;
+    }
+    std::fs::create_dir_all(folder).map_err(failed)
+}
+
+/// One system's turn on one kind of machine.
+pub(crate) struct Stage<'a> {
+    pub(crate) foreign: Foreign,
+    pub(crate) programs: &'a Programs,
+    pub(crate) load: &'a Path,
+    pub(crate) members: usize,
+    pub(crate) share: Share,
+    pub(crate) plan: &'a Plan,
+    pub(crate) folder: &'a Path,
+    pub(crate) say: &'a dyn Fn(&str),
+    /// A cluster that has served readers, and serves the next ones.
+    pub(crate) read: Option<Cluster>,
+}
+
+impl Stage<'_> {
+    fn start(&self) -> Result<Cluster, PeerError> {
+        fresh(self.folder)?;
+        let members = (self.foreign.prepare)(self.programs, self.folder, self.members)?;
+        Cluster::start(members, self.share, self.folder)
+    }
+
+    async fn once(&mut self, shape: Shape, besides: Besides) -> Result<Measure, PeerError> {
+        let mut cluster = self.read.take().map_or_else(|| self.start(), Ok)?;
+        let measure = load(self.load, &mut cluster, shape, besides, self.plan, self.folder).await?;
+        self.read = matches!(besides, Besides::Readers(..)).then_some(cluster);
+        Ok(measure)
+    }
+
+    /// Measures; a cluster that does not serve at all gets a second start, for not every system
+    /// survives every first one.
+    async fn measure(&mut self, clients: usize, besides: Besides) -> Result<Measure, PeerError> {
+        let shape = Shape { clients, ..self.foreign.saturating };
+        let first = self.once(shape, besides).await;
+        let Err(why) = first else { return first };
+        (self.say)(&format!("started again, since it did not serve: {why}"));
+        self.once(shape, besides).await
+    }
+
+    /// Measures a single load.
+    pub(crate) async fn work(&mut self, work: Work) -> Result<Measure, PeerError> {
+        let (clients, besides) = match work {
+            Work::Saturated => (self.foreign.saturating.clients, Besides::Nothing),
+            Work::Writes { clients, in_flight, .. } => (clients * in_flight, Besides::Nothing),
+            Work::Reads { readers, writers, reads } => (writers, Besides::Readers(readers, reads)),
+        };
+        self.measure(clients, besides).await
+    }
+
+    /// Measures a row of the table of systems.
+    pub(crate) async fn round(&mut self) -> Result<Round, PeerError> {
+        let saturated = self.work(Work::Saturated).await?;
+        let one_in_flight = self.work(Work::writers(1)).await?;
+        let even = Besides::Rate(saturated.ops_per_s * STEADY_SHARE);
+        let steady = self.measure(self.foreign.saturating.clients, even).await?;
+        let mut measured = Round { saturated, one_in_flight, steady, ..Round::default() };
+        let mut cluster = self.start()?;
+        for kill in 0..self.plan.kills {
+            if kill > 0 {
+                tokio::time::sleep(AFTER_KILL).await;
+            }
+            match kill_leader(self.load, &mut cluster, self.foreign.saturating, self.folder).await {
+                Ok(ms) => measured.failovers_ms.push(ms),
+                // What it does with all members alive stands all the same.
+                Err(why) => {
+                    measured.remark = Some(format!("after the kill of its leader: {why}"));
+                    break;
+                }
+            }
+        }
+        Ok(measured)
+    }
+}

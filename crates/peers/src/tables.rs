@@ -1,0 +1,104 @@
+//! The tables that hold ours against others on both kinds of machine, for the page and the terminal.
+
+use crate::ladder::{Pair, Rung};
+use crate::reads::Reading;
+use crate::report::{PeersReport, row};
+use crate::rivals::Rival;
+use crate::work::machine;
+use outvote_bench::document::{grouped, milliseconds, table};
+
+const ABSENT: &str = "not measured";
+
+/// A rate, if there is one.
+pub(crate) fn number(value: Option<f64>) -> String {
+    value.map_or_else(|| ABSENT.to_owned(), grouped)
+}
+
+fn times(ratio: Option<f64>) -> String {
+    ratio.map_or_else(|| ABSENT.to_owned(), |ratio| format!("{ratio:.2}"))
+}
+
+fn pair(pair: &Pair) -> String {
+    let rates = format!("{} / {}", number(pair.outvote), number(pair.etcd));
+    match pair.ratio {
+        Some(ratio) => format!("{rates} = **{ratio:.2}**"),
+        None if pair.is_known() => rates,
+        None => ABSENT.to_owned(),
+    }
+}
+
+fn verdict(goal: Option<f64>, is_met: Option<bool>) -> String {
+    let word = is_met.map_or("", |is_met| if is_met { ": met" } else { ": missed" });
+    goal.map_or_else(String::new, |goal| format!("{goal}{word}"))
+}
+
+/// Writes a second, step by step.
+pub(crate) fn ladder(report: &PeersReport) -> String {
+    let is_held = !report.shares.is_empty();
+    let mut head = vec!["clients".to_owned(), machine(None)];
+    head.extend(report.shares.iter().enumerate().map(|(place, percent)| match place {
+        0 => format!("machines of one size: {percent} % of a core"),
+        _ => format!("{percent} %"),
+    }));
+    head.extend(is_held.then(|| "their goal".to_owned()));
+    let cells = |rung: &Rung| {
+        let pairs = [&rung.shared].into_iter().chain(&rung.held).map(pair);
+        let goal = is_held.then(|| verdict(rung.goal, rung.is_met));
+        [rung.clients.to_owned()].into_iter().chain(pairs).chain(goal).collect()
+    };
+    table(&head.iter().map(String::as_str).collect::<Vec<_>>(), report.ladder.iter().map(cells))
+}
+
+/// Reads a second, crowd by crowd.
+pub(crate) fn reads(report: &PeersReport) -> String {
+    let cells = |line: &Reading| {
+        let [ours, theirs] = line.writes_per_s.map(number);
+        vec![
+            machine(line.latest.share),
+            grouped(line.readers as f64),
+            line.writers.to_string(),
+            pair(&line.latest),
+            pair(&line.agreed),
+            if line.writers == 0 { String::new() } else { format!("{ours} / {theirs}") },
+        ]
+    };
+    let head = [
+        "members have",
+        "readers",
+        "writers",
+        "`read_latest` / linearizable",
+        "`read` / serializable",
+        "writes beside the latest reads",
+    ];
+    table(&head, report.reads.iter().map(cells))
+}
+
+/// Who outvotes a liar; nothing where no other was measured.
+pub(crate) fn rivals(report: &PeersReport) -> String {
+    if report.rivals.is_empty() {
+        return String::new();
+    }
+    let cells = |rival: &Rival| {
+        let name = row(&report.rows, rival.name).map(|row| row.short_name()).unwrap_or_default();
+        let is_met = rival.writes_ratio.zip(rival.goal).map(|(ratio, goal)| ratio >= goal);
+        vec![
+            machine(rival.share),
+            name,
+            number(rival.ops_per_s),
+            times(rival.writes_ratio),
+            verdict(rival.goal, is_met),
+            milliseconds(rival.wait_ms.unwrap_or_default()),
+            times(rival.wait_ratio),
+        ]
+    };
+    let head = [
+        "members have",
+        "who outvotes a liar",
+        "writes a second",
+        "Outvote's by that",
+        "goal",
+        "one client waits, p50",
+        "that by Outvote's",
+    ];
+    table(&head, report.rivals.iter().map(cells))
+}
