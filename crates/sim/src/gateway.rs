@@ -75,7 +75,7 @@ impl World {
                     if let ToReplica::Submit(requests) = &*message {
                         requests.iter().for_each(|request| self.checkers.on_signed(request));
                     }
-                    let at_us = self.session_arrival();
+                    let at_us = self.session_arrival(client, to);
                     self.schedule(at_us, Happening::Asked { client, to, message });
                 }
                 Wish::Accepted(accepted) => self.checkers.on_accepted(&accepted),
@@ -110,8 +110,9 @@ impl World {
 
     /// When a message between a session and a replica arrives. Their link is a stream: it loses
     /// nothing while it lives, but takes longer where packets are lost.
-    fn session_arrival(&mut self) -> u64 {
-        let mut at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
+    fn session_arrival(&mut self, client: usize, peer: ReplicaId) -> u64 {
+        let far_us = self.links.session_delay_us(client, peer);
+        let mut at_us = self.now_us + far_us.unwrap_or_else(|| self.random.between(CLIENT_US.0, CLIENT_US.1));
         for _ in 0..RETRANSMISSIONS_MAX {
             if !self.random.chance(self.links.mood.loss) {
                 break;
@@ -124,7 +125,7 @@ impl World {
     /// A replica says something to a session, unless it lies.
     pub(crate) fn tell(&mut self, client: usize, from: ReplicaId, message: ToClient) {
         let Some(message) = self.machines[from.index()].adversary.answer(message) else { return };
-        let at_us = self.session_arrival();
+        let at_us = self.session_arrival(client, from);
         self.schedule(at_us, Happening::Told { client, from, message: Box::new(message) });
     }
 

@@ -168,6 +168,8 @@ pub struct Links {
     pub without_clients: BTreeSet<ReplicaId>,
     /// In which zone each replica is; nowhere in particular where it is empty.
     pub zones: Vec<usize>,
+    /// In which zone each session is; those that are not named are near all replicas.
+    pub session_zones: Vec<usize>,
     /// What waits on clogged links.
     clogs: BTreeMap<(ReplicaId, ReplicaId), VecDeque<Arc<SharedFrame>>>,
     clog_max: usize,
@@ -190,6 +192,7 @@ impl Links {
             is_silent: false,
             without_clients: BTreeSet::new(),
             zones,
+            session_zones: Vec::new(),
             clogs: BTreeMap::new(),
             clog_max,
             cuts: BTreeSet::new(),
@@ -199,6 +202,11 @@ impl Links {
             lost: 0,
             doubled: 0,
         }
+    }
+
+    /// How long a message takes between a session and a replica, if both are in zones.
+    pub(crate) fn session_delay_us(&self, client: usize, peer: ReplicaId) -> Option<u64> {
+        Some(ZONES_US[*self.session_zones.get(client)?][*self.zones.get(peer.index())?])
     }
 
     /// `to` hears nothing of `from` any more.

@@ -7,6 +7,7 @@ mod claims;
 mod costs;
 mod damaged_logs;
 mod disks;
+mod far_apart;
 mod federated;
 mod homecomings;
 mod judges;

@@ -1,0 +1,237 @@
+//! Replicas and clients in five zones of the world: what a request waits for, and what shorter ways
+//! to an answer would save. With `--nocapture` it prints the figures of `docs/performance.md`.
+#![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
+#![allow(clippy::print_stdout, reason = "the figures are what is wanted")]
+
+use crate::stage::*;
+use outvote_replica::Tunables;
+use outvote_sim::network::ZONES_US;
+use outvote_sim::random::Random;
+use outvote_sim::{Network, Plan, World};
+use outvote_types::{Mode, Parameters};
+
+const ZONES: usize = ZONES_US.len();
+const SYNC_US: u64 = 1_000;
+const EXECUTE_US: u64 = 100;
+const CLUSTERS: [(Mode, usize); 5] = [
+    (Mode::Byzantine, 4),
+    (Mode::Byzantine, 5),
+    (Mode::Byzantine, 7),
+    (Mode::Federated, 3),
+    (Mode::Federated, 5),
+];
+
+/// The leader is in this zone, the others in the following ones, and session `z` in zone `z`.
+fn spread((trust, replicas): (Mode, usize), first: usize, tunables: Tunables) -> World {
+    let mut world = World::new(Plan {
+        trust,
+        zones: (0..replicas).map(|index| (first + index) % ZONES).collect(),
+        network: Network { delay_min_us: 0, delay_max_us: 0, ..Network::calm() },
+        parameters: Parameters::default(),
+        tunables,
+        disk_us: SYNC_US,
+        execute_us: EXECUTE_US,
+        ..Plan::quiet(1, replicas)
+    });
+    for zone in 0..ZONES {
+        world.links.session_zones.push(zone);
+        world.add_session(0).unwrap();
+    }
+    world.run_for(2 * SECOND);
+    world
+}
+
+fn between(world: &World, from: usize, to: usize) -> u64 {
+    if from == to { 0 } else { to_zone(world, from, world.links.zones[to]) }
+}
+
+fn to_zone(world: &World, replica: usize, zone: usize) -> u64 {
+    ZONES_US[world.links.zones[replica]][zone]
+}
+
+/// When `count` of all replicas are done, each at its own time.
+fn when(world: &World, count: usize, time_of: impl Fn(usize) -> u64) -> u64 {
+    let mut times: Vec<u64> = (0..world.plan.replicas).map(time_of).collect();
+    times.sort_unstable();
+    times[count - 1]
+}
+
+/// What the trips, the disk and execution take, by the table of delays alone.
+fn trips_us(world: &World, zone: usize) -> u64 {
+    let quorum = world.quorum.quorum();
+    let proposed = |at| to_zone(world, 0, zone) + between(world, 0, at);
+    let certified = |at| match world.plan.trust {
+        Mode::Byzantine => when(world, quorum, |from| proposed(from) + between(world, from, at)),
+        Mode::Federated => proposed(at),
+    };
+    // A federated follower gets block and certificate at once. The simulated disk begins to sync
+    // the first, and the second has to wait for that.
+    let disk_us = if world.quorum.prepares_alone() { 2 * SYNC_US } else { SYNC_US };
+    let committed = |at| when(world, quorum, |from| certified(from) + disk_us + between(world, from, at));
+    let answered = |at| committed(at) + EXECUTE_US + to_zone(world, at, zone);
+    // R2, R8: the first `f + 1` answers of any replicas, or the leader's.
+    match world.plan.trust {
+        Mode::Byzantine => when(world, world.quorum.weak(), answered),
+        Mode::Federated => answered(0),
+    }
+}
+
+/// The session of this zone writes once. How long it waits.
+fn write(world: &mut World, zone: usize, mut look: impl FnMut(&World)) -> u64 {
+    let (begun_us, done) = (world.now_us, world.sessions[zone].done);
+    world.sessions[zone].want(1);
+    world.on_session(zone);
+    while world.sessions[zone].done == done {
+        assert!(world.step() && world.now_us < begun_us + 2 * SECOND, "no answer");
+        look(world);
+    }
+    world.now_us - begun_us
+}
+
+/// A vote's way, in microseconds since the request left.
+struct Arrival {
+    is_commit: bool,
+    from: usize,
+    to: usize,
+    after_us: u64,
+}
+
+fn votes(trace: &str, begun_us: u64) -> Vec<Arrival> {
+    let number = |word: &str| word.trim_start_matches(char::is_alphabetic).parse().unwrap();
+    let lines = trace.lines().map(|line| line.split(' ').collect::<Vec<_>>());
+    // The leader's PREPARE comes with its proposal.
+    let votes = lines.filter(|words| matches!(words[4], "PROPOSE" | "PREPARE" | "COMMIT"));
+    let arrival = |words: Vec<&str>| Arrival {
+        is_commit: words[4] == "COMMIT",
+        from: number(words[2]),
+        to: number(words[3]),
+        after_us: words[1].parse::<u64>().unwrap() - begun_us,
+    };
+    votes.map(arrival).collect()
+}
+
+/// One request in a quiet cluster: its wait, and the waits that the same arrivals would give with
+/// early answers, with a decision on all PREPAREs, and to a client that listens to all replicas.
+/// Whatever comes first counts, so no shorter way is ever longer.
+fn alone(world: &mut World, zone: usize) -> [u64; 4] {
+    let (begun_us, height) = (world.now_us, world.checkers.height());
+    let mut executed = vec![u64::MAX; world.plan.replicas];
+    let mut look = |world: &World| {
+        for (at, us) in
+            executed.iter_mut().enumerate().filter(|(at, _)| status(world, *at).executed.0 > height)
+        {
+            *us = (*us).min(world.now_us - begun_us + to_zone(world, at, zone));
+        }
+    };
+    world.trace.keep_text();
+    let waited_us = write(world, zone, &mut look);
+    while world.now_us < begun_us + 2 * SECOND && world.step() {
+        look(world);
+    }
+    assert_eq!(world.checkers.height(), height + 1, "all votes are for one block");
+    let votes = votes(&std::mem::take(&mut world.trace).finish().1.unwrap(), begun_us);
+    let (world, weak) = (&*world, world.quorum.weak());
+    let early_us = when(world, world.quorum.quorum(), |at| {
+        let commits = votes.iter().filter(|vote| vote.is_commit && vote.from == at);
+        let left_us = commits.map(|vote| vote.after_us - between(world, at, vote.to)).min().unwrap();
+        // The block is executed while the log is synced.
+        left_us + to_zone(world, at, zone)
+    });
+    let at_once_us = when(world, weak, |at| {
+        let first_of = |from| {
+            let prepares = votes.iter().filter(|vote| !vote.is_commit && (vote.from, vote.to) == (from, at));
+            prepares.map(|vote| vote.after_us).min()
+        };
+        let all: Option<Vec<u64>> =
+            (0..world.plan.replicas).filter(|from| *from != at).map(first_of).collect();
+        // The sync would come before PREPARE. Federated followers send none.
+        let last_us =
+            all.filter(|_| world.plan.trust == Mode::Byzantine).and_then(|all| all.into_iter().max());
+        last_us.map_or(u64::MAX, |us| executed[at].min(us + SYNC_US + EXECUTE_US + to_zone(world, at, zone)))
+    });
+    [waited_us, early_us, at_once_us, when(world, weak, |at| executed[at])].map(|us| us.min(waited_us))
+}
+
+/// What requests wait beyond their trips while somebody beside the leader writes every so often.
+fn beside_a_writer(mut world: World, every_us: u64) -> Vec<u64> {
+    let first = world.links.zones[0];
+    (world.plan.window, world.plan.think_us) = (64, every_us);
+    world.links.session_zones.push(first);
+    world.add_session(u64::MAX).unwrap();
+    world.run_for(2 * SECOND);
+    let mut random = Random::new(first as u64);
+    let mut beyond = Vec::new();
+    // The fifth request of a session would bring a question along.
+    for zone in (0..ZONES).cycle().take(4 * ZONES) {
+        world.run_for(random.below(SECOND / 5));
+        beyond.push(write(&mut world, zone, |_| ()).checked_sub(trips_us(&world, zone)).unwrap());
+    }
+    is_sound(&world);
+    assert_eq!(top_view(&world), 0);
+    beyond
+}
+
+fn mean_ms(waits_us: impl Iterator<Item = u64>) -> u64 {
+    let (count, sum) = waits_us.fold((0, 0), |(count, sum), us| (count + 1, sum + us));
+    (sum / count + 500) / 1_000
+}
+
+// N2, R2, R4: no relay, no timer, no later block: the request, PROPOSE, PREPARE, COMMIT and REPLY.
+// N18: federated members have no PREPARE to wait for.
+#[test]
+fn a_request_that_is_alone_waits_for_five_trips_and_for_four_among_friends() {
+    for (trust, replicas) in CLUSTERS {
+        let mut waits = Vec::new();
+        for first in 0..ZONES {
+            let mut world = spread((trust, replicas), first, Tunables::default());
+            for zone in 0..ZONES {
+                let wait = alone(&mut world, zone);
+                assert_eq!(
+                    wait[0],
+                    trips_us(&world, zone),
+                    "{replicas} {trust:?} from {first}, asked in {zone}"
+                );
+                waits.push(wait);
+                // R8 alone stands in the way: a session takes a follower's answer if it gets one.
+                let key = world.sessions[zone].key();
+                world.machines.iter_mut().for_each(|machine| _ = machine.watched.insert(key));
+                assert_eq!(alone(&mut world, zone)[0], wait[3]);
+            }
+            is_sound(&world);
+        }
+        let [today, early, at_once, from_all] =
+            [0, 1, 2, 3].map(|way| mean_ms(waits.iter().map(|us| us[way])));
+        println!(
+            "{replicas} {trust:?}, alone: {today} ms; with early answers {early}, deciding on all PREPAREs \
+             {at_once}, listening to all {from_all}"
+        );
+    }
+}
+
+/// The mean in milliseconds, and the longest in microseconds, with each zone leading.
+fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) -> (u64, u64) {
+    let tunables = || Tunables { batch_growth, ..Tunables::default() };
+    let of_leader = |first| beside_a_writer(spread(cluster, first, tunables()), SECOND / a_second);
+    let beyond: Vec<u64> = (0..ZONES).flat_map(of_leader).collect();
+    let (mean_ms, most_us) = (mean_ms(beyond.iter().copied()), beyond.into_iter().max().unwrap());
+    println!(
+        "{cluster:?}, growth {batch_growth}, beside {a_second} writes a second: {mean_ms} ms more, \
+         {most_us} µs at most"
+    );
+    (mean_ms, most_us)
+}
+
+// N1, N2: a request does not wait until the blocks in flight are committed, only for others to
+// share its own: once while a block is in flight, and once more if that ends meanwhile. Batches
+// that do not grow make no such pause, and then a busy leader runs out of slots.
+#[test]
+fn beside_other_writers_a_request_waits_for_its_batch_and_not_for_the_blocks_before_it() {
+    let usual = Tunables::default();
+    let pause_us = usual.linger_us + usual.timeout_base_us / 16;
+    for cluster in CLUSTERS {
+        assert!(beyond_the_trips(cluster, 5, usual.batch_growth).1 <= 2 * pause_us);
+    }
+    assert!(beyond_the_trips(CLUSTERS[0], 100, usual.batch_growth).1 <= 2 * pause_us);
+    assert!(beyond_the_trips(CLUSTERS[0], 5, 1).1 <= usual.linger_us + 2 * SYNC_US);
+    assert!(beyond_the_trips(CLUSTERS[0], 100, 1).1 > 2 * pause_us);
+}
