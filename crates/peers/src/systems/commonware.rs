@@ -18,10 +18,10 @@ pub(super) fn rows() -> Vec<System> {
         tolerates: "1 lying",
         switched_off: &["client signatures", "TLS to clients", "checked answers", "detection of repeats"],
         durable: "votes and blocks synced, as it ships; the state is in memory; its own encrypted links between validators",
-        client: "frames over TCP to the leader, who alone answers, 4,096 clients on 8 connections; what waits becomes one block",
+        client: "frames over TCP to the leader, who alone answers, 16,384 clients on 8 connections; what waits becomes one block",
     };
     let foreign =
-        Foreign { get, prepare, saturating: Shape { kind: "leader", clients: 4096, connections: 8 } };
+        Foreign { get, prepare, saturating: Shape { kind: "leader", clients: 16_384, connections: 8 } };
     vec![System { about, kind: Kind::Foreign(foreign) }]
 }
 
