@@ -10,7 +10,7 @@ import { signWish } from '../../src/lib/changes.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
-import { composer, lines, openMachines, post, register, texts } from '../support/page.ts';
+import { composer, expectBlocked, lines, openMachines, post, register, texts } from '../support/page.ts';
 import { freePorts } from '../support/ports.ts';
 import { test } from '../support/private.ts';
 
@@ -133,7 +133,11 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     await expect(composer(jonas)).toHaveValue('half a sentence');
     await post(jonas, 'after the change');
     expect(await jonas.evaluate(() => Reflect.get(window, 'isSameVisit') as unknown)).toBe(true);
+    // Her machine is slow, so her page asks those that it knew, but never reaches the one that left.
+    const blocked = expectBlocked(`${cluster.url(3)}/api/v1/cluster`);
+    await tove.route(`${cluster.url(2)}/api/v1/cluster`, (route) => blocked.then(() => route.continue()), { times: 1 });
     await tove.goto(address);
+    await blocked;
     await expect(sam.locator('.slot')).toContainText('has left the chat');
     await post(sam, 'through a machine that has left');
     const all = ['before the change', 'at the border', 'after the change', 'through a machine that has left'];

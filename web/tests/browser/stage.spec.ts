@@ -40,6 +40,14 @@ async function atNow(page: Page, act: () => Promise<unknown>): Promise<void> {
 const SOON = { timeout: 3_000 };
 const press = (page: Page, name: string | RegExp) => atNow(page, () => button(page, name).click(SOON));
 const expectNow = (page: Page, words: string | RegExp) => atNow(page, () => expect(notice(page)).toContainText(words, SOON));
+/** News play by themselves, or are offered while such a change of leaders plays. */
+const expectPlayed = (page: Page, words: RegExp) =>
+  expect(async () => {
+    if (await button(page, 'New replay').isVisible()) {
+      await button(page, 'New replay').click(SOON);
+    }
+    await expect(says(page)).toContainText(words, SOON);
+  }).toPass({ timeout: 60_000 });
 /** Asks the Stage's own question, which the machines vote on. */
 const ask = (page: Page) => press(page, 'Write “Does this still arrive?”');
 
@@ -103,7 +111,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await press(page, /^Machine 3/);
   await page.getByRole('menuitem', { name: 'make up answers' }).click();
   await ask(page);
-  await expect(says(page)).toContainText(/Machine\s3 made up an answer\./);
+  await expectPlayed(page, /Machine\s3 made up an answer\./);
   await expectNow(page, 'made up an answer, and was outvoted.');
   await expect(page.locator('.machine.lies')).toContainText('Machine 3');
   await press(page, 'Let it be honest');

@@ -38,6 +38,13 @@ export async function openPage(page: Page, url: string): Promise<void> {
   await expect(page.locator('.hello, .app')).toBeVisible();
 }
 
+/** Waits until the policy has kept a page from asking this address, which is then no problem. */
+export async function expectBlocked(url: string): Promise<void> {
+  // The browser says it twice: as a breach, and as a request that failed.
+  await expect.poll(() => problems.filter((problem) => problem.includes(url))).toHaveLength(2);
+  problems = problems.filter((problem) => !problem.includes(url));
+}
+
 export function expectNoProblems(): void {
   const found = problems;
   problems = [];

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { contradictions } from '../../src/lib/stage/block-story.ts';
 import { Chronicle, findStories } from '../../src/lib/stage/chronicle.ts';
 import { type Film, verdict } from '../../src/lib/stage/film.ts';
 import { type Known, replay } from '../../src/lib/stage/narrator.ts';
 import { type Heard, inOrder, readLine, readTrace } from '../../src/lib/stage/record.ts';
+import { isVote } from '../../src/lib/stage/seats.ts';
 import { recording, trace } from '../support/traces.ts';
 
 const MINE: Known = { line: { text: 'Dinner?', isMine: true, room: 'lobby', index: 0 }, waitedMs: 72 };
@@ -131,6 +133,22 @@ test('a story is told once, when it has ended, and is there at the next visit', 
   );
   assert.deepEqual(new Chronicle(4, chronicle.save()).news, chronicle.news);
   assert.deepEqual(new Chronicle(4, '{').news, []);
+});
+
+test('a story is told although one machine’s lines come seconds after the others’', () => {
+  const [ofLiar, ...ofOthers] = answers('b', 'a', 'a', 'a').split('\n');
+  const lies = readTrace(recording('lies'));
+  const isLate = (one: Heard) => contradictions(lies.filter(isVote)).includes(one);
+  const text = (heard: Heard[]) => heard.map(({ line }) => line).join('\n');
+  for (const [kind, early, late] of [
+    ['made', ofOthers.join('\n'), ofLiar],
+    ['lies', text(lies.filter((one) => !isLate(one))), text(lies.filter(isLate))],
+  ]) {
+    const chronicle = new Chronicle(4);
+    const lives = (...seconds: number[]) => seconds.map((second) => signOfLife(second * 1_000_000));
+    [early, ...lives(11, 12, 13), late, ...lives(14, 15)].forEach((lines) => chronicle.take(lines ?? ''));
+    assert.deepEqual([chronicle.news.map((story) => story.kind), chronicle.plain], [[kind], []]);
+  }
 });
 
 test('each kind of story is made again from its own record', () => {

@@ -74,8 +74,10 @@ export class Chronicle {
     const heard = readTrace(lines);
     const nowUs = heard.at(-1)?.atUs ?? this.#lookedUs;
     this.#heard = [...this.#heard, ...heard].slice(-MOST_HEARD);
-    if (heard.some(({ word }) => word !== 'OTHER')) {
-      this.#busyUs = nowUs + QUIET_US;
+    // Each machine has a stream of its own, and one may come long after the others.
+    for (const { place } of heard.filter(({ word }) => word !== 'OTHER')) {
+      this.#busyUs = Math.max(nowUs, this.#lookedUs) + QUIET_US;
+      this.#told.delete(`block ${place}`);
     }
     if (this.#lookedUs <= this.#busyUs && Math.abs(nowUs - this.#lookedUs) >= LOOK_US) {
       this.#lookedUs = nowUs;
@@ -101,6 +103,8 @@ export class Chronicle {
   #keep(story: Story): void {
     const isSameLiar = ({ kind, machine, atUs }: Story) =>
       kind !== 'dies' && story.kind !== 'dies' && machine === story.machine && atUs > story.atUs - AGAIN_US;
+    // Late lines have a block told again.
+    this.plain = this.plain.filter(({ place }) => place !== story.place || story.kind === 'made' || story.kind === 'dies');
     if (!isNews(story)) {
       this.plain = [story, ...this.plain].slice(0, MOST_PLAIN);
     } else if (!this.news.some((earlier) => isSameLiar(earlier) && (earlier.kind === 'made') === (story.kind === 'made'))) {
