@@ -1,6 +1,6 @@
 //! `cargo xtask bench growth`: builds the program and lets it measure how a cluster grows.
 
-use crate::nightly::build;
+use crate::nightly::build_program;
 use crate::tree::Tree;
 use std::io;
 use std::process::Command;
@@ -15,8 +15,8 @@ const RECORDS: &str = "growth";
 /// # Errors
 /// When a program cannot be started.
 pub(crate) fn growth(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
-    let Some(release) = build(tree)? else { return Ok(false) };
-    let done = Command::new(release.join("outvote-laboratory"))
+    let Some(program) = build_program(tree)? else { return Ok(false) };
+    let done = Command::new(program)
         .arg("growth")
         .arg("--record")
         .arg(tree.target().join(RECORDS))

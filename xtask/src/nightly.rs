@@ -62,12 +62,16 @@ pub(crate) fn build(tree: &Tree) -> io::Result<Option<PathBuf>> {
     Ok(is_built.then(|| tree.target().join("release")))
 }
 
-/// Builds the program by the profile for campaigns, which has a folder of its own.
-fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
-    let arguments = ["build", "--quiet", "--profile", "campaign", "--package", "outvote-laboratory"];
+/// Builds the laboratory as people install it. That profile has a folder of its own.
+///
+/// # Errors
+/// When cargo cannot be started.
+pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
+    // Not quietly: it takes minutes.
+    let arguments = ["build", "--profile", "dist", "--package", "outvote-laboratory"];
     let is_built = Command::new(cargo()).args(arguments).current_dir(tree.root()).status()?.success();
     let program = format!("outvote-laboratory{}", std::env::consts::EXE_SUFFIX);
-    Ok(is_built.then(|| tree.target().join("campaign").join(program)))
+    Ok(is_built.then(|| tree.target().join("dist").join(program)))
 }
 
 /// Builds the program and runs the command; whether it found nothing wrong.

@@ -1,7 +1,7 @@
 //! `cargo xtask bench peers`: builds the programs and lets them measure. What is measured beside
 //! ours is got and built by them.
 
-use crate::nightly::build;
+use crate::nightly::{build, build_program};
 use crate::process::cargo;
 use crate::tree::Tree;
 use std::io;
@@ -19,9 +19,10 @@ const TOOLS: &str = "peers";
 /// When a program cannot be started.
 pub(crate) fn peers(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let Some(release) = build(tree)? else { return Ok(false) };
+    let Some(program) = build_program(tree)? else { return Ok(false) };
     let done = Command::new(release.join("outvote-peers"))
         .arg("--program")
-        .arg(release.join("outvote-laboratory"))
+        .arg(program)
         .arg("--tools")
         .arg(tree.target().join(TOOLS))
         .arg("--sources")

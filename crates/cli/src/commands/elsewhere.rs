@@ -15,8 +15,8 @@ use std::process::{Command, Stdio};
 /// The program with all commands.
 const PROGRAM: &str = "outvote-laboratory";
 /// How an installed program gets them.
-const INSTALL: &str =
-    "run `cargo install --locked --path crates/cli --features laboratory` in a checkout of Outvote";
+const INSTALL: &str = "run `cargo install --locked --profile dist --path crates/cli --features laboratory` \
+    in a checkout of Outvote";
 
 /// What the first use costs.
 const BUILD_TIME: &str = "Building it takes 3 to 7 minutes on two cores, once";
