@@ -6,6 +6,7 @@ use outvote_replica::Action;
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult};
 use outvote_types::fetch::Snapshot;
 use outvote_types::merkle::Paths;
+use outvote_types::reply::Outcomes;
 use outvote_types::{
     Answer, Batch, Blob, BoundedVec, Data, Digest, Instant, Message, Outcome, Reply, Sealed, Signed, ToClient,
 };
@@ -93,6 +94,13 @@ impl Liar for Corruptor {
                 let answer = Answer::done(b"all is well".to_vec());
                 let outcome = toolkit.sign(Outcome { answer: answer.digest(), ..outcome.body });
                 Some(ToClient::Answer { id: *id, outcome, answer })
+            }
+            ToClient::Answers { outcomes, answers } => {
+                let lie = Answer::done(b"all is well".to_vec());
+                let word = |(id, truth): &(u64, Outcome)| (*id, Outcome { answer: lie.digest(), ..*truth });
+                let each = BoundedVec::truncated(outcomes.body.each.iter().map(word).collect());
+                let outcomes = toolkit.sign(Outcomes { each, replica: outcomes.body.replica });
+                Some(ToClient::Answers { outcomes, answers: BoundedVec::truncated(vec![lie; answers.len()]) })
             }
             _ => Some(answer),
         }

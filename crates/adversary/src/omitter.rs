@@ -93,7 +93,7 @@ impl Liar for Omitter {
     }
 
     fn answer(&mut self, _: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
-        if !matches!(answer, ToClient::Results { .. } | ToClient::Answer { .. }) {
+        if !matches!(answer, ToClient::Results { .. } | ToClient::Answer { .. } | ToClient::Answers { .. }) {
             return Some(answer);
         }
         // What tells clients has no clock here, so results are counted.

@@ -72,6 +72,12 @@ pub(crate) enum Command {
         question: Vec<u8>,
         answer: Answer<Answered>,
     },
+    Read {
+        via: Option<PublicKey>,
+        question: Vec<u8>,
+        is_latest: bool,
+        answer: Answer<Answered>,
+    },
     Receipt {
         ticket: Ticket,
         index: u32,

@@ -197,6 +197,11 @@ impl Driver {
                 let query = self.pool.query_latest(now, via, question);
                 self.await_answer(query, answer);
             }
+            Command::Read { via, question, is_latest, answer } => {
+                let read = if is_latest { Pool::read_latest } else { Pool::read };
+                let query = read(&mut self.pool, now, via, question);
+                self.await_answer(query, answer);
+            }
             Command::Receipt { ticket, index, payloads, answer } => {
                 let receipt = self.pool.receipt(now, ticket, index);
                 self.pool.know(receipt, payloads);

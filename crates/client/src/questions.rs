@@ -48,6 +48,27 @@ impl Client {
         self.ask(|answer| Command::QueryLatest { via, question, answer }).await
     }
 
+    /// [`Client::query`] for an answer that is not handed on: it is as new, and checked against as
+    /// many replicas' signatures, but each of these covers all answers to questions that left
+    /// together. With many under way that takes a fraction of the work. [`Answered::proof`] is
+    /// empty.
+    ///
+    /// # Errors
+    /// When no such answer came before the deadline.
+    pub async fn read(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+        let (via, question) = (self.session(), question.into());
+        self.ask(|answer| Command::Read { via, question, is_latest: false, answer }).await
+    }
+
+    /// [`Client::query_latest`] for an answer that is not handed on. See [`Client::read`].
+    ///
+    /// # Errors
+    /// When no such answer came before the deadline.
+    pub async fn read_latest(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+        let (via, question) = (self.session(), question.into());
+        self.ask(|answer| Command::Read { via, question, is_latest: true, answer }).await
+    }
+
     /// What one replica says of itself now, already checked to have its signature and this
     /// challenge. It can be handed on, and tells how old an answer is.
     ///

@@ -3,8 +3,10 @@
 //! waits for it.
 
 use outvote_crypto::{Scheme, sign_body};
+use outvote_types::reply::Outcomes;
 use outvote_types::{
-    Answer, Committee, Digest, Domain, Outcome, ReplicaId, Reply, Sequence, Signed, StatusStatement,
+    Answer, BoundedVec, Committee, Digest, Domain, Outcome, ReplicaId, Reply, Sequence, Signed,
+    StatusStatement, ToClient,
 };
 use std::sync::Arc;
 
@@ -36,6 +38,19 @@ impl ReplySigner {
     pub fn on_question(&self, question: Digest, sequence: Sequence, answer: &Answer) -> Signed<Outcome> {
         let outcome = Outcome { question, sequence, answer: answer.digest(), replica: self.me };
         sign_body(&*self.scheme, &self.domain, outcome)
+    }
+
+    /// R12: this replica's word on several answers, each behind its question's id and digest and
+    /// the sequence at which it read. More than a message holds are left out.
+    #[must_use]
+    pub fn on_questions(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) -> ToClient {
+        let word = |(id, question, sequence, answer): (_, _, _, Answer)| {
+            ((id, Outcome { question, sequence, answer: answer.digest(), replica: self.me }), answer)
+        };
+        let (each, answers): (Vec<_>, Vec<_>) = answered.into_iter().map(word).unzip();
+        let outcomes = Outcomes { each: BoundedVec::truncated(each), replica: self.me };
+        let outcomes = sign_body(&*self.scheme, &self.domain, outcomes);
+        ToClient::Answers { outcomes, answers: BoundedVec::truncated(answers) }
     }
 
     /// R9: what this replica says of itself, and of no other.

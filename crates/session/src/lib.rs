@@ -30,6 +30,7 @@ mod pool;
 mod pool_epochs;
 mod pool_messages;
 mod pool_queries;
+mod pool_reads;
 mod pool_receipts;
 mod pool_sending;
 mod session;

@@ -144,7 +144,7 @@ pub struct Answered {
     pub sequence: Sequence,
     /// Whether the question had to be ordered, because `f + 1` replicas did not agree in time.
     pub ordered: bool,
-    /// The signed words of the replicas that agreed; empty for an ordered question.
+    /// The signed words of the replicas that agreed; empty for an ordered question and for a read.
     /// [`Answered::signed`] has them in the form that is handed on.
     pub proof: Vec<Signed<SignedOutcome>>,
 }

@@ -6,6 +6,7 @@ use crate::jitter::Jitter;
 use crate::links::Links;
 use crate::next_nonce::NextNonce;
 use crate::output::{Output, SubmitError, Ticket};
+use crate::pool_reads::Reads;
 use crate::query::Query;
 use crate::session_state::{SessionKey, SessionState};
 use crate::timers::{Timer, Timers, after_ms};
@@ -33,6 +34,9 @@ pub struct Pool {
     pub(crate) sessions: BTreeMap<PublicKey, SessionState>,
     pub(crate) next_nonces: BTreeMap<PublicKey, NextNonce>,
     pub(crate) queries: BTreeMap<u64, Query>,
+    pub(crate) reads: Reads,
+    /// Who is asked for its lock by the next [`Pool::drain`], and the last question that needs it.
+    pub(crate) lock_wishes: BTreeMap<ReplicaId, u64>,
     pub(crate) ordered: BTreeMap<Ticket, u64>,
     pub(crate) wishes: BTreeMap<u64, ReceiptWish>,
     /// What receipts bring along. A pool of a later committee has none until it is told.
@@ -66,6 +70,8 @@ impl Pool {
             sessions: BTreeMap::new(),
             next_nonces: BTreeMap::new(),
             queries: BTreeMap::new(),
+            reads: Reads::default(),
+            lock_wishes: BTreeMap::new(),
             ordered: BTreeMap::new(),
             wishes: BTreeMap::new(),
             lineage: Lineage::new(committee.clone()).ok(),
@@ -257,6 +263,8 @@ impl Pool {
     /// together.
     #[must_use]
     pub fn drain(&mut self) -> Vec<Output> {
+        self.ask_for_locks();
+        self.send_reads();
         let mut outputs = Vec::with_capacity(self.outputs.len() + self.requests.len());
         let fresh = core::mem::take(&mut self.unwatched);
         if !fresh.is_empty() {

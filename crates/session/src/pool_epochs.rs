@@ -19,6 +19,7 @@ impl Pool {
         // A member's number may be another member's now. So nothing that one said counts on.
         self.outputs.retain(|output| !matches!(output, Output::Send { .. }));
         self.requests.clear();
+        self.lock_wishes.clear();
         self.inquiries.clear();
         self.queries.values_mut().for_each(|query| query.forget_answers());
         self.know_lineage(lineage);

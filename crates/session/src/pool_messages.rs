@@ -42,8 +42,11 @@ impl Pool {
             }
             ToClient::Session { session, next, .. } => self.on_standing(now, from, session, next),
             ToClient::Answer { id, outcome, answer } => self.on_answer(now, from, id, outcome, answer),
+            ToClient::Answers { outcomes, answers } => {
+                self.on_answers(now, from, outcomes, answers.into_inner())
+            }
             ToClient::Receipt { id, parts } => self.on_receipt_parts(from, id, parts.map(|parts| *parts)),
-            ToClient::Report { id, json } => self.on_statement(from, id, &json),
+            ToClient::Report { id, json } => self.on_statement(now, from, id, &json),
             // These belong to a follower or to the caller that asked that one replica.
             ToClient::Block { .. }
             | ToClient::StreamGone { .. }

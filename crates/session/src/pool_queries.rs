@@ -3,13 +3,17 @@
 use crate::output::{Output, QueryId};
 use crate::pool::Pool;
 use crate::pool_messages::REPEAT_MS;
-use crate::query::Query;
+use crate::query::{Query, Word};
 use crate::signed_answer::SignedStatement;
 use crate::timers::{Timer, after_ms};
-use outvote_types::client::{ToReplica, id_and_lead};
+use crate::verifier::ReplyVerifier;
+use outvote_types::client::{SHARES_SIGNATURE, ToReplica, id_and_lead};
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_QUESTION_BYTES};
 use outvote_types::reply::Outcome as SignedOutcome;
-use outvote_types::{Answer, Blob, Challenge, Instant, Operation, PublicKey, ReplicaId, Sequence, Signed};
+use outvote_types::{
+    Answer, Blob, Challenge, Instant, Operation, PublicKey, ReplicaId, Sequence, Signed, StatusStatement,
+    decode,
+};
 use std::collections::BTreeMap;
 
 impl Pool {
@@ -41,7 +45,7 @@ impl Pool {
         Some(self.begin_query(query))
     }
 
-    fn new_query(
+    pub(crate) fn new_query(
         &self,
         now: Instant,
         via: Option<PublicKey>,
@@ -54,23 +58,44 @@ impl Pool {
         fits.then(|| Query::new(question, min_sequence, via, deadline, order_at))
     }
 
-    fn begin_query(&mut self, query: Query) -> QueryId {
+    pub(crate) fn keep_query(&mut self, query: Query) -> u64 {
         let id = self.fresh_id();
         self.timers.set(query.timer_at, Timer::Query(id));
         self.queries.insert(id, query);
+        id
+    }
+
+    fn begin_query(&mut self, query: Query) -> QueryId {
+        let id = self.keep_query(query);
         for to in self.links.reachable() {
             self.send_query(to, id);
         }
         QueryId(id)
     }
 
+    pub(crate) fn move_query_timer(&mut self, id: u64, at: Instant) {
+        let Some(query) = self.queries.get_mut(&id) else { return };
+        self.timers.cancel(core::mem::replace(&mut query.timer_at, at), Timer::Query(id));
+        self.timers.set(at, Timer::Query(id));
+    }
+
     pub(crate) fn send_query(&mut self, to: ReplicaId, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
-        // The link and the id show that a statement is new: it needs no challenge.
-        let what = || Challenge::default().report_name();
-        let for_lock = query.locks.as_ref().map(|_| ToReplica::Inspect { id, what: what() });
-        let messages = for_lock.into_iter().chain(query.message(id, self.keyring().quorum()));
-        self.outputs.extend(messages.map(|message| Output::Send { to, message }));
+        if query.locks.is_some() {
+            let last = self.lock_wishes.entry(to).or_default();
+            *last = id.max(*last);
+        }
+        let message = query.message(id, self.keyring().quorum());
+        self.outputs.extend(message.map(|message| Output::Send { to, message }));
+    }
+
+    /// R10: once for all questions that need it, under the id of the last of them.
+    pub(crate) fn ask_for_locks(&mut self) {
+        for (to, id) in core::mem::take(&mut self.lock_wishes) {
+            // The link and the id show that a statement is new: it needs no challenge.
+            let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };
+            self.outputs.push(Output::Send { to, message });
+        }
     }
 
     fn send_to_all(&mut self, message: &ToReplica) {
@@ -78,25 +103,41 @@ impl Pool {
         self.outputs.extend(all.map(|to| Output::Send { to, message: message.clone() }));
     }
 
-    /// R10: a replica's word on its lock.
-    pub(crate) fn on_statement(&mut self, from: ReplicaId, id: u64, json: &[u8]) {
-        let quorum = self.keyring().quorum();
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.locks.is_some()) else { return };
+    /// R10: a replica's word on its lock. Ids rise, so it was asked for after all questions up to
+    /// this id had begun. It counts for no later one.
+    pub(crate) fn on_statement(&mut self, now: Instant, from: ReplicaId, id: u64, json: &[u8]) {
+        let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
+        if earlier.clone().all(|(_, query)| query.locks.is_none()) {
+            return;
+        }
         // An older replica says that it has no such report.
         let Ok(signed) = serde_json::from_slice::<SignedStatement>(json) else { return };
+        let claimed = decode::<StatusStatement>(&signed.body.0).map_or(Sequence(0), |body| body.locked);
+        let wanting = earlier.filter(|(_, query)| query.wants_lock(from, claimed, quorum));
+        let wanting: Vec<u64> = wanting.map(|(id, _)| *id).collect();
+        if wanting.is_empty() {
+            return;
+        }
         let statement = signed.verify_with(self.verifier.keyring(), self.verifier.verify());
         let Some(statement) = statement.ok().filter(|statement| statement.replica == from) else {
             return self.distrust(from, "a statement without its own valid signature");
         };
         // D17: it has forgotten what it voted for.
-        if !statement.may_vote {
-            return;
+        if statement.may_vote {
+            wanting.into_iter().for_each(|id| self.on_lock(now, from, id, statement.locked));
         }
+    }
+
+    fn on_lock(&mut self, now: Instant, from: ReplicaId, id: u64, locked: Sequence) {
+        let quorum = self.keyring().quorum();
+        let Some(query) = self.queries.get_mut(&id) else { return };
         let was_asked = query.floor(quorum).is_some();
-        query.on_lock(from, statement.locked);
+        query.on_lock(from, locked);
         if was_asked {
             // The floor may have come down to answers that are here.
-            self.try_decide(id);
+            self.try_decide(now, id);
+        } else if query.is_read {
+            self.reads.fresh.extend(query.floor(quorum).map(|_| (now, id)));
         } else if let Some(message) = query.message(id, quorum) {
             self.send_to_all(&message);
         }
@@ -110,28 +151,47 @@ impl Pool {
         outcome: Signed<SignedOutcome>,
         answer: Answer,
     ) {
-        let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id));
+        self.on_word(now, from, id, (outcome, answer), |verifier, outcome| {
+            verifier.is_answer_of(from, outcome)
+        });
+    }
+
+    /// One replica's answer. `is_signed` is asked last, and only if it matters.
+    pub(crate) fn on_word(
+        &mut self,
+        now: Instant,
+        from: ReplicaId,
+        id: u64,
+        (outcome, answer): Word,
+        is_signed: impl FnOnce(&ReplyVerifier, &Signed<SignedOutcome>) -> bool,
+    ) {
+        let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id & !SHARES_SIGNATURE));
         let Some(query) = self.queries.get_mut(&id) else { return };
         let fits = query.fits(&outcome.body, &answer);
         if query.has(from) && query.ticket.is_none() && !fits {
             return;
         }
-        if !fits || !self.verifier.is_answer_of(from, &outcome) {
+        if !fits || outcome.body.replica != from || !is_signed(&self.verifier, &outcome) {
             return self.distrust(from, "an answer that does not fit the question, or without its signature");
         }
         query.on_answer(lead, outcome, answer);
-        self.try_decide(id);
+        self.try_decide(now, id);
         let Some(query) = self.queries.get_mut(&id).filter(|query| query.ticket.is_none()) else { return };
-        if query.is_exhausted(quorum) {
+        if query.have_few_answered(quorum) {
+            self.ask_the_others(id);
+        } else if query.is_exhausted(quorum) {
             self.order_query(now, id);
         } else if let Some(message) = query.next_round(id, quorum) {
             self.send_to_all(&message);
         }
     }
 
-    fn try_decide(&mut self, id: u64) {
+    fn try_decide(&mut self, now: Instant, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
         let Some(answer) = query.decided(self.keyring().quorum()) else { return };
+        if let Some(asked_at) = query.asked_of_all_at {
+            self.reads.on_answered(now, asked_at);
+        }
         self.timers.cancel(query.timer_at, Timer::Query(id));
         self.queries.remove(&id);
         // R7: a client that has seen this state is shown none from before it. One of those who say
@@ -168,6 +228,9 @@ impl Pool {
             self.queries.remove(&id);
             self.outputs.push(Output::Answered { query: QueryId(id), answer: None });
             return;
+        }
+        if query.few.is_some() {
+            return self.on_late_read(now, id);
         }
         if now >= query.order_at && query.via.is_some() {
             self.order_query(now, id);

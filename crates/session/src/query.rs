@@ -2,7 +2,7 @@
 
 use crate::output::{Answered, Ticket};
 use crate::pending::Members;
-use outvote_types::client::{MAX_LEAD, ToReplica, id_with_lead};
+use outvote_types::client::{MAX_LEAD, SHARES_SIGNATURE, ToReplica, id_with_lead};
 use outvote_types::planted::{self, Bug};
 use outvote_types::reply::Outcome as SignedOutcome;
 use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
@@ -13,8 +13,8 @@ const FIRST_LEAD: u16 = 2;
 /// Repetitions of the question that one round may outlast: longer than replicas wait for a block.
 const REPEATS_PER_ROUND: u8 = 3;
 
-/// One replica's answer.
-type Word = (Signed<SignedOutcome>, Answer);
+/// One replica's answer. A read's may have no signature here: it shared one, which was checked.
+pub(crate) type Word = (Signed<SignedOutcome>, Answer);
 
 /// One question on its way.
 #[derive(Debug)]
@@ -32,6 +32,12 @@ pub(crate) struct Query {
     /// R10: for a question that is to see the latest, the lowest lock that each replica has stated
     /// since it was asked.
     pub(crate) locks: Option<BTreeMap<ReplicaId, Sequence>>,
+    /// R12: whether its answers may share signatures with others.
+    pub(crate) is_read: bool,
+    /// Who was asked, as long as the others were not.
+    pub(crate) few: Option<Members>,
+    /// When it left, if it is a read that went to all at once.
+    pub(crate) asked_of_all_at: Option<Instant>,
     /// Each replica's last answer without a lead, and with one: a repetition must not take the
     /// place of the answer at which the others are about to arrive.
     answers: BTreeMap<(ReplicaId, bool), Word>,
@@ -67,6 +73,9 @@ impl Query {
             order_at,
             timer_at: order_at.min(deadline),
             locks: None,
+            is_read: false,
+            few: None,
+            asked_of_all_at: None,
             answers: BTreeMap::new(),
             round: Round::default(),
         }
@@ -74,11 +83,16 @@ impl Query {
 
     pub(crate) fn forget_answers(&mut self) {
         self.locks.iter_mut().for_each(BTreeMap::clear);
-        (self.answers, self.round) = Default::default();
+        (self.answers, self.round, self.few) = Default::default();
     }
 
     pub(crate) fn has(&self, from: ReplicaId) -> bool {
         [false, true].iter().any(|has_lead| self.answers.contains_key(&(from, *has_lead)))
+    }
+
+    /// Whether the few that were asked first have all answered.
+    pub(crate) fn have_few_answered(&self, quorum: Quorum) -> bool {
+        self.few.as_ref().is_some_and(|few| quorum.members().all(|id| !few.has(id) || self.has(id)))
     }
 
     /// Whether the answer is to this question and new enough; asked before its signature is
@@ -94,6 +108,13 @@ impl Query {
             self.round.answered.add(outcome.body.replica);
         }
         self.answers.insert((outcome.body.replica, lead > 0), (outcome, answer));
+    }
+
+    /// Whether this word on a lock would change anything; asked before its signature is checked.
+    pub(crate) fn wants_lock(&self, from: ReplicaId, locked: Sequence, quorum: Quorum) -> bool {
+        let is_news =
+            |locks: &BTreeMap<ReplicaId, Sequence>| locks.get(&from).is_none_or(|known| locked < *known);
+        self.locks.as_ref().is_some_and(is_news) && self.floor(quorum).is_none_or(|floor| locked < floor)
     }
 
     /// Takes a replica's word on its lock. Each one since the question is good, and a lock on a
@@ -124,6 +145,11 @@ impl Query {
         // block that never comes holds a place at each replica.
         let locks = self.locks.iter().flat_map(|locks| locks.values().copied());
         let min_sequence = reached(locks, quorum).min(self.floor(quorum)?).max(self.min_sequence);
+        self.asked_as(id, min_sequence)
+    }
+
+    fn asked_as(&self, id: u64, min_sequence: Sequence) -> Option<ToReplica> {
+        let id = if self.is_read { id | SHARES_SIGNATURE } else { id };
         Some(ToReplica::Query { id, min_sequence, question: Blob::new(self.question.clone())? })
     }
 
@@ -140,6 +166,7 @@ impl Query {
             }
             proof.truncate(quorum.weak());
             let sequence = proof.iter().map(|outcome| outcome.body.sequence).min()?;
+            let proof = if self.is_read { Vec::new() } else { proof };
             Some(Answered { answer: answer.clone(), sequence, ordered: false, proof })
         })
     }
@@ -181,8 +208,7 @@ impl Query {
         let moved = if last.lead == 0 { 0 } else { base.0.saturating_sub(last.base.0) };
         let lead = u16::try_from(moved).unwrap_or(MAX_LEAD).max(last.lead).saturating_mul(2);
         self.round = Round { base, lead: lead.clamp(FIRST_LEAD, MAX_LEAD), ..Round::default() };
-        let question = Blob::new(self.question.clone())?;
-        Some(ToReplica::Query { id: id_with_lead(id, self.round.lead), min_sequence: base, question })
+        self.asked_as(id_with_lead(id, self.round.lead), base)
     }
 
     /// The question is repeated. Rounds begin anew when one has lasted too long: it was the last,

@@ -78,6 +78,16 @@ impl Session {
         self.pool.query_latest(now, Some(self.key), question)
     }
 
+    /// [`Session::query`] without a proof to hand on. See [`Pool::read`].
+    pub fn read(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
+        self.pool.read(now, Some(self.key), question)
+    }
+
+    /// [`Session::query_latest`] without a proof to hand on. See [`Pool::read_latest`].
+    pub fn read_latest(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
+        self.pool.read_latest(now, Some(self.key), question)
+    }
+
     /// Asks for a receipt. See [`Pool::receipt`].
     pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
         self.pool.receipt(now, ticket, index)

@@ -76,8 +76,8 @@ pub enum AnswerError {
 }
 
 impl Answered {
-    /// The answer as it can be handed on. `None` if the question had to be ordered, which a client
-    /// without an identity never does.
+    /// The answer as it can be handed on. `None` for a read, and if the question had to be ordered,
+    /// which a client without an identity never does.
     #[must_use]
     pub fn signed(&self) -> Option<SignedAnswer> {
         let mut signatures: Vec<AnswerSignature> = self.proof.iter().map(AnswerSignature::from).collect();

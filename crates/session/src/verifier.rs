@@ -3,7 +3,7 @@
 use outvote_bounds::Recent;
 use outvote_crypto::{Keyring, Verify, check_outcome, check_reply, check_request};
 use outvote_types::client::Bundle;
-use outvote_types::reply::Outcome;
+use outvote_types::reply::{Outcome, Outcomes};
 use outvote_types::{Digest, ReplicaId, Reply, Request, Signed};
 use std::sync::Arc;
 
@@ -68,6 +68,12 @@ impl ReplyVerifier {
     #[must_use]
     pub fn is_answer_of(&self, from: ReplicaId, outcome: &Signed<Outcome>) -> bool {
         outcome.body.replica == from && check_outcome(&*self.verify, &self.keyring, outcome)
+    }
+
+    /// Whether `from` itself signed these answers.
+    pub(crate) fn are_answers_of(&self, from: ReplicaId, outcomes: &Signed<Outcomes>) -> bool {
+        let check = self.keyring.check_signed(outcomes).filter(|_| outcomes.body.replica == from);
+        check.is_some_and(|check| self.verify.verify_one(&check))
     }
 
     /// Whether every honest replica takes this request for one.

@@ -4,7 +4,7 @@ use crate::event_queue::Local;
 use crate::world::World;
 use outvote_ledger::{ExecutionError, Found, Input, Output};
 use outvote_replica::{Event, Replica};
-use outvote_types::client::ToClient;
+use outvote_types::client::{SHARES_SIGNATURE, ToClient};
 use outvote_types::{Digest, FromLedger, PublicKey, ReplicaId, ToLedger};
 
 /// How long it takes to look something up for a peer.
@@ -138,6 +138,12 @@ impl World {
                 let is_diverged = machine.replica.as_ref().is_none_or(Replica::is_diverged);
                 let (client, message) = match (to, found) {
                     _ if is_diverged => return,
+                    // R12
+                    (Asker::Question { client, id, question }, Found::Answer(answer))
+                        if id & SHARES_SIGNATURE != 0 =>
+                    {
+                        (client, machine.word.on_questions(vec![(id, question, sequence, answer)]))
+                    }
                     (Asker::Question { client, id, question }, Found::Answer(answer)) => {
                         let outcome = machine.word.on_question(question, sequence, &answer);
                         (client, ToClient::Answer { id, outcome, answer })

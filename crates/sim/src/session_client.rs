@@ -15,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// One operation in so many is one that the application refuses.
 const REFUSED_EVERY: u64 = 9;
-/// After so many operations a question is asked; every other one is for the latest.
+/// After so many operations a question is asked; every other one is for the latest, and of each
+/// kind every other one is a read.
 const QUESTION_EVERY: u64 = 5;
 
 /// What a session wants of its surroundings.
@@ -173,10 +174,11 @@ impl SessionClient {
         self.numbers.insert(ticket.nonce, self.next);
         if self.next.is_multiple_of(QUESTION_EVERY) {
             let question = [&b"author/"[..], &self.key().0].concat();
-            let (query, block) = if self.next.is_multiple_of(2 * QUESTION_EVERY) {
-                (self.session.query_latest(now, question), self.told_to_any)
-            } else {
-                (self.session.query(now, question, self.seen()), self.seen())
+            let (query, block) = match self.next / QUESTION_EVERY % 4 {
+                0 => (self.session.query_latest(now, question), self.told_to_any),
+                1 => (self.session.query(now, question, self.seen()), self.seen()),
+                2 => (self.session.read_latest(now, question), self.told_to_any),
+                _ => (self.session.read(now, question), self.seen()),
             };
             self.asked.extend(query.map(|query| (query, (self.written, block))));
         }

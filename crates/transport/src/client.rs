@@ -73,6 +73,12 @@ impl fmt::Debug for FrameReader {
 }
 
 impl FrameReader {
+    /// Whether [`Self::next`] has a frame without reading.
+    #[must_use]
+    pub fn has_next(&self) -> bool {
+        !self.ready.is_empty()
+    }
+
     /// The next frame; `None` when the other end closed the connection between two frames. May be
     /// cancelled and called again without losing a byte.
     ///

@@ -7,7 +7,7 @@ use crate::id::{Epoch, Nonce, Sequence, View};
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, MAX_QUESTION_BYTES};
 use crate::merkle::{Path, Paths};
 use crate::news::{Copied, CopyQuestion, News, Tidings};
-use crate::reply::{Answer, Outcome, PayloadLeaf, Reply, ResultKind, ResultLeaf};
+use crate::reply::{Answer, MAX_OUTCOMES, Outcome, Outcomes, PayloadLeaf, Reply, ResultKind, ResultLeaf};
 use crate::request::Request;
 use crate::signing::{PublicKey, Signed};
 use crate::vote::Certificate;
@@ -32,6 +32,9 @@ pub const FOLLOW_WINDOW_BLOCKS: u64 = 64;
 pub const MAX_LEAD: u16 = 256;
 /// The bits of a question's id below its lead.
 const ID_BITS: u32 = 48;
+/// R12: the bit in a question's id by which its asker accepts [`ToClient::Answers`]. A replica that
+/// does not know it signs the answer by itself.
+pub const SHARES_SIGNATURE: u64 = 1 << (ID_BITS - 1);
 
 /// R11: the id of a question that is to be answered exactly `lead` blocks behind its
 /// `min_sequence`. A replica that knows no leads takes it for any id, and answers sooner.
@@ -65,7 +68,8 @@ pub enum ToReplica {
     Session(PublicKey),
     /// A question to the application, answered from the executed state without ordering.
     Query {
-        /// Chosen by the client, comes back with the answer. See [`id_with_lead`].
+        /// Chosen by the client, comes back with the answer. See [`id_with_lead`] and
+        /// [`SHARES_SIGNATURE`].
         id: u64,
         /// Answer only once this much is executed.
         min_sequence: Sequence,
@@ -373,4 +377,12 @@ pub enum ToClient {
     News(alloc::boxed::Box<News>),
     /// The answer to [`ToReplica::Copy`].
     Copied(alloc::boxed::Box<Copied>),
+    /// Answers under one signature, to questions with [`SHARES_SIGNATURE`] alone: older clients
+    /// cannot read it.
+    Answers {
+        /// The replica's signed word.
+        outcomes: Signed<Outcomes>,
+        /// The answers, in the same order.
+        answers: BoundedVec<Answer, MAX_OUTCOMES>,
+    },
 }

@@ -1,6 +1,6 @@
 //! What came of an operation, and the leaves that prove it.
 
-use crate::bounded::Blob;
+use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
 use crate::id::{Nonce, ReplicaId, Sequence};
 use crate::limits::MAX_ANSWER_BYTES;
@@ -222,6 +222,27 @@ pub struct Outcome {
 impl Signable for Outcome {
     fn kind(&self) -> Kind {
         Kind::Outcome
+    }
+    fn signer(&self) -> ReplicaId {
+        self.replica
+    }
+}
+
+/// Answers under one signature at most.
+pub const MAX_OUTCOMES: usize = 64;
+
+/// R12: one replica's answers to several questions of one client.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Outcomes {
+    /// Each behind the id of its question.
+    pub each: BoundedVec<(u64, Outcome), MAX_OUTCOMES>,
+    /// The signer, whom each of them names, too.
+    pub replica: ReplicaId,
+}
+
+impl Signable for Outcomes {
+    fn kind(&self) -> Kind {
+        Kind::Outcomes
     }
     fn signer(&self) -> ReplicaId {
         self.replica

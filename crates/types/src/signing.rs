@@ -113,6 +113,8 @@ pub enum Kind {
     Address = 20,
     /// What a replica says of itself to clients.
     StatusStatement = 21,
+    /// Answers to several questions that were not ordered.
+    Outcomes = 22,
 }
 
 /// The first 32 signed bytes: which protocol, cluster, epoch and configuration a signature belongs

@@ -67,7 +67,7 @@ pub struct Limits {
     /// Client connections at most.
     pub client_connections: usize,
     /// Signatures that one client connection may bring in a second; beyond it reading pauses. A
-    /// question counts as 20.
+    /// question counts as 4 at most, a lookup as 20.
     pub client_signatures_per_second: u32,
     /// Requests waiting for their order at most; more are refused as busy.
     pub pool_requests: usize,

@@ -38,7 +38,7 @@ const KEYS: &[(&str, &str, &str)] = &[
     (
         "limits",
         "client_signatures_per_second",
-        "So many signatures, or a twentieth as many questions, one client connection may bring in a second; beyond it reading \
+        "So many signatures, or a quarter as many signed answers, one client connection may bring in a second; beyond it reading \
          pauses, so that a flood waits at its own door.",
     ),
     ("limits", "pool_requests", "Requests waiting for their order at most; more are refused early as busy."),

@@ -49,3 +49,29 @@ async fn under_load_and_beside_a_liar_answers_come_signed_for_a_third_party() {
     load.shutdown().await;
     cluster.stop().await;
 }
+
+// R10, R12: more reads than a connection may have answered at once, one with a long answer.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn many_reads_at_once_show_the_latest_beside_a_liar() {
+    let cluster = Cluster::start(4, Counter::default).await.expect("started");
+    cluster.behave(ReplicaId(3), "corrupt-answers").expect("a demo cluster");
+    let (writer, reader) = (cluster.client().await.expect("connected"), stranger(&cluster).await);
+    for _ in 0..4 {
+        let (told, mut reads) = (count_up(&writer).await, tokio::task::JoinSet::new());
+        for number in 0..150 {
+            let reader = reader.clone();
+            reads.spawn(async move {
+                let question = if number == 70 { "big" } else { "count" };
+                let answered = reader.read_latest(question).await.expect("answered");
+                assert!(answered.signed().is_none());
+                match question {
+                    "big" => assert!(answered.answer.length() > 500_000),
+                    _ => assert_eq!(count_of(&answered.answer), told),
+                }
+            });
+        }
+        reads.join_all().await;
+        assert_eq!(count_of(&reader.read("count").await.expect("answered").answer), told);
+    }
+    cluster.stop().await;
+}

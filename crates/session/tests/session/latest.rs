@@ -39,10 +39,7 @@ impl Asking {
     }
 
     fn states(&mut self, from: u16, statement: StatusStatement) -> Vec<Output> {
-        let signer = &self.cluster.replicas[statement.replica.index()];
-        let signed = sign_body(signer, self.cluster.keyring.replica_domain(), statement);
-        let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap();
-        self.hear(from, ToClient::Report { id: self.id.0, json })
+        self.hear(from, stated(&self.cluster, self.id, statement))
     }
 
     /// Each of these states its lock.
@@ -60,7 +57,14 @@ impl Asking {
     }
 }
 
-fn lock(replica: u16, locked: u64) -> StatusStatement {
+pub(crate) fn stated(cluster: &Cluster, id: QueryId, statement: StatusStatement) -> ToClient {
+    let signer = &cluster.replicas[statement.replica.index()];
+    let signed = sign_body(signer, cluster.keyring.replica_domain(), statement);
+    let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap();
+    ToClient::Report { id: id.0, json }
+}
+
+pub(crate) fn lock(replica: u16, locked: u64) -> StatusStatement {
     StatusStatement {
         replica: ReplicaId(replica),
         locked: Sequence(locked),

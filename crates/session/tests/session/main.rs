@@ -7,6 +7,7 @@ mod outcomes;
 mod patience;
 mod pools;
 mod questions;
+mod reads;
 mod receipt_checks;
 mod receipt_vectors;
 mod streams;

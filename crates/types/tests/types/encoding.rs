@@ -4,6 +4,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::merkle::Tree;
+use outvote_types::reply::Outcomes;
 use outvote_types::{
     Answer, Author, Blob, BoundedVec, Certificate, Digest, Epoch, Header, Nonce, Operation, Outcome,
     PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, Request, RequestBody, ResultKind, ResultLeaf, Sequence,
@@ -191,6 +192,13 @@ fn every_word_of_a_replica() -> Vec<ToClient> {
         ToClient::Busy { session, nonce, retry_after_ms: 50 },
         ToClient::Invalid { session, nonce, reason: Blob::new(b"a bad signature".to_vec()).unwrap() },
         ToClient::Session { session, next: nonce, sequence: Sequence(9) },
+        ToClient::Answers {
+            outcomes: signed(Outcomes {
+                each: BoundedVec::new(vec![(1, outcome)]).unwrap(),
+                replica: ReplicaId(2),
+            }),
+            answers: BoundedVec::new(vec![answer.clone()]).unwrap(),
+        },
         ToClient::Answer { id: 1, outcome: signed(outcome), answer },
         ToClient::Receipt { id: 1, parts: Some(Box::new(receipt_parts())) },
         ToClient::Block {

@@ -1,5 +1,6 @@
 //! One client's connection: reads what it says, and passes it on.
 
+use super::asking::{Asking, SIGNING_COST};
 use super::client_queue::{Drain, QueuedFrame, queue};
 use super::inline_verify::InlineVerify;
 use super::lookups::{Ask, LookupJob, LookupSender};
@@ -18,8 +19,7 @@ use outvote_ledger::Archive;
 use outvote_replica::ReplySigner;
 use outvote_session::SignedStatement;
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
-use outvote_types::client::{MAX_LEAD, id_and_lead};
-use outvote_types::{Blob, Challenge, Digest, PublicKey, Sequence, ToClient, ToReplica, decode};
+use outvote_types::{Blob, Challenge, PublicKey, ToClient, ToReplica, decode};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::Sender;
@@ -53,7 +53,7 @@ pub(crate) struct ConnectionContext {
     pub(super) ports: ClientPorts,
     pub(super) checker: RequestChecker,
     pub(super) workers: Workers,
-    word: ReplySigner,
+    pub(super) word: ReplySigner,
     pub(super) state: Arc<ServingState>,
     pub(super) request_room: RequestRoom,
     pub(super) restart_duplicates: RestartDuplicates,
@@ -141,8 +141,11 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
     let mut pace = TokenBucket::new(context.signatures_per_second, BURST, Instant::now());
     let mut submitter = Submitter::of(id, context);
     let fault = submitter.fault();
-    let (mut wait, mut listening) = (None, None);
+    let (mut wait, mut listening, mut asking) = (None, None, Asking::new(id, context));
     loop {
+        if wait.is_some() || !reader.has_next() {
+            asking.hand_over();
+        }
         let next = async {
             if let Some(wait) = wait {
                 // Nothing is held meanwhile: what comes waits in the client's own connection.
@@ -156,6 +159,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
         };
         let Ok(Some(frame)) = frame else { return };
         if ToReplica::brings_requests(&frame) {
+            asking.hand_over();
             let Ok(next) = submitter.take_in(frame, &mut pace).await else { return };
             wait = next;
             continue;
@@ -164,7 +168,18 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
         let Ok(message) = decode::<ToReplica>(&frame) else { return };
         let bytes = frame.len();
         drop(frame);
+        if !matches!(message, ToReplica::Query { .. }) || turns.available_permits() == 0 {
+            asking.hand_over();
+        }
         match message {
+            ToReplica::Query { id: query, min_sequence: from, question } => {
+                let Ok(turn) = Arc::clone(&turns).acquire_owned().await else { return };
+                wait = pace.charge(Instant::now(), asking.add(query, from, question.into_inner(), turn));
+            }
+            ToReplica::Inspect { id: query, what } if Challenge::in_report_name(&what).is_some() => {
+                wait = pace.charge(Instant::now(), SIGNING_COST);
+                state_itself(id, query, Challenge::in_report_name(&what).unwrap_or_default(), context);
+            }
             // What became of a request is asked by the impatient, as often as they like: never
             // waited for, and paced like repeating.
             ToReplica::Ask { session, nonce } => {
@@ -197,6 +212,7 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         // Dealt with where the connection is read.
         ToReplica::Submit(_)
         | ToReplica::Ask { .. }
+        | ToReplica::Query { .. }
         | ToReplica::AskNews { .. }
         | ToReplica::Bring(_)
         | ToReplica::Copy(_) => return,
@@ -213,14 +229,8 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         }
         ToReplica::Follow { from } => Ask::Follow { from },
         ToReplica::More { upto } => Ask::More { upto },
-        ToReplica::Inspect { id: query, what } => match Challenge::in_report_name(&what) {
-            Some(challenge) => return state_itself(id, query, challenge, context),
-            None => Ask::Inspect { query, what: what.into_inner() },
-        },
+        ToReplica::Inspect { id: query, what } => Ask::Inspect { query, what: what.into_inner() },
         ToReplica::Session(key) => return session(id, key, turn, context),
-        ToReplica::Query { id: query, min_sequence, question } => {
-            return question_to(id, query, min_sequence, question.into_inner(), turn, context);
-        }
         ToReplica::Behave { id: query, behaviour } => {
             return switch(id, query, &behaviour, turn, context);
         }
@@ -247,28 +257,6 @@ fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context
         let _ = gateway.send(GatewayJob::Send { id, message });
     });
     let _ = context.ports.execution.send(job);
-}
-
-fn question_to(
-    id: ConnectionId,
-    query: u64,
-    min_sequence: Sequence,
-    question: Vec<u8>,
-    turn: OwnedSemaphorePermit,
-    context: &ConnectionContext,
-) {
-    // B1
-    let Some(room) = context.state.question_budget.take(question.len()) else { return };
-    let (gateway, word) = (context.ports.gateway.clone(), context.word.clone());
-    let digest = Digest::of(&question);
-    let job = ExecutionJob::query(Some(id), question, min_sequence, move |sequence, answer| {
-        let _held = (turn, room);
-        let outcome = word.on_question(digest, sequence, &answer);
-        let message = Box::new(ToClient::Answer { id: query, outcome, answer });
-        let _ = gateway.send(GatewayJob::Send { id, message });
-    });
-    let (_, lead) = id_and_lead(query);
-    let _ = context.ports.execution.send(job.leading_by(lead.min(MAX_LEAD)));
 }
 
 fn switch(

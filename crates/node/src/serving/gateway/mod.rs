@@ -5,6 +5,7 @@
 //! has tables of its own. Connections are tasks, too: they decode, have signatures checked and pass
 //! jobs on. A client that does not read is disconnected rather than waited for.
 
+mod asking;
 mod block_stream;
 mod client_queue;
 mod connection;

@@ -18,7 +18,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 /// Messages of one connection about requests that were executed, whose answers are being looked up,
 /// at most; what comes beyond it is not answered, and its client asks again (B3).
 const REPEATS_ANSWERED_AT_ONCE: usize = 8;
-/// What a question, or a request that may have to be looked up in the archive, costs of a
+/// What a lookup, or a request that may have to be looked up in the archive, costs of a
 /// connection's pace: as much as so many signatures (P8).
 pub(super) const LOOKUP_COST: usize = 20;
 /// How often a connection that repeats too much is told that there is nothing yet.
