@@ -36,8 +36,9 @@ pub use costs::{
 pub use error::BenchError;
 pub use limit::{HostRates, Limit, Work};
 pub use measurements::{
-    Asked, CpuSeconds, FailoverReport, Fall, FirstCommitReport, IdleReport, Measuring, Progress, Step,
-    ThroughputReport, TimelineReport, failover, first_commit, idle, throughput, timeline,
+    Asked, CpuSeconds, FailoverReport, Fall, FirstCommitReport, IdleReport, Measuring, Progress, ReadsPlan,
+    ReadsReport, Step, ThroughputReport, TimelineReport, failover, first_commit, idle, reads, throughput,
+    timeline,
 };
 pub use options::{Options, Signatures};
 pub use pages::{Guest, LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};

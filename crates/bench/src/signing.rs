@@ -110,7 +110,9 @@ pub fn signing<'a>(
         let (address, mut report) =
             (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
         // Each kind comes first in every other pair: the state grows from run to run.
-        for is_signed in [false, true, true, false].into_iter().cycle().take(2 * pairs) {
+        for (run, is_signed) in (1..=2 * pairs).zip([false, true, true, false].into_iter().cycle()) {
+            let seconds = (plan.warm_up + plan.measured + BETWEEN_RUNS).as_secs_f64();
+            progress(&format!("run {run} of {}, each of {seconds:.0} s at least", 2 * pairs));
             let is_shared = !is_signed && cost_of == CostOf::Questions;
             let reading = if is_signed || is_shared { Reading::Signed } else { Reading::Unsigned };
             let paths_of = |((_, key), page): (&(_, Arc<KeyPair>), u32)| {

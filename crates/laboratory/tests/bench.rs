@@ -100,6 +100,16 @@ fn replicas_that_trust_each_other_are_three_unless_told_otherwise() {
 }
 
 #[test]
+fn readers_are_measured_while_others_write() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["--readers", "16", "--clients", "1", "--seconds", "2", "--warm-up", "0", "--port", &port];
+    let report = stage.json(&[&["bench"], &options[..]].concat());
+    assert_eq!((&report["call"], &report["writers"]), (&"read_latest".into(), &1.into()));
+    assert!(is_positive(&report["ops_per_s"]) && is_positive(&report["writes_per_s"]), "{report}");
+    assert!(is_positive(&report["latency_ms"]["p50"]) && report["ordered_reads"].is_u64(), "{report}");
+}
+
+#[test]
 fn what_a_lost_leader_costs_is_measured_until_it_has_come_back() {
     let (stage, port) = (Stage::new(), free_ports().to_string());
     let options = ["--mode", "federated", "--kill-leader", "1", "--port", &port];
@@ -136,6 +146,8 @@ fn what_cannot_be_measured_is_wrong_usage() {
         ("--idle", "0"),
         ("--pages", "0"),
         ("--share", "9"),
+        ("--readers", "0"),
+        ("--reads", "agreed"),
         ("--seconds", "18446744073709551615"),
     ] {
         let done = stage.run(&["bench", option, value]);

@@ -75,7 +75,7 @@ impl Payloads {
 }
 
 /// Bytes that do not compress and cost nothing to make.
-fn filler(mut state: u64, count: usize) -> Vec<u8> {
+pub(super) fn filler(mut state: u64, count: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(count + 8);
     while bytes.len() < count {
         state = mix(state);
@@ -86,7 +86,7 @@ fn filler(mut state: u64, count: usize) -> Vec<u8> {
 }
 
 /// SplitMix64's step: no randomness is needed, only variety.
-const fn mix(state: u64) -> u64 {
+pub(super) const fn mix(state: u64) -> u64 {
     let z = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -2,6 +2,7 @@
 
 mod failover;
 mod idle;
+mod reads;
 mod throughput;
 mod throughput_report;
 mod timeline;
@@ -9,6 +10,7 @@ mod timeline;
 pub(crate) use failover::median;
 pub use failover::{FailoverReport, Fall, failover};
 pub use idle::{FirstCommitReport, IdleReport, first_commit, idle};
+pub use reads::{ReadsPlan, ReadsReport, reads};
 pub use throughput::throughput;
 pub use throughput_report::{CpuSeconds, ThroughputReport};
 pub use timeline::{Asked, Step, TimelineReport, timeline};

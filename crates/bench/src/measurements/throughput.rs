@@ -101,7 +101,7 @@ async fn measure(
 
 /// Works until then, and says each second how much was done. It ends early when a client or a
 /// replica fails, or the load is refused.
-async fn work_until(
+pub(super) async fn work_until(
     until: Instant,
     crowd: &mut Crowd,
     cluster: &mut Cluster,

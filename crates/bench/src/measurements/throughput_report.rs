@@ -82,6 +82,15 @@ pub struct ThroughputReport {
     pub refused: u64,
 }
 
+/// A line for each kind of work.
+pub(super) fn costs_in_words(costs: &[Cost]) -> String {
+    let line = |cost: &Cost| {
+        let (work, us, system) = (cost.work, cost.us(), cost.system_us);
+        format!("            {us:7.1} us {work} ({system:.1} of it in the kernel)\n")
+    };
+    costs.iter().map(line).collect()
+}
+
 impl ThroughputReport {
     /// For people.
     #[must_use]
@@ -118,21 +127,12 @@ impl ThroughputReport {
             self.load_average.0,
             self.load_average.1,
             self.cores,
-            self.costs_in_words() + &self.kinds_in_words(),
+            costs_in_words(&self.costs) + &self.kinds_in_words(),
             self.rss_mib_max,
             self.limit_ops_per_s,
             self.fraction_of_limit * 100.0,
             self.limit_model
         )
-    }
-
-    /// A line for each kind of work.
-    fn costs_in_words(&self) -> String {
-        let line = |cost: &Cost| {
-            let (work, us, system) = (cost.work, cost.us(), cost.system_us);
-            format!("            {us:7.1} us {work} ({system:.1} of it in the kernel)\n")
-        };
-        self.costs.iter().map(line).collect()
     }
 
     fn kinds_in_words(&self) -> String {

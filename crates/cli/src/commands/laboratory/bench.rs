@@ -10,7 +10,8 @@ use crate::trust::Trust;
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
-use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, Signatures};
+use outvote_bench::load::ReadCall;
+use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, ReadsPlan, Signatures};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
 use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
@@ -18,6 +19,8 @@ use std::time::{Duration, Instant};
 
 /// Messages a second that people write for `--pages`, unless told otherwise.
 const MESSAGES_PER_SECOND: u64 = 200;
+/// Clients that write, unless told otherwise.
+const CLIENTS: usize = 64;
 /// What people do there, and what their pages ask.
 const PHRASES: Phrases = Phrases {
     let_in: |home, people| Box::pin(outvote_chat::let_in(home, people)),
@@ -37,15 +40,17 @@ const SECONDS_MAX: u64 = 86_400;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote bench --clients 256 --payload 256 --seconds 10 --output json\n\
     \x20        outvote bench --kill-leader 5       (SIGKILL of the leader to the next commit)\n\
+    \x20        outvote bench --readers 64          (reads; with --clients while others write)\n\
     \x20        outvote bench --idle 30             (what an idle cluster costs)\n\
     \x20        outvote bench --pages 500           (from send to seen, on pages that look at the chat)")]
 pub(crate) struct Bench {
     /// Bytes of an operation.
     #[arg(long, default_value_t = 256)]
     payload: usize,
-    /// Clients, each with a signing key of its own.
-    #[arg(long, default_value_t = 64)]
-    clients: usize,
+    /// Clients, each with a signing key of its own; 64 unless told otherwise, and none with
+    /// --readers.
+    #[arg(long)]
+    clients: Option<usize>,
     /// Requests of each client in flight (closed loop).
     #[arg(long, default_value_t = 1)]
     in_flight: usize,
@@ -120,6 +125,24 @@ pub(crate) struct Bench {
     /// With --pairs: measures what signed questions cost instead.
     #[arg(long, requires = "pairs")]
     questions: bool,
+    /// Measures reads instead: so many readers ask for one key after the other, while --clients
+    /// write other keys.
+    #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "rate", "kinds"], value_parser = clap::value_parser!(u16).range(1..=20_000))]
+    readers: Option<u16>,
+    /// With --readers: what an answer shows.
+    #[arg(long, value_enum, default_value_t = Reads::Latest, requires = "readers")]
+    reads: Reads,
+    /// With --readers: each answer is signed by itself, so that it can be handed on.
+    #[arg(long, requires = "readers")]
+    proofs: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Reads {
+    /// All that anybody was told before.
+    Latest,
+    /// All that this client has seen.
+    Agreed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -147,7 +170,9 @@ impl Bench {
         options.check().map_err(failure_of)?;
         // A client that is alone has one thread, as in the commands that have one client: more of
         // them would wake each other for each message, and that would be measured as well.
-        let runtime = if options.clients == 1 { runtime()? } else { wide_runtime()? };
+        let is_alone =
+            self.readers.map_or(options.clients == 1, |readers| readers == 1 && self.writers().is_none());
+        let runtime = if is_alone { runtime()? } else { wide_runtime()? };
         let folder = TemporaryFolder::of("bench");
         let done = runtime.block_on(unless_stopped(self.measure(&options, folder.path(), output)));
         // What went wrong before there was any replica, none of them knows.
@@ -165,16 +190,29 @@ impl Bench {
         killed.or(frozen).map(|(times, fall)| (usize::from(times), fall))
     }
 
+    /// The clients that were asked for. Beside readers, 0 is as good as none.
+    fn writers(&self) -> Option<usize> {
+        self.clients.filter(|clients| *clients > 0 || self.readers.is_none())
+    }
+
+    fn reads(&self) -> Option<ReadsPlan> {
+        let readers = usize::from(self.readers?);
+        let connections = self.connections.unwrap_or_else(|| Options::connections_for(readers));
+        let call = ReadCall { is_latest: self.reads == Reads::Latest, has_proof: self.proofs };
+        Some(ReadsPlan { readers, connections, call, has_writers: self.writers().is_some() })
+    }
+
     fn options(&self) -> Options {
         let signatures = match self.signatures {
             Signed::Each => Signatures::Each,
             Signed::Envelope => Signatures::Envelope(self.envelope_ops),
         };
+        let clients = self.writers().unwrap_or(CLIENTS);
         Options {
             payload_bytes: self.payload,
-            clients: self.clients,
+            clients,
             in_flight: self.in_flight,
-            connections: self.connections.unwrap_or_else(|| Options::connections_for(self.clients)),
+            connections: self.connections.unwrap_or_else(|| Options::connections_for(clients)),
             measured: Duration::from_secs(self.seconds),
             warm_up: Duration::from_secs(self.warm_up),
             batch_max: self.batch_max,
@@ -216,6 +254,9 @@ impl Bench {
             let seconds = Duration::from_secs(seconds);
             let report = outvote_bench::idle(&mut cluster, seconds, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;
+        } else if let Some(plan) = self.reads() {
+            let run = outvote_bench::reads(&mut cluster, options, plan, progress);
+            output.print(&run.await.map_err(failure_of)?, |report| report.in_words())?;
         } else if self.timeline {
             let report = outvote_bench::timeline(&cluster, progress).await.map_err(failure_of)?;
             output.print(&report, |report| report.in_words())?;

@@ -1,0 +1,134 @@
+//! Readers of the key-value application, and the keys that were written for them.
+
+use super::clients::{connect, open_sessions, outcome, reach_all};
+use super::payloads::{filler, mix};
+use super::recorder::Recorder;
+use crate::error::BenchError;
+use crate::options::PAYLOAD_MIN;
+use outvote_client::{Client, CommitteeFile, Outcome, Tunables};
+use outvote_kv::{KvAnswer, KvOperation, KvQuestion};
+use outvote_types::{Blob, Operation, Sequence};
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Keys at most, and their bytes.
+const KEYS_MAX: usize = 4096;
+const BYTES_MAX: usize = 16 << 20;
+/// They are written in so many envelopes, none of which is too large then.
+const ENVELOPES: usize = 32;
+
+/// The client's function that readers call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReadCall {
+    /// Whether the answer shows all that anybody was told before.
+    pub is_latest: bool,
+    /// Whether it comes with signatures of its own, to be handed on.
+    pub has_proof: bool,
+}
+
+impl ReadCall {
+    pub(crate) const fn name(self) -> &'static str {
+        match (self.has_proof, self.is_latest) {
+            (true, true) => "query_latest",
+            (true, false) => "query",
+            (false, true) => "read_latest",
+            (false, false) => "read",
+        }
+    }
+}
+
+/// Keys that stand in the state, each with a value that its number gives.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct WrittenKeys {
+    keys: usize,
+    value_bytes: usize,
+    /// The block that wrote the last of them.
+    written_at: Sequence,
+}
+
+/// No writer has such a key.
+fn key(number: u64) -> Vec<u8> {
+    (!number).to_be_bytes().to_vec()
+}
+
+fn question(number: u64) -> Vec<u8> {
+    KvQuestion::Get { key: key(number) }.encode()
+}
+
+/// A client of its own links, with an identity.
+async fn client(committee: &CommitteeFile, seed: u64) -> Result<Client, BenchError> {
+    let links = connect(committee, Tunables { seed, ..Tunables::default() }).await?;
+    reach_all(&links).await?;
+    Ok(open_sessions(&links, 1).await?.pop().map_or(links, |(client, _)| client))
+}
+
+impl WrittenKeys {
+    /// Writes the keys, by operations of so many bytes.
+    pub(crate) async fn fill(committee: &CommitteeFile, payload_bytes: usize) -> Result<Self, BenchError> {
+        let (keys, value_bytes) = (KEYS_MAX.min(BYTES_MAX / payload_bytes), payload_bytes - PAYLOAD_MIN);
+        let put = |number: &u64| {
+            let put = KvOperation::Put { key: key(*number), value: filler(*number, value_bytes) };
+            Operation { author: None, query: false, payload: Blob::new(put.encode()).unwrap_or_default() }
+        };
+        let (client, mut written_at) = (client(committee, 1).await?, Sequence(0));
+        for envelope in (0..keys as u64).collect::<Vec<_>>().chunks(keys.div_ceil(ENVELOPES)) {
+            match outcome(&client, client.start(envelope.iter().map(put).collect()), || ()).await? {
+                Outcome::Committed(committed) => written_at = committed.sequence,
+                other => return Err(BenchError::Cluster(format!("does not take the keys: {other:?}"))),
+            }
+        }
+        Ok(Self { keys, value_bytes, written_at })
+    }
+
+    pub(crate) const fn count(self) -> usize {
+        self.keys
+    }
+
+    /// So many clients that have seen the last key written.
+    pub(crate) async fn clients(
+        self,
+        committee: &CommitteeFile,
+        count: usize,
+    ) -> Result<Vec<Client>, BenchError> {
+        let mut clients = Vec::with_capacity(count);
+        for seed in 1..=count as u64 {
+            let client = client(committee, seed).await?;
+            client.query_at(question(0), self.written_at).await?;
+            clients.push(client);
+        }
+        Ok(clients)
+    }
+
+    /// Reads one key after the other until then. The second recorder gets what had to be ordered.
+    pub(crate) async fn read(
+        self,
+        client: Client,
+        reader: usize,
+        call: ReadCall,
+        until: Instant,
+        [all, ordered]: [Arc<Recorder>; 2],
+    ) -> Result<(), BenchError> {
+        let mut drawn = reader as u64;
+        while let Some(begun) = Some(Instant::now()).filter(|now| *now < until) {
+            drawn = mix(drawn);
+            let number = drawn % self.keys as u64;
+            let answered = match (call.has_proof, call.is_latest) {
+                (true, true) => client.query_latest(question(number)).await?,
+                (true, false) => client.query(question(number)).await?,
+                (false, true) => client.read_latest(question(number)).await?,
+                (false, false) => client.read(question(number)).await?,
+            };
+            if KvAnswer::parse(&answered.answer)
+                != Ok(KvAnswer::Value(Some(filler(number, self.value_bytes))))
+            {
+                return Err(BenchError::Cluster(format!("shows under key {number} what was not written")));
+            }
+            let now = Instant::now();
+            all.committed(reader, begun, now, 1);
+            if answered.ordered {
+                ordered.committed(reader, begun, now, 1);
+            }
+        }
+        Ok(())
+    }
+}

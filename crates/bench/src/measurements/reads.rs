@@ -1,0 +1,171 @@
+//! Reads: how many, how quick, and what they cost, alone or while others write.
+
+use super::throughput::work_until;
+use super::throughput_report::{CpuSeconds, costs_in_words};
+use super::{Measuring, Progress};
+use crate::cluster::Cluster;
+use crate::costs::{Breakdown, Cost, Usage};
+use crate::document::{cores, load_average};
+use crate::error::BenchError;
+use crate::load::loops::Schedule;
+use crate::load::recorder::{Latency, Recorder};
+use crate::load::{Crowd, Payloads, ReadCall, WrittenKeys, workers};
+use crate::options::Options;
+use serde::Serialize;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Who reads, and how.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReadsPlan {
+    /// Each has one question under way.
+    pub readers: usize,
+    /// Sets of links that they share.
+    pub connections: usize,
+    /// How they ask.
+    pub call: ReadCall,
+    /// Whether the clients of the options write meanwhile, to other keys.
+    pub has_writers: bool,
+}
+
+/// `bench --readers N --output json`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct ReadsReport {
+    /// Replicas.
+    pub n: usize,
+    /// `byzantine` or `federated`.
+    pub mode: &'static str,
+    /// Bytes of the operation that wrote each key.
+    pub payload_bytes: usize,
+    /// Keys that are read.
+    pub keys: usize,
+    /// Readers, each with one question under way.
+    pub readers: usize,
+    /// Sets of links that they share.
+    pub connections: usize,
+    /// The client's function that they call.
+    pub call: &'static str,
+    /// Clients that wrote meanwhile.
+    pub writers: usize,
+    /// How long was measured.
+    pub seconds: f64,
+    /// Answers in that time, each checked against `f + 1` signatures and what was written.
+    pub reads: u64,
+    /// Those for which the question had to be ordered.
+    pub ordered_reads: u64,
+    /// Reads a second.
+    pub ops_per_s: f64,
+    /// From the question to the checked answer.
+    pub latency_ms: Latency,
+    /// Operations of the writers a second.
+    pub writes_per_s: f64,
+    /// Processor time, the writers' included.
+    pub cpu_seconds: CpuSeconds,
+    /// The same in microseconds for a read.
+    pub cpu_us_per_op: f64,
+    /// The same by kind of work, the dearest first.
+    pub costs: Vec<Cost>,
+    /// Cores of this machine.
+    pub cores: usize,
+    /// Programs that wanted to run at the start and at the end.
+    pub load_average: (f64, f64),
+}
+
+impl ReadsReport {
+    /// For people.
+    #[must_use]
+    pub fn in_words(&self) -> String {
+        let Self { n, mode, readers, call, keys, reads, seconds, ops_per_s, writers, cores, .. } = self;
+        let Latency { p50, p90, p99, max } = self.latency_ms;
+        let (CpuSeconds { replicas, clients }, (before, after)) = (self.cpu_seconds, self.load_average);
+        let written = format!("written     {:.0} ops/s by {writers} clients\n", self.writes_per_s);
+        let text = format!(
+            "{n} {mode} replicas, {readers} readers (closed loop, `{call}`), {keys} keys of {} bytes, TLS, every answer checked\n\
+             read        {reads} answers in {seconds:.1} s: {ops_per_s:.0} reads/s, {} of them ordered\n\
+             latency     p50 {p50:.2} ms, p90 {p90:.2} ms, p99 {p99:.2} ms, max {max:.2} ms\n\
+             {}processor   replicas {replicas:.2} s, clients {clients:.2} s: {:.1} us a read (load average {before:.1} -> {after:.1} on {cores} cores)\n\
+             {}",
+            self.payload_bytes,
+            self.ordered_reads,
+            if *writers > 0 { &written } else { "" },
+            self.cpu_us_per_op,
+            costs_in_words(&self.costs),
+        );
+        text.trim_end().to_owned()
+    }
+}
+
+/// Writes keys, and measures how they are read.
+///
+/// # Errors
+/// When the cluster does not serve, a replica ends, or an answer is not what was written.
+pub fn reads<'a>(
+    cluster: &'a mut Cluster,
+    options: &'a Options,
+    plan: ReadsPlan,
+    progress: Progress<'a>,
+) -> Measuring<'a, ReadsReport> {
+    Box::pin(measure(cluster, options, plan, progress))
+}
+
+async fn measure(
+    cluster: &mut Cluster,
+    options: &Options,
+    plan: ReadsPlan,
+    progress: Progress<'_>,
+) -> Result<ReadsReport, BenchError> {
+    options.check()?;
+    let (load_before, committee) = (load_average(), cluster.files.committee.clone());
+    progress("writing the keys");
+    let keys = WrittenKeys::fill(&committee, options.payload_bytes).await?;
+    progress("connecting the clients");
+    let connections = plan.connections.min(plan.readers);
+    let clients = keys.clients(&committee, connections).await?;
+    let writers = match plan.has_writers {
+        true => workers(&committee, options, &Payloads::new(options)?, true).await?,
+        false => Vec::new(),
+    };
+    let from = Instant::now() + options.warm_up;
+    let until = from + options.measured;
+    let [read, ordered, written] = [(); 3].map(|()| Arc::new(Recorder::new(from, until)));
+    let (mut crowd, writer_count) = (Crowd::default(), writers.len());
+    for writer in writers {
+        crowd.add(writer.run(Schedule::Closed(until), options.in_flight, Arc::clone(&written)));
+    }
+    for (reader, client) in clients.iter().cycle().take(plan.readers).enumerate() {
+        let recorders = [Arc::clone(&read), Arc::clone(&ordered)];
+        crowd.add(keys.read(client.clone(), reader, plan.call, until, recorders));
+    }
+    work_until(from, &mut crowd, cluster, &written, &|_| progress("warming up")).await?;
+    let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
+    let breakdown_before = Breakdown::of(cluster.pids());
+    let tell = |_| progress(&format!("{} answers read", read.count()));
+    work_until(until, &mut crowd, cluster, &written, &tell).await?;
+    let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
+    let breakdown = Breakdown::of(cluster.pids());
+    crowd.finish().await?;
+    cluster.check()?;
+    let (reads, seconds) = (read.count(), options.measured.as_secs_f64());
+    let cpu = CpuSeconds { replicas: replicas.cpu_seconds, clients: clients.cpu_seconds };
+    Ok(ReadsReport {
+        n: cluster.n(),
+        mode: committee.committee.mode.name(),
+        payload_bytes: options.payload_bytes,
+        keys: keys.count(),
+        readers: plan.readers,
+        connections,
+        call: plan.call.name(),
+        writers: writer_count,
+        seconds,
+        reads,
+        ordered_reads: ordered.count(),
+        ops_per_s: reads as f64 / seconds,
+        latency_ms: read.latency(),
+        writes_per_s: written.count() as f64 / seconds,
+        cpu_seconds: cpu,
+        cpu_us_per_op: (cpu.replicas + cpu.clients) * 1e6 / reads.max(1) as f64,
+        costs: breakdown.costs_since(&breakdown_before, reads),
+        cores: cores(),
+        load_average: (load_before, load_average()),
+    })
+}
