@@ -112,16 +112,19 @@ impl Pool {
         }
         // An older replica says that it has no such report.
         let Ok(signed) = serde_json::from_slice::<SignedStatement>(json) else { return };
-        let claimed = decode::<StatusStatement>(&signed.body.0).map_or(Sequence(0), |body| body.locked);
-        let wanting = earlier.filter(|(_, query)| query.wants_lock(from, claimed, quorum));
+        let Some(statement) =
+            decode(&signed.body.0).ok().filter(|body: &StatusStatement| body.replica == from)
+        else {
+            return self.distrust(from, "a statement that is not its own");
+        };
+        let wanting = earlier.filter(|(_, query)| query.wants_lock(from, statement.locked, quorum));
         let wanting: Vec<u64> = wanting.map(|(id, _)| *id).collect();
         if wanting.is_empty() {
             return;
         }
-        let statement = signed.verify_with(self.verifier.keyring(), self.verifier.verify());
-        let Some(statement) = statement.ok().filter(|statement| statement.replica == from) else {
+        if signed.verify_with(self.verifier.keyring(), self.verifier.verify()).is_err() {
             return self.distrust(from, "a statement without its own valid signature");
-        };
+        }
         // D17: it has forgotten what it voted for.
         if statement.may_vote {
             wanting.into_iter().for_each(|id| self.on_lock(now, from, id, statement.locked));
