@@ -48,34 +48,45 @@ pub struct Measured {
     pub first_failure: Option<String>,
 }
 
+impl Measured {
+    /// Itself, if anything was done.
+    pub(crate) fn served(self) -> Result<Self, String> {
+        match &self.first_failure {
+            _ if self.ops_per_s > 0.0 => Ok(self),
+            Some(why) => Err(format!("nothing was done: {why}")),
+            None => Err("nothing was done in the measured time".to_owned()),
+        }
+    }
+}
+
 /// Runs a load of writes.
 ///
 /// # Errors
 /// When the cluster fails it.
 pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, String> {
-    let (from, payload, written) = (Instant::now() + load.warm_up, load.payload.clone(), target.clone());
+    let (begun, payload, written) = (Instant::now(), load.payload.clone(), target.clone());
     let put = move |client, number| {
         let (target, operation) = (written.clone(), payload.operation(client, number));
         async move { target.put(client, operation).await }
     };
-    let measured = drive(load, put).await?;
-    let by_blocks = match &*target {
-        Target::Pool(pool) => rate_of_blocks(&pool.blocks(), from, from + load.measured),
-        _ => None,
-    };
-    Ok(Measured { ops_per_s: by_blocks.unwrap_or(measured.ops_per_s), ..measured })
+    let mut measured = drive(load, put).await?;
+    if let Target::Pool(pool) = &*target {
+        let (from, blocks) = (begun + load.warm_up, [vec![(begun, 0)], pool.blocks()].concat());
+        measured.ops_per_s =
+            rate_of_blocks(&blocks, from, from + load.measured).unwrap_or(measured.ops_per_s);
+    }
+    measured.served()
 }
 
-/// Operations a second between the first and the last block of a span, if it has two. Where blocks
-/// are a second apart, what ends in the span depends much on where it begins.
+/// Operations a second from the last block before a span to the first after it. Where blocks are
+/// seconds apart, what ends within the span depends much on where it begins. That last block is as
+/// full as any: in a closed loop all clients wait for it when the span ends.
 #[must_use]
 pub fn rate_of_blocks(blocks: &[(Instant, usize)], from: Instant, until: Instant) -> Option<f64> {
-    let within: Vec<_> = blocks.iter().filter(|(seen, _)| (from..until).contains(seen)).collect();
-    let ((first, _), later) = within.split_first()?;
-    let between = later.last()?.0 - *first;
-    // Two blocks that were read in one go say nothing of the span.
-    (between >= (until - from) / 4)
-        .then(|| later.iter().map(|(_, count)| count).sum::<usize>() as f64 / between.as_secs_f64())
+    let first = blocks.iter().rposition(|(seen, _)| *seen <= from)?;
+    let last = blocks.iter().position(|(seen, _)| *seen >= until)?;
+    let operations: usize = blocks.get(first + 1..=last)?.iter().map(|(_, count)| count).sum();
+    Some(operations as f64 / (blocks[last].0 - blocks[first].0).as_secs_f64())
 }
 
 /// Runs a load of whatever `operation` does for a client and a number.
@@ -114,8 +125,8 @@ where
         recorder.refused("the last operations did not end");
     }
     let (committed_ops, (failed_ops, first_failure)) = (recorder.count(), recorder.refusals());
-    if failed_ops > FAILURES_MAX || committed_ops == 0 {
-        let why = first_failure.unwrap_or_else(|| "nothing committed".to_owned());
+    if failed_ops > FAILURES_MAX {
+        let why = first_failure.unwrap_or_default();
         return Err(format!("{failed_ops} operations failed, first: {why}"));
     }
     Ok(Measured {

@@ -87,5 +87,5 @@ pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result
     };
     let reading = Load { clients: readers.count, ..load.clone() };
     let (reads, writes_per_s) = tokio::try_join!(drive(&reading, get), writes)?;
-    Ok(Read { reads, writes_per_s })
+    Ok(Read { reads: reads.served()?, writes_per_s })
 }

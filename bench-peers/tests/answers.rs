@@ -38,5 +38,6 @@ fn a_rate_of_slow_blocks_does_not_depend_on_where_the_span_begins() {
     for from in [100, 1200, 2400] {
         assert_eq!(rate_of_blocks(&blocks, at(from), at(from + 4000)), Some(4000.0));
     }
-    assert_eq!(rate_of_blocks(&blocks, at(100), at(2000)), None);
+    assert_eq!(rate_of_blocks(&blocks, at(100), at(200)), Some(4000.0));
+    assert_eq!(rate_of_blocks(&blocks, at(100), at(9000)), None);
 }

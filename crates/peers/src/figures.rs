@@ -57,7 +57,7 @@ pub struct Round {
     pub needless_changes: Option<u64>,
     /// Single loads: the ladder, reads, and what was measured on machines of one size.
     pub points: Vec<Point>,
-    /// What went wrong when a leader was killed.
+    /// What went wrong at the even rate, or when a leader was killed.
     pub remark: Option<String>,
 }
 
@@ -118,7 +118,7 @@ pub fn medians(rounds: &[Round]) -> Medians {
             |round| round.one_in_flight.latency_ms.p99,
         ),
         steady_ms: latency(|round| round.steady.latency_ms.p50, |round| round.steady.latency_ms.p99),
-        steady_ops_per_s: over(|round| round.steady.ops_per_s),
+        steady_ops_per_s: Some(known(|round| round.steady.ops_per_s)).filter(|rate| *rate > 0.0),
         failover_ms: median(&kills),
     }
 }

@@ -41,7 +41,7 @@ pub(crate) enum Besides {
 fn spans(shape: Shape, plan: &Plan) -> (Duration, Duration) {
     let (warm_up, measured) = match (shape.kind, shape.clients) {
         ("cometbft", 1) => (0, 3),
-        ("cometbft", _) => (2, 5),
+        ("cometbft", _) => (2, 4),
         _ => (0, 0),
     };
     (plan.warm_up.max(Duration::from_secs(warm_up)), plan.measured.max(Duration::from_secs(measured)))

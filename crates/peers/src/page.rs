@@ -143,7 +143,7 @@ fn systems(report: &PeersReport) -> String {
     );
     text += &list(report.rows.iter().filter_map(|row| {
         let remark = row.rounds.iter().find_map(|round| round.remark.as_ref())?;
-        Some(format!("`{}`, {}.", row.name, cell(remark)))
+        Some(format!("`{}`, {}.", row.name, cell(&without_folders(remark))))
     }));
     text += &lacking(report);
     text.trim_end().to_owned() + "\n"

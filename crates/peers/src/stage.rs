@@ -75,8 +75,11 @@ impl Stage<'_> {
         let saturated = self.work(Work::Saturated).await?;
         let one_in_flight = self.work(Work::writers(1)).await?;
         let even = Besides::Rate(saturated.ops_per_s * STEADY_SHARE);
-        let steady = self.measure(self.foreign.saturating.clients, even).await?;
-        let mut measured = Round { saturated, one_in_flight, steady, ..Round::default() };
+        let mut measured = Round { saturated, one_in_flight, ..Round::default() };
+        match self.measure(self.foreign.saturating.clients, even).await {
+            Ok(steady) => measured.steady = steady,
+            Err(why) => measured.remark = Some(format!("at 70 %: {why}")),
+        }
         let mut cluster = self.start()?;
         for kill in 0..self.plan.kills {
             if kill > 0 {

@@ -25,6 +25,7 @@ const TUNED: &[(&str, &str)] = &[
     ("CMT_P2P_RECV_RATE", "104857600"),
     ("CMT_MEMPOOL_SIZE", "50000"),
     ("CMT_MEMPOOL_CACHE_SIZE", "100000"),
+    ("CMT_MEMPOOL_RECHECK", "false"),
     ("CMT_TX_INDEX_INDEXER", "null"),
 ];
 
@@ -53,7 +54,7 @@ pub(super) fn rows() -> Vec<System> {
     );
     let tuned = about(
         "cometbft-tuned",
-        "tuned: no wait after a commit, short timeouts, large pool, no index",
+        "tuned: no wait after a commit, short timeouts, large pool that is not checked again, no index",
         "JSON-RPC to all validators, ten transactions in a post, 8,192 in flight",
     );
     vec![

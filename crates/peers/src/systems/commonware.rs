@@ -13,7 +13,7 @@ pub(super) fn rows() -> Vec<System> {
     let about = About {
         name: "commonware",
         system: "commonware",
-        variant: "Simplex with a stable leader, and a store of ours around it",
+        variant: "Simplex: a stable leader, and a store of ours around it",
         members: 4,
         tolerates: "1 lying",
         switched_off: &["client signatures", "TLS to clients", "checked answers", "detection of repeats"],
