@@ -187,8 +187,9 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
             })
             .into(),
         Table::Ladder => {
-            let title = "Writes a second by etcd's, for so many clients (more is better)";
-            let rungs = report.ladder.iter();
+            let title = "Writes a second by etcd's, each signed, for so many clients (more is better)";
+            // Beside envelopes the other bars would be too short to compare.
+            let rungs = report.ladder.iter().filter(|rung| rung.goal.is_some());
             let groups =
                 rungs.map(|rung| (rung.clients.to_owned(), [&[rung.shared], &rung.held[..]].concat()));
             let legend: Vec<String> = machines().map(machine).collect();

@@ -69,7 +69,12 @@ pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<Pair
             let Some(ratio) = pair.ratio else { continue };
             let top = top + THIN * place as f64;
             svg.rectangle((left, top + 1.0), (unit * ratio, THIN - 2.0), shade);
-            svg.text((left + unit * ratio + 6.0, top + 11.0), 11.0, Anchor::Start, &format!("{ratio:.2}"));
+            svg.text(
+                (left + unit * ratio.max(1.0) + 6.0, top + 11.0),
+                11.0,
+                Anchor::Start,
+                &format!("{ratio:.2}"),
+            );
         }
     }
     svg.finished(title)

@@ -1,4 +1,4 @@
-//! The tables that hold ours against others on both kinds of machine, for the page and the terminal.
+//! Tables that hold ours against others on both kinds of machine, for the page and the terminal.
 
 use crate::ladder::{Pair, Rung};
 use crate::reads::Reading;
