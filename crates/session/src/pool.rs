@@ -37,6 +37,8 @@ pub struct Pool {
     pub(crate) reads: Reads,
     /// Who is asked for its lock by the next [`Pool::drain`], and the last question that needs it.
     pub(crate) lock_wishes: BTreeMap<ReplicaId, u64>,
+    /// The highest id under which each was asked for it, and how many statements it still owes.
+    pub(crate) locks_owed: BTreeMap<ReplicaId, (u64, u64)>,
     pub(crate) ordered: BTreeMap<Ticket, u64>,
     pub(crate) wishes: BTreeMap<u64, ReceiptWish>,
     /// What receipts bring along. A pool of a later committee has none until it is told.
@@ -72,6 +74,7 @@ impl Pool {
             queries: BTreeMap::new(),
             reads: Reads::default(),
             lock_wishes: BTreeMap::new(),
+            locks_owed: BTreeMap::new(),
             ordered: BTreeMap::new(),
             wishes: BTreeMap::new(),
             lineage: Lineage::new(committee.clone()).ok(),

@@ -20,6 +20,7 @@ impl Pool {
         self.outputs.retain(|output| !matches!(output, Output::Send { .. }));
         self.requests.clear();
         self.lock_wishes.clear();
+        self.locks_owed.clear();
         self.inquiries.clear();
         self.queries.values_mut().for_each(|query| query.forget_answers());
         self.know_lineage(lineage);

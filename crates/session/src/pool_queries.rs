@@ -92,6 +92,8 @@ impl Pool {
     /// R10: once for all questions that need it, under the id of the last of them.
     pub(crate) fn ask_for_locks(&mut self) {
         for (to, id) in core::mem::take(&mut self.lock_wishes) {
+            let (highest, owed) = self.locks_owed.entry(to).or_default();
+            (*highest, *owed) = (id.max(*highest), *owed + 1);
             // The link and the id show that a statement is new: it needs no challenge.
             let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };
             self.outputs.push(Output::Send { to, message });
@@ -106,10 +108,9 @@ impl Pool {
     /// R10: a replica's word on its lock. Ids rise, so it was asked for after all questions up to
     /// this id had begun. It counts for no later one.
     pub(crate) fn on_statement(&mut self, now: Instant, from: ReplicaId, id: u64, json: &[u8]) {
-        let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
-        if earlier.clone().all(|(_, query)| query.locks.is_none()) {
+        let Some((_, owed)) = self.locks_owed.get_mut(&from).filter(|(highest, _)| id <= *highest) else {
             return;
-        }
+        };
         // An older replica says that it has no such report.
         let Ok(signed) = serde_json::from_slice::<SignedStatement>(json) else { return };
         let Some(statement) =
@@ -117,6 +118,10 @@ impl Pool {
         else {
             return self.distrust(from, "a statement that is not its own");
         };
+        // B3: each takes a look at all open questions, so no more are taken than were asked for.
+        let Some(fewer) = owed.checked_sub(1) else { return };
+        *owed = fewer;
+        let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
         let wanting = earlier.filter(|(_, query)| query.wants_lock(from, statement.locked, quorum));
         let wanting: Vec<u64> = wanting.map(|(id, _)| *id).collect();
         if wanting.is_empty() {

@@ -136,3 +136,24 @@ fn questions_for_the_latest_share_the_locks_that_were_asked_for_after_they_began
     assert_eq!(questions_after(last, 7), [(early.0, 7), (last.0 | SHARES_SIGNATURE, 7)]);
     assert_eq!(questions_after(late, 8), [(late.0 | SHARES_SIGNATURE, 8)]);
 }
+
+// B3
+#[test]
+fn a_statement_that_was_not_asked_for_is_not_taken() {
+    let cluster = Cluster::new(4);
+    let mut pool = connected(&cluster, verify());
+    let id = pool.read_latest(at(0), None, QUESTION.to_vec()).unwrap();
+    let _ = pool.drain();
+    let far = lock(3, u64::MAX);
+    for (from, id, statement) in
+        [(0, id, lock(0, 8)), (1, id, lock(1, 8)), (3, QueryId(u64::MAX), far.clone())]
+    {
+        assert_eq!(hear(&mut pool, from, stated(&cluster, id, statement)), []);
+    }
+    assert_eq!(asked(&hear(&mut pool, 3, stated(&cluster, id, far))).len(), 4);
+    for from in [0, 1] {
+        assert_eq!(hear(&mut pool, from, say(&cluster, (from, from), &[id], "42")), []);
+    }
+    assert_eq!(hear(&mut pool, 3, stated(&cluster, id, lock(3, 8))), [], "it was asked once");
+    assert_eq!(answered(&hear(&mut pool, 2, stated(&cluster, id, lock(2, 8)))).len(), 1);
+}

@@ -20,9 +20,9 @@ use outvote_replica::ReplySigner;
 use outvote_session::SignedStatement;
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
 use outvote_types::{Blob, Challenge, PublicKey, ToClient, ToReplica, decode};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::Sender;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
@@ -33,6 +33,8 @@ const FRAMES_PER_WRITE: usize = 256;
 const QUESTIONS_PER_CONNECTION_MAX: usize = 64;
 /// What a connection that was quiet may bring at once.
 const BURST: Duration = Duration::from_millis(250);
+/// Statements a second that count as less than a lookup, and how much of them at once.
+const CHEAP_STATEMENTS: (u32, Duration) = (5_000, Duration::from_millis(20));
 /// How long a connection that brought a bad signature is not read before it is closed. It keeps its
 /// place among the bounded number of connections meanwhile, so a flood of bad signatures is slow;
 /// others behind its address are not hurt.
@@ -59,6 +61,7 @@ pub(crate) struct ConnectionContext {
     pub(super) restart_duplicates: RestartDuplicates,
     pub(super) repeat_limit: RepeatLimit,
     pub(super) inline_verify: InlineVerify,
+    cheap_statements: Mutex<TokenBucket>,
     /// Signatures a second that one connection may have checked (P8).
     signatures_per_second: u32,
 }
@@ -83,6 +86,11 @@ impl ConnectionContext {
             restart_duplicates: RestartDuplicates::new(archive.clone()),
             repeat_limit: RepeatLimit::new(Instant::now()),
             inline_verify: InlineVerify::default(),
+            cheap_statements: Mutex::new(TokenBucket::new(
+                CHEAP_STATEMENTS.0,
+                CHEAP_STATEMENTS.1,
+                Instant::now(),
+            )),
             signatures_per_second,
         }
     }
@@ -177,8 +185,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
                 wait = pace.charge(Instant::now(), asking.add(query, from, question.into_inner(), turn));
             }
             ToReplica::Inspect { id: query, what } if Challenge::in_report_name(&what).is_some() => {
-                wait = pace.charge(Instant::now(), SIGNING_COST);
-                state_itself(id, query, Challenge::in_report_name(&what).unwrap_or_default(), context);
+                wait = pace.charge(Instant::now(), state_itself(id, query, &what, context).await);
             }
             // What became of a request is asked by the impatient, as often as they like: never
             // waited for, and paced like repeating.
@@ -239,12 +246,18 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
 }
 
 /// R9: at once, and not by the thread of lookups: who gives no statement for two seconds counts as
-/// away, and that thread gives way to all others.
-fn state_itself(id: ConnectionId, query: u64, challenge: Challenge, context: &ConnectionContext) {
+/// away, and that thread gives way to all others. Says what it costs of the connection's pace.
+async fn state_itself(id: ConnectionId, query: u64, what: &[u8], context: &ConnectionContext) -> usize {
+    let challenge = Challenge::in_report_name(what).unwrap_or_default();
     let signed = context.word.on_itself(status_statement(&context.state, challenge));
     let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
     let message = Box::new(ToClient::Report { id: query, json });
     let _ = context.ports.gateway.send(GatewayJob::Send { id, message });
+    // B3: this thread carries other links, too.
+    tokio::task::yield_now().await;
+    // P8: only so many are cheap, for all connections together. A flood shuts nobody out by that.
+    let mut cheap = context.cheap_statements.lock().unwrap_or_else(PoisonError::into_inner);
+    if cheap.charge_shared(Instant::now(), 1, Duration::ZERO).is_none() { SIGNING_COST } else { LOOKUP_COST }
 }
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
