@@ -1,6 +1,6 @@
 //! Another device: the old one shows a code, the new one answers, and both show six digits.
 
-use super::arrival::{Arrival, Label};
+use super::arrival::{Arrival, Label, check_folder};
 use super::own::{DEVICE_RULES, Own, is_listed, next_list, no_list};
 use super::{LOOK_EVERY, LOOKS, qr_code, room_keys, typed_line};
 use crate::answers::{misfit, not_yet};
@@ -114,7 +114,7 @@ impl Join {
         let keys = OfferCode::parse(&self.code.concat()).map(|code| code.keys()).ok_or_else(|| {
             Failure::usage("that is no code for a device: it has 12 letters and digits. `outvote chat devices add` shows one")
         })?;
-        speaker.folder_for_keys()?;
+        check_folder(speaker)?;
         let reader = speaker.reader_with(&keys).await?;
         let name = open_offer(&reader, keys.public_key()).await?.name;
         if let Ok(here) = Speaker::new(speaker.folder.clone(), Some(name.clone())).reader().await

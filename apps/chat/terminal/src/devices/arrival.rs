@@ -81,6 +81,14 @@ impl Arrival {
     }
 }
 
+/// Fails in a folder that knows no cluster, as that of a new device does at first.
+pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
+    let cure = "a new device needs the chat's committee file. `outvote committee fetch -o committee.toml` writes it at any \
+        terminal of the chat: put it into a folder here, and name that with --home";
+    let usual = "start `outvote demo`, or name the right folder with --home";
+    speaker.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
+}
+
 /// What has happened so far needs no notice here, and this name is the usual one from now on.
 pub(super) fn settle(speaker: &Speaker, own: &mut Own) -> Result<(), Failure> {
     own.seen = (own.chain.number(), now_us());

@@ -1,6 +1,6 @@
 //! The recovery code: making one, and getting one's name back with it.
 
-use super::arrival::{self, Arrival, Label};
+use super::arrival::{self, Arrival, Label, check_folder};
 use super::own::{DEVICE_RULES, Own, called, catch_up, is_listed, next_list};
 use super::removing::still_voting;
 use super::{room_keys, typed_line};
@@ -84,7 +84,7 @@ impl Code {
 
 impl Recover {
     pub(crate) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        speaker.folder_for_keys()?;
+        check_folder(speaker)?;
         if stdin().is_terminal() {
             note("Type your recovery code:");
         }
