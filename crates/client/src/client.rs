@@ -219,7 +219,7 @@ impl Client {
         self.begin(Work::Signed(Box::new(request)))
     }
 
-    fn begin(&self, work: Work) -> Submission {
+    pub(crate) fn begin(&self, work: Work) -> Submission {
         let (answer, finished) = oneshot::channel();
         match self.session {
             // A failed sending drops the answer, which the submission reports as closed.

@@ -5,6 +5,7 @@ use crate::error::ClientError;
 use crate::submission::Finished;
 use outvote_session::{Answered, CommittedBlock, Receipt, SessionKey, Ticket};
 use outvote_types::{Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
+use std::time::SystemTime;
 use tokio::sync::{mpsc, oneshot};
 
 /// Makes an envelope once its nonce is known, for operations that their authors sign.
@@ -18,6 +19,8 @@ pub(crate) enum Work {
     Make(MakeOperations),
     /// A request that is signed already.
     Signed(Box<Request>),
+    /// The same in the place of any other under its nonce, and until when it may be sent.
+    Replacing(Box<Request>, Option<SystemTime>),
 }
 
 impl Work {
@@ -27,7 +30,7 @@ impl Work {
         let operations: &[Operation] = match self {
             Self::Operations(operations) => operations,
             Self::Make(_) => &[],
-            Self::Signed(request) => &request.body.operations,
+            Self::Signed(request) | Self::Replacing(request, _) => &request.body.operations,
         };
         operations.iter().map(|operation| size_of::<Operation>() + operation.payload.len()).sum()
     }

@@ -17,7 +17,7 @@ use outvote_types::{Instant, PublicKey, ReplicaId, Sequence};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::mpsc;
 
 /// Commands or events taken at once, so that what belongs together is sent together.
@@ -48,6 +48,8 @@ pub(crate) struct Driver {
     waiting: BTreeMap<PublicKey, WaitingSubmissions>,
     pub(crate) opening: BTreeMap<PublicKey, Vec<Answer<()>>>,
     pub(crate) finishing: BTreeMap<Ticket, Vec<Answer<Finished>>>,
+    /// Until when those requests may be sent that expire.
+    pub(crate) expiries: BTreeMap<Ticket, SystemTime>,
     pub(crate) answering: BTreeMap<QueryId, Answer<Answered>>,
     pub(crate) receipts: BTreeMap<ReceiptId, Answer<Receipt>>,
     pub(crate) reports: BTreeMap<u64, (ReplicaId, Answer<String>)>,
@@ -66,6 +68,7 @@ impl Driver {
             waiting: BTreeMap::new(),
             opening: BTreeMap::new(),
             finishing: BTreeMap::new(),
+            expiries: BTreeMap::new(),
             answering: BTreeMap::new(),
             receipts: BTreeMap::new(),
             reports: BTreeMap::new(),
@@ -130,6 +133,8 @@ impl Driver {
             for command in asked.drain(..) {
                 self.on_command(now, command);
             }
+            // Before a link that has come up, or a timer, sends anything again.
+            self.expire();
             for event in happened.drain(..) {
                 self.on_event(now, event);
             }
@@ -253,7 +258,7 @@ impl Driver {
         loop {
             let Some(waiting) = self.waiting.get_mut(&session) else { return };
             let has_room = self.pool.has_room(&session);
-            let is_signed = matches!(waiting.first(), Some(Work::Signed(_)));
+            let is_signed = matches!(waiting.first(), Some(Work::Signed(_) | Work::Replacing(..)));
             if !has_room && !is_signed && self.pool.next_nonce(&session).is_some() {
                 return;
             }
@@ -289,6 +294,7 @@ impl Driver {
                 self.pool.submit(now, &session, make(nonce))
             }
             Work::Signed(request) => self.pool.submit_signed(now, *request),
+            Work::Replacing(request, until) => self.replace(now, *request, until),
         }
     }
 
@@ -335,6 +341,9 @@ impl Driver {
             Output::Finished { ticket, outcome } => {
                 // It would be pending for ever, and nobody would know why.
                 let is_pending = outcome == Outcome::Pending;
+                if !is_pending {
+                    self.expiries.remove(&ticket);
+                }
                 let is_lost = is_pending
                     && (self.pool.is_contradicted(&ticket) || self.pool.is_outcome_gone(now, &ticket));
                 let answers = self.finishing.remove(&ticket).unwrap_or_default();

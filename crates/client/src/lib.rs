@@ -16,6 +16,7 @@ mod waiting_submissions;
 
 mod driver;
 mod driver_links;
+mod expiries;
 
 mod builder;
 mod client;

@@ -83,6 +83,12 @@ impl Sender {
         Self { complete: (person, complete), ..self }
     }
 
+    /// The same, with operations that expire: see [`Outbox::expiring`].
+    #[must_use]
+    pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
+        Self { outbox: self.outbox.expiring(life, stand_in), ..self }
+    }
+
     /// The key under which it sends.
     pub fn key(&self) -> PublicKey {
         self.identity.keys.public_key()

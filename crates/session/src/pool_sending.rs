@@ -40,6 +40,21 @@ impl Pool {
         }
     }
 
+    /// Sends a request no more, and forgets it without an outcome. It may be executed all the same.
+    /// Its nonce stays taken: later requests wait until one is signed under it again.
+    pub fn withdraw(&mut self, ticket: Ticket) {
+        let Ticket { session, nonce } = ticket;
+        let Some(pending) = self.sessions.get_mut(&session).and_then(|state| state.pending.remove(&nonce))
+        else {
+            return;
+        };
+        self.timers.cancel(pending.timer_at, Timer::Request(session, nonce.0));
+        self.inquiries.remove(&ticket);
+        for requests in self.requests.values_mut() {
+            requests.retain(|request| (request.body.session, request.body.nonce) != (session, nonce));
+        }
+    }
+
     /// Starts, or starts again, the clocks of a request and sends it.
     pub(crate) fn start(&mut self, now: Instant, ticket: Ticket) {
         let tunables = self.tunables;

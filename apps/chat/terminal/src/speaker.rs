@@ -274,7 +274,7 @@ impl Speaker {
             listener(matches!(outcome, Some(Outcome::Rejected(_))), words);
         });
         let sender = Sender::new(&self.folder, identity, links, next_time, hearer)?;
-        let sender = Arc::new(sender.completing(key, complete));
+        let sender = Arc::new(sender.completing(key, complete).expiring(sealing::FRESH, sealing::stand_in));
         Ok(Arc::clone(self.sender.get_or_init(|| sender)))
     }
 

@@ -3,12 +3,13 @@
 use super::contents::{Standing, WaitingRequest};
 use super::{KeptRequest, Outbox, OutboxError, OutboxEvent, now_s};
 use crate::client::Client;
+use crate::command::Work;
 use crate::error::ClientError;
 use crate::submission::{Finished, Submission};
 use outvote_crypto::{KeyPair, sign_author, sign_request};
-use outvote_session::{Outcome, SubmitError};
-use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, RequestBody};
-use std::time::Duration;
+use outvote_session::{Outcome, Rejected, SubmitError};
+use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::{sleep, timeout};
 
 /// How long replicas are asked what became of a request whose nonce is used up: too few may know it
@@ -25,10 +26,23 @@ pub(super) struct Delivery<'a> {
     standing: Standing,
 }
 
+/// What is sent under a request's nonce.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    /// Itself, for as long as it takes.
+    Lasting,
+    /// Itself, until it expires.
+    Fresh,
+    /// Its stand-in.
+    StandIn,
+    /// Itself although it has expired: the stand-in has found the nonce taken.
+    Taken,
+}
+
 /// A request on its way.
 struct InFlight<'a> {
     request: WaitingRequest,
-    submission: Submission,
+    submission: (Form, Submission),
     /// None for the caller's own request, which the caller has claimed.
     claim: Option<KeptRequest<'a>>,
 }
@@ -86,8 +100,29 @@ impl<'a> Delivery<'a> {
         Ok((next, waiting))
     }
 
-    /// Sends a request: the same bytes each time.
-    fn start(&self, request: &WaitingRequest) -> Submission {
+    /// Sends a request, or its stand-in once it has expired.
+    fn start(&self, request: &WaitingRequest) -> (Form, Submission) {
+        let expiry =
+            self.outbox.expiry.and_then(|(life, stand_in)| Some((life, stand_in(&request.operation)?)));
+        let Some((life, operation)) = expiry else {
+            return (Form::Lasting, self.client.start_signed(self.sign(request)));
+        };
+        let now = SystemTime::now();
+        // A clock that was set back tells no age.
+        let since =
+            UNIX_EPOCH.checked_add(Duration::from_secs(request.since_s)).filter(|since| *since <= now);
+        if since.is_some_and(|since| now.duration_since(since).is_ok_and(|age| age < life)) {
+            return (Form::Fresh, self.replace(request, since.and_then(|since| since.checked_add(life))));
+        }
+        (Form::StandIn, self.replace(&WaitingRequest { operation, author: Vec::new(), ..*request }, None))
+    }
+
+    fn replace(&self, request: &WaitingRequest, until: Option<SystemTime>) -> Submission {
+        self.client.begin(Work::Replacing(Box::new(self.sign(request)), until))
+    }
+
+    /// The same bytes each time.
+    fn sign(&self, request: &WaitingRequest) -> Request {
         let (signer, domain) =
             (&self.outbox.signer, Domain::clients(&self.client.committee().committee.cluster_id()));
         let (session, nonce) = (signer.public_key(), Nonce(request.nonce.unwrap_or_default()));
@@ -99,7 +134,7 @@ impl<'a> Delivery<'a> {
             operation.author = Some(signed.into());
         }
         let body = RequestBody { session, nonce, operations: BoundedVec::truncated(vec![operation]) };
-        self.client.start_signed(sign_request(&**signer, &domain, body))
+        sign_request(&**signer, &domain, body)
     }
 
     /// Waits for a request's outcome and takes it out of the outbox.
@@ -129,19 +164,41 @@ impl<'a> Delivery<'a> {
     async fn follow(
         &self,
         mut request: WaitingRequest,
-        submission: Submission,
+        (mut form, submission): (Form, Submission),
     ) -> Result<Option<Finished>, OutboxError> {
         let mut finished = submission.finished().await;
         loop {
             finished = match finished {
-                Ok(Finished { ticket, outcome: Outcome::Pending }) => {
+                Ok(Finished { ticket, outcome: Outcome::Pending }) if form == Form::Lasting => {
                     self.start_abandoned(&request).await?;
                     self.client.ask_again(ticket).await
                 }
+                // Its ticket may name another form by now, which another outbox on these links sends.
+                Ok(Finished { outcome: Outcome::Pending, .. }) => {
+                    self.start_abandoned(&request).await?;
+                    sleep(LOOK_EVERY).await;
+                    let again;
+                    (form, again) = match form {
+                        Form::Taken => (form, self.replace(&request, None)),
+                        _ => self.start(&request),
+                    };
+                    again.finished().await
+                }
+                Ok(Finished { ticket, outcome: Outcome::Committed(_) }) if form == Form::StandIn => {
+                    let reason = "it waited too long, and was not executed: ask for it again".into();
+                    let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
+                    return Ok(Some(Finished { ticket, outcome }));
+                }
                 Ok(Finished { outcome, .. }) if is_rejected_as(&outcome, "nonce-reused") => {
-                    let Some(renumbered) = self.renumber(&request).await? else { return Ok(None) };
-                    request = renumbered;
-                    self.start(&request).finished().await
+                    let again;
+                    (form, again) = if form == Form::StandIn {
+                        (Form::Taken, self.replace(&request, None))
+                    } else {
+                        let Some(renumbered) = self.renumber(&request).await? else { return Ok(None) };
+                        request = renumbered;
+                        self.start(&request)
+                    };
+                    again.finished().await
                 }
                 Err(error @ ClientError::Contradicted { .. }) => {
                     self.outbox

@@ -28,6 +28,9 @@ use tokio::sync::OnceCell;
 /// Requests that wait at most.
 const WAITING_MAX: usize = 1_000;
 
+/// What is sent in the place of an operation that has expired; none if it never does.
+type StandIn = fn(&[u8]) -> Option<Vec<u8>>;
+
 /// Requests that survive a crash: they are executed in the order in which they were kept, each
 /// once.
 ///
@@ -65,6 +68,7 @@ pub struct Outbox {
     signer: SessionKey,
     listener: Box<dyn Fn(OutboxEvent<'_>) + Send + Sync>,
     is_best_effort: bool,
+    expiry: Option<(Duration, StandIn)>,
     standing: OnceCell<Standing>,
     unwritten: Mutex<Option<Unwritten>>,
     /// Requests that a call of this process sees to.
@@ -109,6 +113,7 @@ impl Outbox {
             signer,
             listener: Box::new(|_| {}),
             is_best_effort: false,
+            expiry: None,
             standing: OnceCell::new(),
             unwritten: Mutex::default(),
             claimed: Mutex::default(),
@@ -132,6 +137,18 @@ impl Outbox {
     #[must_use]
     pub fn best_effort(self) -> Self {
         Self { is_best_effort: true, ..self }
+    }
+
+    /// For operations that replicas must not see late. One for which `stand_in` gives another is
+    /// sent for `life` at most, from the second in which it was kept. Then the other is sent under
+    /// its nonce; that must be the same each time, and change nothing.
+    ///
+    /// If the stand-in gets the nonce, the outcome is the rejection `expired`. If the nonce is taken,
+    /// the operation is sent once more to learn its outcome: the replicas have it already, unless
+    /// another program uses the key.
+    #[must_use]
+    pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
+        Self { expiry: Some((life, stand_in)), ..self }
     }
 
     /// Keeps an operation, sends it behind all that waits, and gives its outcome: committed or

@@ -1,6 +1,6 @@
 //! Requests that survive the end of their program.
 
-use crate::support::{PATIENCE, count_of};
+use crate::support::{PATIENCE, count_of, until};
 use outvote::{
     Answer, Application, Client, Cluster, Context, KeyPair, Outbox, OutboxError, OutboxEvent, Outcome,
     ReplicaId, StateReader, StateWriter,
@@ -8,7 +8,7 @@ use outvote::{
 use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::time::timeout;
 
 /// Writes down every operation, and answers with the length of all of them.
@@ -115,6 +115,43 @@ async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     outbox.flush(&client).await.unwrap();
     assert!(outbox.waiting().unwrap().is_empty());
     assert_journal(&links(&cluster).await, "abc").await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn what_has_expired_is_not_sent_when_links_come_back_and_what_had_arrived_keeps_its_outcome() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::start(4, || Journal).await.unwrap();
+    let life = Duration::from_millis(1_500);
+    let expiring = |life| outbox(folder.path()).expiring(life, |_| Some(b"-".into()));
+    let (first, client, path) = (expiring(life), links(&cluster).await, folder.path().join("outbox"));
+    first.connect(&client).await.unwrap();
+    for id in 0..4 {
+        cluster.stop_replica(ReplicaId(id)).await.unwrap();
+    }
+    let (kept, since) = (first.keep("a").unwrap(), SystemTime::now());
+    let tunnel = async {
+        until("it has expired", || since.elapsed().is_ok_and(|age| age > life)).await;
+        for id in 0..4 {
+            cluster.start_replica(ReplicaId(id)).await.unwrap();
+        }
+    };
+    let outcome = tokio::join!(kept.deliver(&client), tunnel).0.unwrap().outcome;
+    assert!(matches!(&outcome, Outcome::Rejected(why) if why.code == "expired"), "{outcome:?}");
+
+    // It was executed, and nobody heard of that.
+    let late = expiring(Duration::ZERO);
+    late.connect(&client).await.unwrap();
+    let (kept, before_the_outcome) = (late.keep("b").unwrap(), fs::read(&path).unwrap());
+    let other = links(&cluster).await;
+    outbox(folder.path()).flush(&other).await.unwrap();
+    fs::write(&path, before_the_outcome).unwrap();
+    let Outcome::Committed(done) = kept.deliver(&client).await.unwrap().outcome else {
+        panic!("not executed")
+    };
+    assert_eq!(count_of(done.answer().unwrap()), 2);
+    assert!(late.waiting().unwrap().is_empty());
+    assert_journal(&client, "-b").await;
     cluster.stop().await;
 }
 

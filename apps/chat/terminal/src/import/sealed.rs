@@ -57,7 +57,11 @@ async fn run(import: &Import, speaker: &Speaker, device: &Device, room: &str) ->
     let (mut left, mut outcome) = (with_sealed_files(planned, room)?, Outcome::default());
     while !left.is_empty() {
         let look = match device.look_to_seal(speaker, room).await {
-            Err(failure) if failure.is_refusal("roster-changed") || failure.is_refusal("key-outdated") => {
+            Err(failure)
+                if ["roster-changed", "key-outdated", "expired"]
+                    .iter()
+                    .any(|code| failure.is_refusal(code)) =>
+            {
                 continue;
             }
             look => look?,

@@ -24,8 +24,9 @@ pub(crate) use keyring::Keyring;
 pub(crate) use names::Names;
 pub(crate) use notebook::learn_news;
 pub(crate) use open::{Met, NOTHING};
-pub(crate) use send::{Sent, is_told_otherwise, note_refused, push, send};
+pub(crate) use send::{Sent, is_told_otherwise, note_refused, push, send, stand_in};
 pub(crate) use tend::{after_command, keep_tending};
+pub(crate) use write::FRESH;
 
 use crate::reader::Reader;
 use crate::speaker::{Speaker, nobody};

@@ -63,6 +63,17 @@ pub(crate) fn is_told_otherwise(operation: &[u8]) -> bool {
     }
 }
 
+/// K8: what takes the nonce of a sealed line that has waited, and is always refused. Replicas would
+/// refuse the line too if somebody has gone since, but one of them could pass it on.
+pub(crate) fn stand_in(operation: &[u8]) -> Option<Vec<u8>> {
+    match ChatOperation::decode(operation) {
+        Ok(ChatOperation::PostContent { room, content, .. }) if Sealed::is_kind_of(&content) => {
+            Some(ChatOperation::HideMessage { room, index: u64::MAX }.encode())
+        }
+        _ => None,
+    }
+}
+
 /// Keeps in this folder of what waits that an operation from the outbox was refused.
 pub(crate) fn note_refused(unsent: &Path, operation: &[u8]) {
     if let Ok(ChatOperation::PostContent { content, .. }) = ChatOperation::decode(operation) {
@@ -146,7 +157,7 @@ async fn deliver(speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failu
         };
         match attempt.await {
             Err(failure) if failure.is_refusal("key-outdated") || failure.is_refusal("roster-changed") => {}
-            Err(failure) if failure.is_refusal("text-not-sealed") => {}
+            Err(failure) if failure.is_refusal("text-not-sealed") || failure.is_refusal("expired") => {}
             Err(failure) if !failure.is_rejection() && failure.code() != USAGE => {
                 if !failure.is_pending() && told != failure.to_string() {
                     told = failure.to_string();

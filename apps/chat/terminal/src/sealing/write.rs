@@ -15,8 +15,8 @@ use outvote_command::time_words::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, Sequence, WallTime};
 use std::time::{Duration, Instant};
 
-/// K4: for so long a look says who may read.
-const FRESH: Duration = Duration::from_secs(5);
+/// K4: for so long a look says who may read, and a sealed line is sent.
+pub(crate) const FRESH: Duration = Duration::from_secs(5);
 /// How often a key is made for one operation before the replicas are given time.
 const ROTATIONS_TRIED: usize = 4;
 

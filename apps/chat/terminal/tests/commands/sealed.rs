@@ -5,11 +5,11 @@ use crate::common::running::{Running, all_reach_each_other};
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, Stage, ended, until, until_is};
 use crate::released::{second_release, unpacked};
-use outvote::Receipt;
+use outvote::{Blob, Digest, Receipt};
 use outvote_chat::sealed::{RoomKey, Sealed, Secret};
 use outvote_chat::{ChatOperation, Content, Invitation};
 use outvote_torture::clock_library;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fs;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -262,9 +262,10 @@ fn who_was_removed_reads_nothing_later_not_even_what_had_waited() {
     friends.reads("ben", "attic", &["before"], Some("cy"));
 
     friends.says_in_a_tunnel("cy", "attic", &["in a tunnel", "still there"]);
+    a_sealed_line_is_left_in_the_outbox(&friends, &before);
     friends.done("ada", &["remove", "attic", "ben"]);
     friends.done("cy", &["send", "attic", "out again"]);
-    let said = ["before", "in a tunnel", "still there", "out again"];
+    let said = ["before", "sealed already", "in a tunnel", "still there", "out again"];
     friends.reads("ada", "attic", &said, None);
 
     let refused = [&["history", "attic"][..], &["send", "attic", "am I in?"], &["join", &old_link]];
@@ -276,10 +277,31 @@ fn who_was_removed_reads_nothing_later_not_even_what_had_waited() {
         let index = friends.message("ada", "attic", text)["index"].to_string();
         assert!(!opens(&keys, &friends.stored("ada", "attic", &index)), "{text}");
     }
-    assert_eq!(friends.known_to_machines(&["in a tunnel", "am I in?"]), [""; 0]);
+    assert_eq!(friends.known_to_machines(&["in a tunnel", "am I in?", "for-the-old-key"]), [""; 0]);
 
     a_lie_stops_writing_and_the_others_go_on(&friends, &said);
     a_title_leads_no_words_astray(&friends);
+}
+
+/// As by a command whose connection broke. The line has the room's present key, and a mark in its
+/// ciphertext.
+fn a_sealed_line_is_left_in_the_outbox(friends: &Friends, earlier: &str) {
+    let mut content = friends.stored("ada", "attic", earlier);
+    content.truncate(content.len() - 15);
+    content.extend(b"for-the-old-key");
+    let room =
+        keyring(&friends.file("cy", "keyring").unwrap())["rooms"].as_object().unwrap().keys().next().cloned();
+    let room = room.unwrap();
+    let typed = ChatOperation::Post { room: room.clone(), text: "sealed already".into() };
+    let unsent = format!("{}\n0 {}", hex::encode(typed.encode()), Digest::of(&content).to_hex());
+    fs::write(friends.file("cy", "unsent").unwrap().join("0"), unsent).unwrap();
+    let line =
+        ChatOperation::PostContent { room, notify: Default::default(), content: Blob::new(content).unwrap() };
+    let path = friends.file("cy", "outbox").unwrap();
+    let mut outbox: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    let request = json!({"id": 1, "nonce": null, "since_s": 1, "operation": hex::encode(line.encode())});
+    outbox["waiting"].as_array_mut().unwrap().push(request);
+    fs::write(path, outbox.to_string()).unwrap();
 }
 
 fn a_lie_stops_writing_and_the_others_go_on(friends: &Friends, said: &[&str]) {

@@ -1,0 +1,49 @@
+//! Requests that replicas must not get late. The pool would repeat them until they have an outcome.
+
+use crate::driver::{Driver, respond};
+use crate::submission::Finished;
+use outvote_session::{Outcome, SubmitError, Ticket};
+use outvote_types::{Instant, Request};
+use std::time::SystemTime;
+
+impl Driver {
+    /// Sends a request in the place of any other under its nonce: until that time, if it has one.
+    pub(crate) fn replace(
+        &mut self,
+        now: Instant,
+        request: Request,
+        until: Option<SystemTime>,
+    ) -> Result<Ticket, SubmitError> {
+        let ticket = Ticket { session: request.body.session, nonce: request.body.nonce };
+        match self.pool.submit_signed(now, request.clone()) {
+            Err(SubmitError::NonceTaken) => {
+                self.withdraw(ticket);
+                self.pool.submit_signed(now, request)?
+            }
+            submitted => submitted?,
+        };
+        if let Some(until) = until {
+            self.expiries.insert(ticket, until);
+        } else {
+            self.expiries.remove(&ticket);
+            // Its nonce may have been used so long ago that no replica says by what.
+            self.pool.check_standing(now, ticket);
+        }
+        Ok(ticket)
+    }
+
+    /// Takes back what has expired. The wall clock counts: it goes on while a laptop sleeps.
+    pub(crate) fn expire(&mut self) {
+        let expired: Vec<_> = self.expiries.extract_if(.., |_, until| *until <= SystemTime::now()).collect();
+        for (ticket, _) in expired {
+            self.withdraw(ticket);
+        }
+    }
+
+    fn withdraw(&mut self, ticket: Ticket) {
+        self.pool.withdraw(ticket);
+        for answer in self.finishing.remove(&ticket).unwrap_or_default() {
+            respond(answer, Ok(Finished { ticket, outcome: Outcome::Pending }));
+        }
+    }
+}
