@@ -18,7 +18,8 @@ const DOUBT_US: u64 = 1_000_000;
 /// A liar gives reason to doubt for ever, so the pauses between searches double up to 16 s.
 const MOST_DOUBLINGS: u32 = 4;
 
-/// A new address renews all links, and a liar could announce one after the other.
+/// A new address renews all links, and a liar could announce one after the other. One that
+/// is found sooner after the last is dropped, and no timer brings it back: it takes a later search.
 const MOVES_APART: Duration = Duration::from_secs(60);
 
 /// A client's committees, from the one that it was made with. Each stays, since callers borrow it.

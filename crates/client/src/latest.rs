@@ -4,7 +4,7 @@ use crate::error::ClientError;
 use outvote_crypto::{Check, Lineage, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::borders::with_lineage;
-use outvote_session::committee_file::{is_address, is_machine_name};
+use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address};
 use outvote_transport::{Limits, connect_anybody};
 use outvote_types::news::{Address, News, SignedAddress};
 use outvote_types::{Committee, Domain, Epoch, Member, PublicKey, ToClient, ToReplica, decode, encode};
@@ -19,8 +19,6 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const HASTE: Duration = Duration::from_millis(50);
 /// Messages with proofs that one machine may send in one search: 1,024 changes.
 const MOST_PAGES: usize = 64;
-/// Stands for the address of a member that has told none.
-const NOWHERE: &str = "0.0.0.0:0";
 
 /// The latest committee that was found, and its proofs.
 #[derive(Clone, Debug)]
@@ -38,7 +36,8 @@ type Heard = (PublicKey, Vec<News>);
 
 impl LatestCommittee {
     /// Asks the members of a known committee, and whoever is at the `also` addresses, and follows
-    /// their proofs. It never goes back behind `known`. If none answers, the result is `known`.
+    /// their proofs. It never goes back behind `known`. If none answers and `known` is the cluster's
+    /// first committee, the result is `known`.
     ///
     /// # Errors
     /// When two proofs contradict each other, or when `known` is a later committee and no machine
@@ -126,11 +125,8 @@ fn newest<'a>(member: &Member, said: &'a [SignedAddress], clients: &Domain) -> O
     own.into_iter().rev().find(holds).map(|one| &one.body)
 }
 
-/// `host:port`, with nothing in it that could end a line of a file.
 fn plain(bytes: &[u8]) -> Option<String> {
-    let text = String::from_utf8(bytes.to_vec()).ok()?;
-    let is_plain = text.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign));
-    (is_plain && is_address(&text)).then_some(text)
+    String::from_utf8(bytes.to_vec()).ok().filter(|text| is_plain_address(text))
 }
 
 async fn ask_all(addresses: impl Iterator<Item = &String>, from: Epoch, is_hasty: bool) -> Vec<Heard> {

@@ -2,7 +2,7 @@
 
 use crate::cluster_report::{gather, name_machines};
 use crate::failure::Failure;
-use crate::home_folder::{HomeFolder, lineage_at};
+use crate::home_folder::{HomeFolder, proven_at};
 use crate::{files, seen};
 use outvote::{ClientError, LatestCommittee};
 use outvote_session::borders::with_lineage;
@@ -18,8 +18,8 @@ pub const UNHEARD: &str = "the members are said to have changed, and this folder
 
 /// What the folder knows.
 fn known(folder: &HomeFolder) -> Result<LatestCommittee, Failure> {
-    let path = folder.committee_path()?;
-    let (file, lineage) = (outvote::load_committee(&path)?, lineage_at(&path)?);
+    let proven = proven_at(&folder.committee_path()?)?;
+    let (file, lineage) = (proven.file.clone(), proven.lineage.clone());
     Ok(LatestCommittee { file, lineage, names: folder.machine_names() })
 }
 

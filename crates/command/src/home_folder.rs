@@ -10,8 +10,10 @@ use outvote_session::committee_file::machine_names;
 use outvote_session::{borders, handovers_in};
 use outvote_types::handover::origin_of;
 use outvote_types::{Handovers, Origin};
+use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 /// Where the demo lives unless something else is said.
@@ -55,7 +57,7 @@ pub fn expanded(path: PathBuf) -> PathBuf {
 impl HomeFolder {
     /// The latest committee that is proven in this folder.
     pub fn committee(&self) -> Result<CommitteeFile, Failure> {
-        Ok(load_committee(&self.committee_path()?)?)
+        Ok(proven_at(&self.committee_path()?)?.file.clone())
     }
 
     /// The committees before this one, the latest first; none for a cluster's first committee.
@@ -85,9 +87,10 @@ impl HomeFolder {
             return Ok(given);
         }
         // Whoever reads it says what is wrong with it.
-        let Ok(known) = lineage_at(&given) else { return Ok(given) };
+        let Ok(known) = proven_at(&given) else { return Ok(given) };
+        let known = &known.lineage;
         let proven = kept.into_iter().filter_map(|path| {
-            let lineage = lineage_at(&path).ok()?;
+            let lineage = &proven_at(&path).ok()?.lineage;
             let is_later = lineage.committee(known.epoch()) == Some(known.present());
             is_later.then(|| (lineage.epoch(), written_at(&path), path))
         });
@@ -189,11 +192,35 @@ pub fn origin_in(committee: &Path) -> Origin {
 /// # Errors
 /// When it is no committee file, or its proofs do not hold.
 pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
-    // It names the usual mistakes with such a file.
-    load_committee(committee)?;
+    Ok(proven_at(committee)?.lineage.clone())
+}
+
+/// A committee file whose proofs hold.
+pub(crate) struct Proven {
+    text: String,
+    pub(crate) file: CommitteeFile,
+    pub(crate) lineage: Lineage,
+}
+
+/// Reads a committee file, or the one in this folder. A command does so many times, so the proofs
+/// are checked only if the text is new.
+pub(crate) fn proven_at(committee: &Path) -> Result<Arc<Proven>, Failure> {
+    /// One for each file that this program has read.
+    static CHECKED: Mutex<BTreeMap<PathBuf, Arc<Proven>>> = Mutex::new(BTreeMap::new());
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    let text = committee_text(path)?;
-    borders::lineage_in(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
+    // `load_committee` names the usual mistakes with such a file.
+    let explained = |failure| load_committee(path).map_or_else(Failure::from, |_| failure);
+    let text = committee_text(path).map_err(explained)?;
+    let mut checked = CHECKED.lock().unwrap_or_else(PoisonError::into_inner);
+    // The homes of a demo hold the same text.
+    if let Some(proven) = checked.values().find(|proven| proven.text == text) {
+        return Ok(Arc::clone(proven));
+    }
+    let (file, lineage) = CommitteeFile::parse_with_lineage(&text)
+        .map_err(|error| explained(Failure::usage(format!("{}: {error}", path.display()))))?;
+    let proven = Arc::new(Proven { text, file, lineage });
+    checked.insert(path.into(), Arc::clone(&proven));
+    Ok(proven)
 }
 
 /// The text of a committee file, whose proofs grow with each change.

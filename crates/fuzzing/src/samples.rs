@@ -9,8 +9,8 @@ use outvote_types::{
     Author, Batch, Blob, Block, BoundedVec, Certificate, CheckpointCertificate, CheckpointVote, Committee,
     Digest, Domain, Epoch, Evidence, Header, Heartbeat, Message, NewView, NewViewBody, Nonce, Operation,
     Phase, Prepare, Propose, Rank, Reminder, ReplicaId, Request, RequestBody, Sealed, Sequence, Signable,
-    Signature, Signed, SignedHeader, Status, Suspect, Term, TimeoutCertificate, View, ViewChange,
-    ViewChangeHead, Vote, WallTime, merkle,
+    Signature, Signed, SignedHeader, Status, Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
+    Vote, WallTime, merkle,
 };
 
 /// The seed of the samples' keys.
@@ -45,7 +45,7 @@ pub fn committee() -> Committee {
     };
     Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),

@@ -19,6 +19,9 @@ mod machines;
 #[rustfmt::skip]
 #[path = "../../../released/23a3914d/programs/embedded.rs"]
 mod embedded;
+#[rustfmt::skip]
+#[path = "../../../released/23a3914d/programs/committee.rs"]
+mod committee;
 
 /// It has no test of its own, and writes where it runs. The others here name whole paths.
 #[test]

@@ -4,7 +4,7 @@ use crate::committee_fields::Fields;
 use crate::{borders, committee_parameters, handovers};
 use outvote_crypto::{CommitteeError, Lineage, check_committee};
 use outvote_types::{
-    BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId, Term,
+    BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId,
 };
 use std::fmt::Write as _;
 use toml::de::{DeTable, DeValue};
@@ -161,7 +161,7 @@ impl CommitteeFile {
         let count = members.len();
         let (keys, addresses) = members.into_iter().map(|entry| (entry.member, entry.address)).unzip();
         let members = BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?;
-        let committee = Committee { genesis_salt, epoch: Term::FIRST, mode, demo, parameters, members };
+        let committee = Committee { genesis_salt, epoch: Epoch(0), mode, demo, parameters, members };
         check(&committee, &[])?;
         let http = vec![String::new(); count];
         Ok(Self { committee, addresses, http })
@@ -175,7 +175,11 @@ impl CommitteeFile {
         Ok(Self::parse_with_lineage(text)?.0)
     }
 
-    pub(crate) fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
+    /// The same, with all committees that its proofs lead through.
+    ///
+    /// # Errors
+    /// See [`CommitteeFileError`].
+    pub fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
         let is_long = text.len() > MAX_FILE_CHARACTERS;
         if is_long && (text.len() > borders::MAX_CHARACTERS || !borders::has_borders(text)) {
             let message = "the file is longer than any committee".into();
@@ -193,15 +197,16 @@ impl CommitteeFile {
         let (keys, addresses) = entries.into_iter().map(|entry| (entry.member, entry.address)).unzip();
         let committee = Committee {
             genesis_salt: top.digest("genesis_salt")?.1.0,
-            epoch: Term::new(Epoch(top.number("epoch")?), top.digest("cluster")?.1),
+            epoch: Epoch(top.number("epoch")?),
             mode,
             demo: top.flag("demo")?,
             parameters: committee_parameters::read(&top)?,
             members: BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?,
         };
-        let (line, written) = top.digest("cluster")?;
+        let ((line, written), epoch) = (top.digest("cluster")?, committee.epoch);
+        let committee = committee.in_epoch(epoch, written);
         // First: the size may suit the other mode alone.
-        let is_first = committee.epoch == Term::FIRST;
+        let is_first = committee.epoch == Epoch(0);
         if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
             let (here, made) = (mode.name(), mode.other().name());
             let problem = format!(
@@ -368,3 +373,13 @@ pub fn is_address(text: &str) -> bool {
             && !text.chars().any(|character| character.is_whitespace() || character.is_control())
     })
 }
+
+/// Whether this is `host:port`, with nothing in it that could end a line of a file or of a header.
+/// For addresses that others announce.
+#[must_use]
+pub fn is_plain_address(text: &str) -> bool {
+    is_address(text) && text.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign))
+}
+
+/// Stands for an address that nobody has told yet. Nobody listens there.
+pub const NOWHERE: &str = "0.0.0.0:0";

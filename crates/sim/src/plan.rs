@@ -5,7 +5,7 @@ use crate::keys;
 use crate::random::Random;
 use outvote_adversary::Behaviour;
 use outvote_replica::Tunables;
-use outvote_types::{BoundedVec, Committee, Member, Mode, Parameters, Quorum, ReplicaId, Term};
+use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, Quorum, ReplicaId};
 
 /// The network's mood.
 #[derive(Clone, Copy, Debug)]
@@ -319,7 +319,7 @@ impl Plan {
         genesis_salt[..8].copy_from_slice(&self.seed.to_le_bytes());
         let committee = Committee {
             genesis_salt,
-            epoch: Term::FIRST,
+            epoch: Epoch(0),
             mode: self.trust,
             demo: false,
             parameters: self.parameters,

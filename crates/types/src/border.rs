@@ -3,7 +3,7 @@
 use crate::block::Header;
 use crate::bounded::BoundedVec;
 use crate::change::{ChangeError, Control};
-use crate::committee::{Committee, Term};
+use crate::committee::Committee;
 use crate::digest::Digest;
 use crate::evidence::is_header_allowed;
 use crate::id::{Epoch, Rank, ReplicaId, Sequence, View, WallTime};
@@ -122,9 +122,9 @@ impl Committee {
         let change = Control::in_header(border, self.quorum()?)?.change;
         // H11: so each committee's digest covers all that led to it.
         let salt = Digest::of_parts(&[b"outvote/border", &self.config_digest().0, &border.id().0]);
-        Ok(Self {
+        let next = Self {
             genesis_salt: marked_salt(salt.0, self.initial_rules()),
-            epoch: Term::new(self.epoch().next(), self.cluster_id()),
+            epoch: self.epoch.next(),
             mode: if planted::is_on(Bug::OldQuorumCounts) && change.come.len() >= change.leave.len() {
                 self.mode
             } else {
@@ -133,7 +133,8 @@ impl Committee {
             demo: self.demo,
             parameters: self.parameters,
             members: BoundedVec::truncated(change.members_after(self)?),
-        })
+        };
+        Ok(next.in_epoch(self.epoch.next(), self.cluster_id()))
     }
 }
 

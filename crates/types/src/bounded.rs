@@ -1,10 +1,14 @@
 //! Vectors whose decoder knows their longest length, so that a lying length field cannot allocate.
 
+use crate::digest::Digest;
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use borsh::io::{Error, ErrorKind, Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
+use core::cmp::Ordering;
 use core::fmt;
+use core::hash::{Hash, Hasher};
 use core::ops::Deref;
 
 /// What a decoder reserves before it has seen the bytes.
@@ -14,11 +18,62 @@ const READ_STEP_BYTES: usize = 4096;
 
 /// At most `MAX` items.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct BoundedVec<T, const MAX: usize>(Vec<T>);
+pub struct BoundedVec<T, const MAX: usize>(Items<T>);
+
+/// No larger than a `Vec`, and compared as one.
+#[derive(Clone)]
+enum Items<T> {
+    Plain(Vec<T>),
+    /// The members of a later committee, and the name of their cluster. Programs build a committee
+    /// field by field, and no other of its fields has a private part.
+    OfCluster(Box<(Vec<T>, Digest)>),
+}
+
+impl<T> Deref for Items<T> {
+    type Target = [T];
+    fn deref(&self) -> &[T] {
+        match self {
+            Self::Plain(items) => items,
+            Self::OfCluster(named) => &named.0,
+        }
+    }
+}
+
+impl<T: fmt::Debug> fmt::Debug for Items<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (**self).fmt(f)
+    }
+}
+
+impl<T: PartialEq> PartialEq for Items<T> {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
+    }
+}
+
+impl<T: Eq> Eq for Items<T> {}
+
+impl<T: PartialOrd> PartialOrd for Items<T> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        (**self).partial_cmp(other)
+    }
+}
+
+impl<T: Ord> Ord for Items<T> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        (**self).cmp(other)
+    }
+}
+
+impl<T: Hash> Hash for Items<T> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (**self).hash(state);
+    }
+}
 
 impl<T, const MAX: usize> Default for BoundedVec<T, MAX> {
     fn default() -> Self {
-        Self(Vec::new())
+        Self(Items::Plain(Vec::new()))
     }
 }
 
@@ -26,7 +81,7 @@ impl<T, const MAX: usize> BoundedVec<T, MAX> {
     /// Takes the items, unless they are too many.
     #[must_use]
     pub fn new(items: Vec<T>) -> Option<Self> {
-        (items.len() <= MAX).then_some(Self(items))
+        (items.len() <= MAX).then_some(Self(Items::Plain(items)))
     }
 
     /// Takes the first `MAX` items and drops the rest. For our own output, where the producer
@@ -34,13 +89,28 @@ impl<T, const MAX: usize> BoundedVec<T, MAX> {
     #[must_use]
     pub fn truncated(mut items: Vec<T>) -> Self {
         items.truncate(MAX);
-        Self(items)
+        Self(Items::Plain(items))
     }
 
     /// Gives the vector back.
     #[must_use]
     pub fn into_inner(self) -> Vec<T> {
-        self.0
+        match self.0 {
+            Items::Plain(items) => items,
+            Items::OfCluster(named) => named.0,
+        }
+    }
+
+    /// The same items as members of this cluster.
+    pub(crate) fn of_cluster(self, cluster: Digest) -> Self {
+        Self(Items::OfCluster(Box::new((self.into_inner(), cluster))))
+    }
+
+    pub(crate) fn cluster(&self) -> Option<Digest> {
+        match &self.0 {
+            Items::Plain(_) => None,
+            Items::OfCluster(named) => Some(named.1),
+        }
     }
 }
 
@@ -73,7 +143,7 @@ impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for BoundedVec<T, M
         for _ in 0..count {
             items.push(T::deserialize_reader(reader)?);
         }
-        Ok(Self(items))
+        Ok(Self(Items::Plain(items)))
     }
 }
 

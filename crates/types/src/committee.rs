@@ -11,7 +11,6 @@ use crate::signing::{Domain, PublicKey};
 use alloc::vec::Vec;
 use borsh::io::{Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
-use core::fmt;
 
 /// Which kind of trust the members have in each other. Part of every signature's domain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -68,42 +67,12 @@ impl Member {
     }
 }
 
-/// A committee's epoch and, from epoch 1 on, the name of its cluster. The name stands here since
-/// programs build a [`Committee`] field by field, so that it can get no further one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Term(pub u64, Digest);
+#[doc(hidden)]
+pub type Term = Epoch;
 
-impl Term {
+impl Epoch {
     /// Of a cluster's first committee.
-    pub const FIRST: Self = Self(0, Digest::ZERO);
-
-    /// This epoch of the cluster with this name. The first committee holds no name: it makes it.
-    #[must_use]
-    pub const fn new(epoch: Epoch, cluster: Digest) -> Self {
-        if epoch.0 == 0 { Self::FIRST } else { Self(epoch.0, cluster) }
-    }
-
-    const fn cluster(&self) -> Option<Digest> {
-        if self.0 == 0 { None } else { Some(self.1) }
-    }
-}
-
-impl PartialEq<Epoch> for Term {
-    fn eq(&self, epoch: &Epoch) -> bool {
-        self.0 == epoch.0
-    }
-}
-
-impl PartialEq<Term> for Epoch {
-    fn eq(&self, term: &Term) -> bool {
-        self.0 == term.0
-    }
-}
-
-impl fmt::Display for Term {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)
-    }
+    pub const FIRST: Self = Self(0);
 }
 
 /// The numbers that must be the same on every replica, and are therefore part of the committee.
@@ -147,13 +116,15 @@ impl Parameters {
 
 /// A committee: what the configuration digest covers. Addresses are not in it, since they may
 /// change.
-#[derive(Clone, Debug, PartialEq, Eq)]
+///
+/// A later one also holds the name of its cluster: see [`Committee::in_epoch`].
+#[derive(Clone, Debug, Eq)]
 pub struct Committee {
     /// Random bytes drawn at genesis, so that two clusters of the same keys differ. In a later
     /// epoch a digest of all that led to it.
     pub genesis_salt: [u8; 32],
     /// The committee's term.
-    pub epoch: Term,
+    pub epoch: Epoch,
     /// The kind of trust.
     pub mode: Mode,
     /// Whether this is a demonstration cluster, whose replicas may be told to lie.
@@ -164,12 +135,21 @@ pub struct Committee {
     pub members: BoundedVec<Member, MAX_REPLICAS>,
 }
 
+impl PartialEq for Committee {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
+        (genesis_salt, epoch, mode, demo) == (&other.genesis_salt, &other.epoch, &other.mode, &other.demo)
+            && (parameters, members) == (&other.parameters, &other.members)
+            && self.claimed_name() == other.claimed_name()
+    }
+}
+
 impl BorshSerialize for Committee {
     fn serialize<W: Write>(&self, writer: &mut W) -> IoResult<()> {
         let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
-        (genesis_salt, epoch.0, mode, demo, parameters, members).serialize(writer)?;
+        (genesis_salt, epoch, mode, demo, parameters, members).serialize(writer)?;
         // H11: from epoch 1 on it ends with the cluster's name.
-        epoch.cluster().map_or(Ok(()), |cluster| cluster.serialize(writer))
+        self.claimed_name().map_or(Ok(()), |cluster| cluster.serialize(writer))
     }
 }
 
@@ -178,7 +158,7 @@ impl BorshDeserialize for Committee {
         let (genesis_salt, epoch, mode, demo, parameters, members) =
             <(_, Epoch, _, _, _, _)>::deserialize_reader(reader)?;
         let cluster = if epoch == Epoch(0) { Digest::ZERO } else { Digest::deserialize_reader(reader)? };
-        Ok(Self { genesis_salt, epoch: Term::new(epoch, cluster), mode, demo, parameters, members })
+        Ok(Self { genesis_salt, epoch, mode, demo, parameters, members }.in_epoch(epoch, cluster))
     }
 }
 
@@ -186,6 +166,19 @@ impl BorshDeserialize for Committee {
 pub const COMMITTEE_PARTS: usize = 9;
 
 impl Committee {
+    /// The same in this epoch of the cluster with this name. The first committee holds no name: it
+    /// makes it. The name is kept with `members`, so call this again after replacing that field.
+    #[must_use]
+    pub fn in_epoch(self, epoch: Epoch, cluster: Digest) -> Self {
+        let members = if epoch == Epoch::FIRST { self.members } else { self.members.of_cluster(cluster) };
+        Self { epoch, members, ..self }
+    }
+
+    /// Zeros for a later committee that was given none: no proof leads to it.
+    fn claimed_name(&self) -> Option<Digest> {
+        (self.epoch != Epoch::FIRST).then(|| self.members.cluster().unwrap_or(Digest::ZERO))
+    }
+
     /// The digest of this configuration, part of the signing domain.
     #[must_use]
     pub fn config_digest(&self) -> Digest {
@@ -196,13 +189,13 @@ impl Committee {
     /// claim, until the proofs from the first one on are checked (H12).
     #[must_use]
     pub fn cluster_id(&self) -> Digest {
-        self.epoch.cluster().unwrap_or_else(|| self.config_digest())
+        self.claimed_name().unwrap_or_else(|| self.config_digest())
     }
 
     /// Its epoch.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
-        Epoch(self.epoch.0)
+        self.epoch
     }
 
     /// Both keys of each member.
@@ -218,7 +211,7 @@ impl Committee {
         let Parameters { checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms } = parameters;
         [
             ("genesis_salt", Digest::of(genesis_salt)),
-            ("epoch", Digest::of(&encode(&epoch.0))),
+            ("epoch", Digest::of(&encode(epoch))),
             ("mode", Digest::of(&encode(mode))),
             ("demo", Digest::of(&encode(demo))),
             ("checkpoint_interval", Digest::of(&encode(checkpoint_interval))),

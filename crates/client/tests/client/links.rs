@@ -9,7 +9,7 @@ use link::{LinkEvent, serve};
 use outvote_crypto::KeyPair;
 use outvote_transport::{ClientConnection, Limits, LinkKey, Links, LinksConfig, PeerAddress, bind};
 use outvote_types::client::ToClient;
-use outvote_types::{Blob, BoundedVec, Committee, Mode, Parameters, PublicKey, ReplicaId, Term, encode};
+use outvote_types::{Blob, BoundedVec, Committee, Epoch, Mode, Parameters, PublicKey, ReplicaId, encode};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +35,7 @@ fn member() -> (Links, String, PublicKey, mpsc::Receiver<ClientConnection>) {
     let own = key(1);
     let committee = Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: true,
         parameters: Parameters::default(),

@@ -16,7 +16,7 @@ fn member(seed: u8) -> Member {
 fn first(mode: Mode, n: u8) -> Committee {
     let members = BoundedVec::truncated((1..=n).map(member).collect());
     let parameters = Parameters::default();
-    Committee { genesis_salt: [7; 32], epoch: Term::FIRST, mode, demo: false, parameters, members }
+    Committee { genesis_salt: [7; 32], epoch: Epoch(0), mode, demo: false, parameters, members }
 }
 
 fn change(mode: Mode, leave: &[u16], come: &[u8]) -> Change {
@@ -170,7 +170,7 @@ impl Vectors {
         let statement = good.change.id();
         let of_application = votes(&four, |replica| Approval { replica, time: EXPIRES, statement });
         case("approvals that the application asked for", with(of_application), "Change(BadSignature");
-        let later = Committee { epoch: Term::new(Epoch(1), four.cluster_id()), ..four.clone() };
+        let later = four.clone().in_epoch(Epoch(1), four.cluster_id());
         let of_later = votes(&later, |id| good.change.approval_of(id));
         case("approvals of another epoch", with(of_later), "Change(BadSignature");
         case("no consent", Control { consents: BoundedVec::default(), ..good.clone() }, "Change(Consents");

@@ -21,12 +21,13 @@ pub fn committee_of(keys: &[PublicKey], salt: u8, epoch: u64) -> Committee {
     });
     Committee {
         genesis_salt: [salt; 32],
-        epoch: Term::new(Epoch(epoch), Digest([salt; 32])),
+        epoch: Epoch(epoch),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),
         members: BoundedVec::new(members.collect()).unwrap(),
     }
+    .in_epoch(Epoch(epoch), Digest([salt; 32]))
 }
 
 impl World {

@@ -6,8 +6,8 @@ use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
 };
 use outvote_types::{
-    Block, BoundedVec, Change, Committee, Control, Member, Mode, Parameters, PublicKey, ReplicaId, Sequence,
-    Signature, Term, WallTime,
+    Block, BoundedVec, Change, Committee, Control, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId,
+    Sequence, Signature, WallTime,
 };
 
 /// Tells how many members it is shown.
@@ -44,7 +44,7 @@ fn border(chain: &mut Chain) -> Block {
 // H9, H13, H17
 #[test]
 fn a_checkpoint_follows_the_border_and_no_restart_goes_back_before_it() {
-    let (genesis_salt, epoch, parameters) = ([7; 32], Term::FIRST, Parameters::default());
+    let (genesis_salt, epoch, parameters) = ([7; 32], Epoch(0), Parameters::default());
     let members = BoundedVec::truncated(vec![member(1)]);
     let first = Committee { genesis_salt, epoch, mode: Mode::Federated, demo: false, parameters, members };
     let backend = MemoryBackend::default();

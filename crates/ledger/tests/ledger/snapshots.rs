@@ -8,8 +8,8 @@ use outvote_ledger::{
     SnapshotReader, found_state, write_snapshot,
 };
 use outvote_types::{
-    Blob, BoundedVec, CheckpointCertificate, Committee, Digest, HandoverRecord, Handovers, Mode, Origin,
-    Parameters, PublicKey, ResultKind, Sequence, SnapshotHead, Term, WallTime,
+    Blob, BoundedVec, CheckpointCertificate, Committee, Digest, Epoch, HandoverRecord, Handovers, Mode,
+    Origin, Parameters, PublicKey, ResultKind, Sequence, SnapshotHead, WallTime,
 };
 
 const SUCCESSOR: Digest = Digest([9; 32]);
@@ -20,7 +20,7 @@ fn head_of(bench: &mut Bench) -> SnapshotHead {
     let header = state.header().clone();
     let committee = Committee {
         genesis_salt: [1; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),

@@ -5,8 +5,8 @@ use outvote_replica::{Justification, Record};
 use outvote_sim::audit::{Held, Proof, culprits};
 use outvote_sim::{Mode, Options, campaign, keys};
 use outvote_types::{
-    BoundedVec, Certificate, Committee, Digest, Member, Mode as CommitteeMode, NewView, NewViewBody,
-    Parameters, Phase, Rank, ReplicaId, Sequence, Term, View, ViewChangeHead, Vote,
+    BoundedVec, Certificate, Committee, Digest, Epoch, Member, Mode as CommitteeMode, NewView, NewViewBody,
+    Parameters, Phase, Rank, ReplicaId, Sequence, View, ViewChangeHead, Vote,
 };
 
 /// The seed of the keys.
@@ -19,7 +19,7 @@ fn committee() -> Committee {
     };
     Committee {
         genesis_salt: [0; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: CommitteeMode::Byzantine,
         demo: false,
         parameters: Parameters::default(),

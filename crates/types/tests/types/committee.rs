@@ -1,14 +1,14 @@
 //! What the members of a committee agree on.
 #![allow(clippy::unwrap_used)]
 
-use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, Term};
+use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey};
 
 fn committee() -> Committee {
     let member =
         |seed| Member { consensus_key: PublicKey([seed; 32]), link_key: PublicKey([seed + 100; 32]) };
     Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: true,
         parameters: Parameters::default(),
@@ -23,7 +23,7 @@ fn each_part_of_a_committee_is_told_apart_under_its_name() {
     type Change = fn(&mut Committee);
     let changes: [(&str, Change); 9] = [
         ("genesis_salt", |committee| committee.genesis_salt[31] ^= 1),
-        ("epoch", |committee| committee.epoch = Term::new(Epoch(1), outvote_types::Digest::ZERO)),
+        ("epoch", |committee| committee.epoch = Epoch(1)),
         ("mode", |committee| committee.mode = Mode::Federated),
         ("demo", |committee| committee.demo = false),
         ("checkpoint_interval", |committee| committee.parameters.checkpoint_interval += 1),
@@ -46,4 +46,17 @@ fn each_part_of_a_committee_is_told_apart_under_its_name() {
             pairs.filter(|(ours, other)| ours != other).map(|((part, _), _)| part).collect();
         assert_eq!(differing, [name]);
     }
+}
+
+// H11
+#[test]
+fn a_later_committee_keeps_the_name_of_its_cluster_and_is_told_apart_by_it() {
+    use outvote_types::{Digest, decode, encode};
+    let [one, other] = [1, 2].map(|name| committee().in_epoch(Epoch(3), Digest([name; 32])));
+    assert!(one != other && one.config_digest() != other.config_digest());
+    assert_eq!(one.members, committee().members);
+    let read: Committee = decode(&encode(&one)).unwrap();
+    assert_eq!((read.cluster_id(), read), (Digest([1; 32]), one.clone()));
+    assert_eq!(Committee { epoch: Epoch(0), ..one }.cluster_id(), committee().cluster_id());
+    assert_eq!(size_of::<BoundedVec<u8, 1>>(), size_of::<Vec<u8>>());
 }

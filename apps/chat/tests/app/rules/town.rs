@@ -9,8 +9,8 @@ use outvote_chat::{
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
 use outvote_types::{
-    Answer, Approval, Blob, BoundedVec, Committee, Digest, Member, Mode, Parameters, PublicKey, ReplicaId,
-    Term, WallTime,
+    Answer, Approval, Blob, BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey,
+    ReplicaId, WallTime,
 };
 
 pub const DAY_US: u64 = 24 * 3600 * 1_000_000;
@@ -27,7 +27,7 @@ pub fn committee() -> Committee {
     });
     Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),

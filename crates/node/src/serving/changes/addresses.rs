@@ -3,14 +3,12 @@
 use super::Forged;
 use outvote_crypto::{Check, Verifier};
 use outvote_session::CommitteeFile;
-use outvote_session::committee_file::{is_address, is_machine_name};
+use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address};
 use outvote_types::news::{Address, SignedAddress};
 use outvote_types::{Committee, Domain, PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Stands for an address that nobody has told yet. Nobody listens there.
-const NOWHERE: &str = "0.0.0.0:0";
 /// How far the time of an address may lie ahead, microseconds: one from a clock that is wrong by
 /// years would keep all later ones out.
 const AHEAD_MAX_US: u64 = 24 * 60 * 60 * 1_000_000;
@@ -31,10 +29,8 @@ impl Place {
     /// too.
     pub(super) fn is_sound(&self) -> bool {
         let Self { address, http, name } = self;
-        let is_plain = |sign: char| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign);
-        let is_address = |text: &str| is_address(text) && text.chars().all(is_plain);
-        is_address(address)
-            && (http.is_empty() || is_address(http))
+        is_plain_address(address)
+            && (http.is_empty() || is_plain_address(http))
             && (name.is_empty() || is_machine_name(name))
     }
 

@@ -4,7 +4,7 @@ use outvote_protocol::Draft;
 use outvote_types::{
     Batch, Blob, Block, BoundedVec, Committee, Digest, Epoch, Header, Member, Message, Mode, NewView, Nonce,
     Operation, Parameters, Phase, Prepare, Propose, PublicKey, ReplicaId, Request, RequestBody, Sealed,
-    Sequence, Signature, Signed, SignedHeader, Term, View, ViewChange, Vote, WallTime, merkle,
+    Sequence, Signature, Signed, SignedHeader, View, ViewChange, Vote, WallTime, merkle,
 };
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ pub fn committee(n: u8, checkpoint_interval: u64) -> Committee {
         (0..n).map(|i| Member { consensus_key: PublicKey([i + 1; 32]), link_key: PublicKey([i + 101; 32]) });
     Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters { checkpoint_interval, ..Parameters::default() },

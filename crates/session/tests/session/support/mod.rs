@@ -9,7 +9,7 @@ use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, Receip
 use outvote_types::{
     Answer, Author, Batch, Blob, BoundedVec, Certificate, Committee, Digest, Epoch, Header, Instant, Member,
     Mode, Nonce, Operation, Parameters, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, Request,
-    RequestBody, ResultKind, ResultLeaf, Sealed, Sequence, Signature, Signed, SignedHeader, Term, ToClient,
+    RequestBody, ResultKind, ResultLeaf, Sealed, Sequence, Signature, Signed, SignedHeader, ToClient,
     ToReplica, View, Vote, WallTime, merkle,
 };
 use std::ops::Range;
@@ -93,7 +93,7 @@ impl Cluster {
             .collect();
         let committee = Committee {
             genesis_salt: [7; 32],
-            epoch: Term::FIRST,
+            epoch: Epoch(0),
             mode,
             demo: false,
             parameters: Parameters::default(),

@@ -5,7 +5,7 @@ pub mod stranger;
 
 use outvote_crypto::KeyPair;
 use outvote_transport::*;
-use outvote_types::{BoundedVec, Committee, Mode, Parameters, PublicKey, ReplicaId, Term};
+use outvote_types::{BoundedVec, Committee, Epoch, Mode, Parameters, PublicKey, ReplicaId};
 use std::net::{SocketAddr, TcpListener};
 use std::pin::pin;
 use std::sync::Arc;
@@ -51,7 +51,7 @@ pub async fn within<T>(time: Duration, doing: impl Future<Output = T>) -> Option
 pub fn cluster() -> ClusterIdentity {
     let committee = Committee {
         genesis_salt: [7; 32],
-        epoch: Term::FIRST,
+        epoch: Epoch(0),
         mode: Mode::Byzantine,
         demo: true,
         parameters: Parameters::default(),
