@@ -36,8 +36,8 @@ type Heard = (PublicKey, Vec<News>);
 
 impl LatestCommittee {
     /// Asks the members of a known committee, and whoever is at the `also` addresses, and follows
-    /// their proofs. It never goes back behind `known`. If none answers and `known` is the cluster's
-    /// first committee, the result is `known`.
+    /// their proofs. It never goes back behind `known`. If none answers and `known` is the
+    /// cluster's first committee, the result is `known`.
     ///
     /// # Errors
     /// When two proofs contradict each other, or when `known` is a later committee and no machine

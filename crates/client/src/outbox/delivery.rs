@@ -173,7 +173,8 @@ impl<'a> Delivery<'a> {
                     self.start_abandoned(&request).await?;
                     self.client.ask_again(ticket).await
                 }
-                // Its ticket may name another form by now, which another outbox on these links sends.
+                // Its ticket may name another form by now, which another outbox on these links
+                // sends.
                 Ok(Finished { outcome: Outcome::Pending, .. }) => {
                     self.start_abandoned(&request).await?;
                     sleep(LOOK_EVERY).await;

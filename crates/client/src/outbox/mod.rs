@@ -143,9 +143,9 @@ impl Outbox {
     /// sent for `life` at most, from the second in which it was kept. Then the other is sent under
     /// its nonce; that must be the same each time, and change nothing.
     ///
-    /// If the stand-in gets the nonce, the outcome is the rejection `expired`. If the nonce is taken,
-    /// the operation is sent once more to learn its outcome: the replicas have it already, unless
-    /// another program uses the key.
+    /// If the stand-in gets the nonce, the outcome is the rejection `expired`. If the nonce is
+    /// taken, the operation is sent once more to learn its outcome: the replicas have it already,
+    /// unless another program uses the key.
     #[must_use]
     pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
         Self { expiry: Some((life, stand_in)), ..self }
