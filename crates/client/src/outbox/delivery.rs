@@ -185,7 +185,7 @@ impl<'a> Delivery<'a> {
                     };
                     again.finished().await
                 }
-                Ok(Finished { ticket, outcome: Outcome::Committed(_) }) if form == Form::StandIn => {
+                Ok(Finished { ticket, outcome }) if form == Form::StandIn && has_got_its_nonce(&outcome) => {
                     let reason = "it waited too long, and was not executed: ask for it again".into();
                     let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
                     return Ok(Some(Finished { ticket, outcome }));
@@ -241,6 +241,11 @@ impl<'a> Delivery<'a> {
             renumbered => Ok(renumbered),
         }
     }
+}
+
+/// Whether a request with this outcome was executed: an application's refusal is that, too.
+fn has_got_its_nonce(outcome: &Outcome) -> bool {
+    !["nonce-reused", "bad-nonce", "invalid"].iter().any(|code| is_rejected_as(outcome, code))
 }
 
 fn is_rejected_as(outcome: &Outcome, code: &str) -> bool {

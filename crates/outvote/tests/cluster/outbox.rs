@@ -11,11 +11,14 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio::time::timeout;
 
-/// Writes down every operation, and answers with the length of all of them.
+/// Writes down every operation, and answers with the length of all of them. It refuses a dash.
 struct Journal;
 
 impl Application for Journal {
     fn apply(&self, _: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        if operation == b"-" {
+            return Answer::refused("a-dash", "it says nothing");
+        }
         let all = [state.get(b"all").as_deref().unwrap_or_default(), operation].concat();
         state.put(b"all", &all);
         Answer::done((all.len() as u64).to_le_bytes().to_vec())
@@ -149,9 +152,9 @@ async fn what_has_expired_is_not_sent_when_links_come_back_and_what_had_arrived_
     let Outcome::Committed(done) = kept.deliver(&client).await.unwrap().outcome else {
         panic!("not executed")
     };
-    assert_eq!(count_of(done.answer().unwrap()), 2);
+    assert_eq!(count_of(done.answer().unwrap()), 1);
     assert!(late.waiting().unwrap().is_empty());
-    assert_journal(&client, "-b").await;
+    assert_journal(&client, "b").await;
     cluster.stop().await;
 }
 
