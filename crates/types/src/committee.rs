@@ -67,9 +67,6 @@ impl Member {
     }
 }
 
-#[doc(hidden)]
-pub type Term = Epoch;
-
 impl Epoch {
     /// Of a cluster's first committee.
     pub const FIRST: Self = Self(0);

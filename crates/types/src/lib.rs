@@ -53,7 +53,7 @@ pub use change::{Change, ChangeApproval, ChangeError, Control};
 pub use checkpoint::{CheckpointCertificate, CheckpointVote};
 pub use client::{ToClient, ToReplica};
 pub use codec::{DecodeError, decode, encode};
-pub use committee::{Committee, Member, Mode, Parameters, Term};
+pub use committee::{Committee, Member, Mode, Parameters};
 pub use digest::Digest;
 pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};

@@ -5,7 +5,7 @@ use outvote_protocol::{Config, Justification, Promise, Record, Tunables};
 use outvote_types::{
     Batch, Blob, BoundedVec, Committee, Domain, Epoch, Header, Member, Message, Mode, Nonce, Operation,
     Parameters, Phase, Prepare, Propose, Rank, ReplicaId, Request, RequestBody, Sealed, Sequence, Signable,
-    Signed, SignedHeader, Term, View, Vote, WallTime, merkle,
+    Signed, SignedHeader, View, Vote, WallTime, merkle,
 };
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ impl Family {
         };
         let committee = Committee {
             genesis_salt: [7; 32],
-            epoch: Term::FIRST,
+            epoch: Epoch(0),
             mode: Mode::Byzantine,
             demo: true,
             parameters: Parameters::default(),
