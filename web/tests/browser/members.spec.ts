@@ -133,7 +133,7 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     await expect(composer(jonas)).toHaveValue('half a sentence');
     await post(jonas, 'after the change');
     expect(await jonas.evaluate(() => Reflect.get(window, 'isSameVisit') as unknown)).toBe(true);
-    // Her machine is slow, so her page asks those that it knew, but never reaches the one that left.
+    // Her machine is slow, so her page asks those that it knew. The one that left is blocked.
     const blocked = expectBlocked(`${cluster.url(3)}/api/v1/cluster`);
     await tove.route(`${cluster.url(2)}/api/v1/cluster`, (route) => blocked.then(() => route.continue()), { times: 1 });
     await tove.goto(address);
