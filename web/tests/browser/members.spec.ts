@@ -29,7 +29,9 @@ async function look(page: Page, state: string): Promise<void> {
 async function signInPage(bytes: number[]): Promise<number[]> {
   const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
   const database = await done(indexedDB.open('outvote'));
-  const [stored] = await done(database.transaction('keys').objectStore('keys').getAll() as IDBRequest<{ key: CryptoKey }[]>);
+  const all = await done(database.transaction('keys').objectStore('keys').getAll() as IDBRequest<{ key?: CryptoKey }[]>);
+  // Secrets for decrypting lie there too, before or behind it as the cluster's name sorts.
+  const stored = all.find(({ key }) => key?.algorithm.name === 'Ed25519');
   database.close();
   return [...new Uint8Array(await crypto.subtle.sign('Ed25519', stored?.key as CryptoKey, Uint8Array.from(bytes)))];
 }
