@@ -103,9 +103,10 @@ export class Rooms {
   /** Not each entry of a sealed room is a message, so a new one is counted by replicas at once. */
   async #list(): Promise<RoomInfo[]> {
     const place = ({ name, floor = 0 }: RoomInfo) => [name, Math.max(floor, this.reading.next(name))] as const;
-    const isNew = ({ name, floor }: RoomInfo) => floor !== undefined && !this.reading.knows(name);
+    // A direct room is sealed by its first message, which may come over the stream.
+    const isNew = ({ name, floor, direct }: RoomInfo) => (floor !== undefined || direct !== null) && !this.reading.knows(name);
     const listed = await this.#source.rooms(this.list.length === 0 ? this.reading.places : this.list.map(place));
-    if (!listed.some((room) => isNew(room) && room.latest !== null && this.info(room.name) === undefined)) {
+    if (!listed.some((room) => isNew(room) && this.#isShown(room) && this.info(room.name) === undefined)) {
       this.#counted = new Set(
         this.list
           .slice(0, MOST_SEEN)
@@ -138,13 +139,16 @@ export class Rooms {
     }
   });
 
+  /** Devices tell each other things in the notebook. It is listed once somebody writes there. */
+  #isShown({ name, direct, latest }: RoomInfo): boolean {
+    return direct?.key !== this.#me || latest !== null || this.#rooms.has(name);
+  }
+
   #take(listed: readonly RoomInfo[]): void {
     this.reading.take(listed);
     const before = new Map(this.list.map((room) => [room.name, room]));
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
-    // Devices tell each other things in the notebook. It is listed once somebody writes there.
-    const isShown = ({ name, direct, latest }: RoomInfo) => direct?.key !== this.#me || latest !== null || this.#rooms.has(name);
-    for (const room of listed.filter(isShown)) {
+    for (const room of listed.filter((one) => this.#isShown(one))) {
       const known = before.get(room.name);
       // The stream may have told of more while the list was on its way.
       const isOvertaken = known !== undefined && known.nextIndex > room.nextIndex;

@@ -107,6 +107,8 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   await noor.locator('.by').getByRole('button', { name: 'Mira' }).first().click();
   await press(noor, 'Write to Mira');
   await expect(noor.locator('.title p')).toHaveText('Only you two');
+  // Mira's page lists the room while it is empty, and hears of the message afterwards.
+  await expect(row(mira, 'Noor')).toBeVisible();
   await post(noor, `a surprise for Ola ${'and more '.repeat(150)}`);
   await expect(row(mira, 'Noor')).toContainText('a surprise for Ola');
   await expect(row(mira, 'Noor').locator('.count')).toHaveText(/^1\b/);
