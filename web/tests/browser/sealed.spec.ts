@@ -67,6 +67,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   await post(mira, 'the ladder is in the shed');
   await press(mira, 'Invite');
   await expect(dialog(mira)).toContainText('read what comes from now on');
+  await expect(dialog(mira).getByRole('textbox', { name: 'Link' })).toHaveValue(/#/);
   await press(mira, 'Change');
   await dialog(mira).getByText('Everything').click();
   await dialog(mira).getByLabel('What is it for?').fill('for the neighbours');
@@ -164,6 +165,7 @@ test('what waited in a tunnel leaves once and in order, and never for somebody w
   const tab = await ben.context().newPage();
   await openPage(tab, ben.url());
   await expect(waiting(tab)).toHaveCount(1);
+  await expect(lines(tab, 'here I am')).toHaveCount(2);
   await ben.context().setOffline(true);
   await write(ben, 'tunnel 2');
   await expect(waiting(ben).last()).toContainText(/tunnel 2\s+Leaves when you are back online/);
