@@ -30,7 +30,9 @@ async function page() {
   const source = {
     version: 4,
     mark: 0,
-    rooms: () => Promise.resolve([{ name: 'lobby', nextIndex: world.nextIndex, latest: ENTRIES[0], unread: 0, mentions: 0 }]),
+    rooms: () =>
+      Promise.resolve([{ name: 'lobby', direct: null, nextIndex: world.nextIndex, latest: ENTRIES[0], unread: 0, mentions: 0 }]),
+    titles: () => Promise.resolve(new Map()),
     entries: () => (world.isAnswering ? Promise.resolve({ entries: ENTRIES, nextIndex: 3 }) : Promise.reject(new Error('away'))),
   };
   const reading = { places: [], next: () => 0, take: plain } as unknown as Reading;
