@@ -31,19 +31,14 @@ fn get(tools: &Tools) -> Result<(PathBuf, String), PeerError> {
 
 fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Member>, PeerError> {
     let (clients, links) = addresses(members)?;
-    let member = |(number, address): (usize, &String)| Member {
-        program: programs.member.clone(),
-        arguments: [
+    let member = |(number, address): (usize, &String)| {
+        let flags = [
             ("--id", number.to_string()),
             ("--clients", address.clone()),
             ("--links", links.join(",")),
             ("--folder", folder.join(format!("m{number}")).display().to_string()),
-        ]
-        .into_iter()
-        .flat_map(|(name, value)| [name.to_owned(), value])
-        .collect(),
-        environment: Vec::new(),
-        address: address.clone(),
+        ];
+        programs.member_with(flags, address)
     };
     Ok(clients.iter().enumerate().map(member).collect())
 }

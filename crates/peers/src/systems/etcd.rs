@@ -61,12 +61,7 @@ fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Mem
             ("--logger", "zap".to_owned()),
             ("--log-level", "error".to_owned()),
         ];
-        Member {
-            program: programs.member.clone(),
-            arguments: arguments.into_iter().flat_map(|(name, value)| [name.to_owned(), value]).collect(),
-            environment: Vec::new(),
-            address: clients[number].clone(),
-        }
+        programs.member_with(arguments, &clients[number])
     };
     Ok((0..members).map(member).collect())
 }

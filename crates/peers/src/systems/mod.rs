@@ -65,6 +65,18 @@ pub struct Programs {
     pub member: PathBuf,
 }
 
+impl Programs {
+    /// A member that is told everything by flags, each with a value.
+    fn member_with(&self, flags: impl IntoIterator<Item = (&'static str, String)>, address: &str) -> Member {
+        Member {
+            program: self.member.clone(),
+            arguments: flags.into_iter().flat_map(|(name, value)| [name.to_owned(), value]).collect(),
+            environment: Vec::new(),
+            address: address.to_owned(),
+        }
+    }
+}
+
 /// Ours, or somebody else's.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {

@@ -30,18 +30,13 @@ fn get(tools: &Tools) -> Result<(PathBuf, String), PeerError> {
 
 fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Member>, PeerError> {
     let (addresses, _) = addresses(members)?;
-    let member = |(number, address): (usize, &String)| Member {
-        program: programs.member.clone(),
-        arguments: [
+    let member = |(number, address): (usize, &String)| {
+        let flags = [
             ("--id", number.to_string()),
             ("--members", addresses.join(",")),
             ("--folder", folder.join(format!("m{number}")).display().to_string()),
-        ]
-        .into_iter()
-        .flat_map(|(name, value)| [name.to_owned(), value])
-        .collect(),
-        environment: Vec::new(),
-        address: address.clone(),
+        ];
+        programs.member_with(flags, address)
     };
     Ok(addresses.iter().enumerate().map(member).collect())
 }
