@@ -6,7 +6,7 @@
 
 import { toHex } from '../lib/bytes.ts';
 import { decodeWritten, encodeOperation, type Written } from '../lib/chat/operations.ts';
-import { type Letter, nextLetter, type Outbox, travelling } from '../lib/outbox.ts';
+import { type Letter, type Letters as Kept, nextLetter, type Outbox, travelling } from '../lib/outbox.ts';
 import type { Report } from '../lib/submit.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { digest } from '../lib/verify/digest.ts';
@@ -101,10 +101,13 @@ export class Letters {
 
   /** Says whether a letter that was refused for this reason waits again. */
   async takeBack(sending: Sending, code: string): Promise<boolean> {
-    const { letter, nonce, isHidden } = sending;
-    if (letter === null || nonce === null || isHidden || !OVERTAKEN.includes(code)) {
+    const { letter, nonce, request, isHidden } = sending;
+    const written = request && decodeWritten(request.payload);
+    if (letter === null || nonce === null || written === null || isHidden || !OVERTAKEN.includes(code)) {
       return false;
     }
+    // It may be another tab's, in a room for which this one has no round to go on with.
+    this.#roundOf(written.room);
     // If that fails the request is still there, and is taken up again.
     await this.#outbox.putBack(nonce).catch(() => undefined);
     [sending.nonce, sending.request] = [null, null];
@@ -136,10 +139,14 @@ export class Letters {
     return outcome.code === 'nonce-reused' ? handIn() : { ...report, outcome: { ...outcome, code: 'key-outdated' } };
   }
 
-  #send(room: string): void {
+  #roundOf(room: string): () => Promise<void> {
     const round = this.#rounds.get(room) ?? coalesced(() => this.#round(room));
     this.#rounds.set(room, round);
-    void round();
+    return round;
+  }
+
+  #send(room: string): void {
+    void this.#roundOf(room)();
   }
 
   async #round(room: string): Promise<void> {
@@ -170,9 +177,8 @@ export class Letters {
     const [sent, letter] = [travelling(now, room), nextLetter(now, room)];
     const written = letter && decodeWritten(letter.payload);
     if (sent !== undefined) {
-      await this.#post.takeUp(sent.nonce);
-      // Its end leads on, unless another tab has seen that end just now.
-      return !this.#post.waiting().some(({ nonce, letter, request }) => nonce === sent.nonce || (letter === sent.id && request));
+      // Its end leads on.
+      return !(await this.#takeUp(sent));
     }
     if (letter === undefined || !written || this.#sealer === null) {
       return false;
@@ -192,8 +198,14 @@ export class Letters {
     return true;
   }
 
+  /** Says whether this tab waits for the letter's end now: another one may have just seen it. */
+  async #takeUp(sent: Letter & { nonce: number }): Promise<boolean> {
+    await this.#post.takeUp(sent.nonce);
+    return this.#post.waiting().some(({ nonce, letter, request }) => nonce === sent.nonce || (letter === sent.id && request));
+  }
+
   /** Makes this tab show a room's letters as the outbox has them: other tabs change it, too. */
-  async #follow(room: string) {
+  async #follow(room: string): Promise<Kept> {
     const post = this.#post;
     const now = await this.#outbox.letters();
     for (const sending of post.waiting()) {
@@ -210,9 +222,11 @@ export class Letters {
         await (sending.room === null ? this.#outbox.endLetter(letter.id) : undefined);
       }
     }
-    // Another tab has had it refused, and this one is to show that.
-    for (const { nonce } of now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null))) {
-      await post.takeUp(nonce);
+    // Another tab has sent it, and this one is to show what comes of that.
+    for (const sent of now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null))) {
+      if (!(await this.#takeUp(sent))) {
+        return this.#follow(room);
+      }
     }
     return now;
   }

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
-import * as ed25519 from '@noble/ed25519';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { Outbox } from '../../src/lib/outbox.ts';
@@ -11,32 +10,18 @@ import type { Cluster } from '../../src/state/cluster.svelte.ts';
 import { Sender } from '../../src/state/sending.svelte.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import { makeCluster, makeReceipt, type TestCluster } from '../support/cluster.ts';
+import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
 
-// Outside of a page nothing follows these values, and the store is in memory.
-const plain = (value: unknown) => value;
-const bound = ([session]: [string], _: unknown) => ({ includes: ([other]: [string]) => other === session });
-Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), IDBKeyRange: { bound } });
 // For the whole file: what waits after a test would be handed in again for ever.
 mock.timers.enable({ apis: ['setTimeout'] });
 
 const [before, after, unmoved] = [makeCluster('before'), makeCluster('after'), makeCluster('unmoved')];
-/** Where a request's payload begins: behind session, nonce, and what one operation begins with. */
-const PAYLOAD_AT = 32 + 8 + 4 + 1 + 1 + 4;
 
 const says = (text: string): Operation => ({ kind: 'post', room: 'lobby', text });
 
 /** A browser with its own key, in which b and c wait since the chat went on; a was executed. */
 async function browser(seed: number) {
-  const secret = new Uint8Array(32).fill(seed);
-  const key = {
-    publicKey: ed25519.getPublicKey(secret),
-    isExtractable: true,
-    isLasting: true,
-    isStandIn: false,
-    person: '',
-    isNew: false,
-    sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
-  };
+  const key = keyOf(seed);
   /** How many replicas answer. */
   const up = { count: 4 };
   /** What the first replica says where a session stands, as JSON. */
@@ -94,15 +79,6 @@ function committed(session: Uint8Array, body: Uint8Array): string {
 }
 
 const numbered = (...texts: string[]) => texts.map((text, at) => `${at + 2} ${toHex(encodeOperation(says(text)))}`);
-
-const turn = () => new Promise((resolve) => setImmediate(resolve));
-
-async function until(isSo: () => boolean): Promise<void> {
-  for (let turns = 0; !isSo(); turns += 1) {
-    assert.ok(turns < 10_000, 'it never came');
-    await turn();
-  }
-}
 
 test('what waits when a chat moves is sent once, however many tabs take it along', async () => {
   const { tab, sent } = await browser(21);
