@@ -31,6 +31,8 @@ export class Links {
   #all = $state.raw<readonly IssuedInvitation[]>([]);
   shown = $state.raw<Shown | null>(null);
   trouble = $state('');
+  /** Until then the usual link may be on its way, and would take the place of a chosen one. */
+  #begun: Promise<unknown> = Promise.resolve();
 
   constructor(room: string, chat: Chat) {
     [this.#room, this.#chat] = [room, chat];
@@ -62,12 +64,18 @@ export class Links {
    * Shows the latest link that was made here and works, or makes one. Those with a label are for
    * something else.
    */
-  async begin(): Promise<void> {
+  begin(): Promise<void> {
+    const begun = this.#showOrMake();
+    this.#begun = begun.catch(() => undefined);
+    return begun;
+  }
+
+  async #showOrMake(): Promise<void> {
     await this.refresh();
     const latest = this.#all.find((one) => one.isOpen && one.label === '' && this.#own.find(one.key) !== undefined);
     const own = this.#own.find(latest?.key ?? '');
     if (latest === undefined || own === undefined) {
-      await this.make(usualTerms());
+      await this.#make(usualTerms());
     } else {
       this.#show(own, { ...latest, hasHistory: own.hasHistory ?? false });
     }
@@ -75,6 +83,11 @@ export class Links {
 
   /** Makes a link. It takes the place of the one that is shown, if nobody can have that yet. */
   async make(terms: Terms): Promise<void> {
+    await this.#begun;
+    await this.#make(terms);
+  }
+
+  async #make(terms: Terms): Promise<void> {
     const seed = crypto.getRandomValues(new Uint8Array(32));
     const { publicKey } = ticketOf(seed);
     const { label, hasHistory } = terms;

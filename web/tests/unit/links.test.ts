@@ -91,3 +91,11 @@ for (const isFull of [false, true]) {
     assert.deepEqual(revoked(), [first?.key]);
   });
 }
+
+test('a link that is chosen before the usual one is there stays the one that is shown', async () => {
+  const { links: made, revoked } = links();
+  await Promise.all([made.begin(), made.make({ ...usualTerms(), uses: 2, label: 'For Ola' })]);
+  assert.equal(made.shown?.label, 'For Ola');
+  assert.equal(revoked().length, 1);
+  assert.notEqual(revoked()[0], made.shown.key);
+});
