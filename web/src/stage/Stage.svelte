@@ -101,7 +101,9 @@
       const line = proven ?? (wanted === 'agree' ? chat.agreed : null);
       if (line !== null) {
         player.backToNow();
-        sought = () => [...recorder.news, ...recorder.plain].find(({ place }) => place === placeOf(chat, line));
+        // A change of leaders has the place of the first block after it, whose own story is wanted.
+        const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === placeOf(chat, line);
+        sought = () => [...recorder.news, ...recorder.plain].find(isOfLine);
         aside = {
           what: 'The votes on this line have not been heard here.',
           why: 'The page hears them only while it is open. “Begin” shows how such a vote goes.',

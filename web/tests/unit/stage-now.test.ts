@@ -61,3 +61,8 @@ test('a machine that is back has learned what it missed only once it has', () =>
   assert.equal(aboutMachine(behind.machines[0] as Machine, behind), 'keeps 10 lines');
   assert.equal(noticeOf(facts({}, { back: 0 })).what, 'Machine 0 is back, and has learned what it missed.');
 });
+
+test('who took over is still told after another leader was late', () => {
+  const late = DIED.map((story) => ({ ...story, machine: 2 })).filter(({ kind }) => kind === 'dies');
+  assert.equal(noticeOf(facts({ 0: MUTE }, { news: [...late, ...DIED] })).what, 'Machine 1 leads now.');
+});

@@ -95,3 +95,10 @@ test('nothing plays on after the visitor has left it', (context) => {
   player.stop();
   assert.equal(after(60_000), 'mine 0 plays');
 });
+
+test('news of one step is not replaced by what happens with it', (context) => {
+  const { player, after } = begin(context);
+  player.announce({ ...film('made'), steps: [STEP] });
+  player.announce(film('died'));
+  assert.equal(after(0), 'made 0, offers died');
+});

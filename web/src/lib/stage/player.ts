@@ -45,7 +45,9 @@ export class Player {
   /** Something has just happened: it plays by itself, unless that would interrupt the visitor. */
   announce(film: Film): void {
     const { showing } = this;
-    const isOver = showing.kind === 'film' && showing.scene === null && showing.at === showing.film.steps.length - 1;
+    // A film of one step is at its end before anybody has seen it.
+    const isOver =
+      showing.kind === 'film' && showing.scene === null && showing.at > 0 && showing.at === showing.film.steps.length - 1;
     if (showing.kind === 'now' || isOver) {
       this.offered = null;
       this.replay(film);

@@ -103,7 +103,9 @@ function ofTrouble({ machines, news, own }: Facts): Notice | null {
   if (leader && isGone(leader)) {
     return { what: `Machine ${leader.id} leads, and is silent.`, why: 'The others are about to miss it.', actions: [] };
   }
-  const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && gone.some(({ id }) => id === machine));
+  // A leader that was only late since then changes nothing about who is away.
+  const latest = news.find(({ kind, machine }) => kind !== 'dies' || gone.some(({ id }) => id === machine));
+  const change = latest?.kind === 'dies' ? latest : undefined;
   const away = gone.length === 1 ? `Machine ${gone[0]?.id} is away.` : `Machines ${list(gone.map(({ id }) => id))} are away.`;
   const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
