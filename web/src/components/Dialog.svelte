@@ -21,8 +21,8 @@
     (dialog?.querySelector<HTMLElement>('[data-first]') ?? dialog)?.focus();
   });
 
-  function closed() {
-    view.dialog = null;
+  function closed(event: Event) {
+    view.closed(event);
     onclose?.();
   }
 </script>

@@ -173,7 +173,7 @@
   aria-labelledby="photo-title"
   tabindex="-1"
   bind:this={dialog}
-  onclose={() => (view.dialog = null)}
+  onclose={(event) => view.closed(event)}
   onkeydown={keyed}
 >
   {#if item !== undefined}

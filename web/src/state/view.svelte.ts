@@ -71,6 +71,13 @@ export class View {
     this.dialog = null;
   }
 
+  /** The browser tells a frame later that a dialog was closed. The next may be there by then. */
+  closed({ target }: Event): void {
+    if ((target as Element).isConnected) {
+      this.dialog = null;
+    }
+  }
+
   /** The browser went back or forth. What lay over the place that was left does not come along. */
   follow(): void {
     this.panel = entry()?.panel ?? null;
