@@ -17,6 +17,7 @@ import {
   texts,
   title,
   waiting,
+  withoutStageNews,
   write,
 } from '../support/page.ts';
 import { test } from '../support/real.ts';
@@ -33,6 +34,7 @@ test('from nothing to a first message: one name, one key, and the cursor where o
       }
     }).observe({ type: 'layout-shift', buffered: true });
   });
+  await withoutStageNews(page);
   const from = Date.now();
   await openPage(page, demo.url(0));
   await page.keyboard.type('first');
@@ -274,6 +276,8 @@ for (const [what, signal] of [
       await openPage(friend, demo.url((leader.id + 1) % 4));
       await register(friend, 'friend');
       await post(orphan, 'before');
+      // Else it would start a dead replica again at once, and the page would return to that.
+      demo.signal('SIGSTOP');
       // 0 would mean this test's own processes.
       expect(leader.pid).toBeGreaterThan(1);
       process.kill(leader.pid, signal);
@@ -288,8 +292,9 @@ for (const [what, signal] of [
       await expect(orphan.locator('.slot')).toContainText('You read through');
       if (signal === 'SIGSTOP') {
         process.kill(leader.pid, 'SIGCONT');
-        await expect(orphan.locator('.slot')).not.toContainText('You read through');
       }
+      demo.signal('SIGCONT');
+      await expect(orphan.locator('.slot')).not.toContainText('You read through');
     } finally {
       await demo.stop();
     }

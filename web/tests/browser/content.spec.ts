@@ -15,6 +15,7 @@ import {
   openPage,
   post,
   register,
+  search,
   texts,
   title,
   waiting,
@@ -108,9 +109,8 @@ test('another text stays behind “edited”, and what was deleted is gone', asy
 });
 
 test('what is deleted leaves the list of rooms and the search, at once and while the page is closed', async ({ page }) => {
-  const search = async (found: number) => {
-    await other.keyboard.press('Control+k');
-    await other.keyboard.type('gate');
+  const expectFound = async (found: number) => {
+    await search(other, 'gate');
     await expect(other.getByRole('option')).toHaveCount(found);
   };
   const remove = async (text: string) => {
@@ -120,7 +120,7 @@ test('what is deleted leaves the list of rooms and the search, at once and while
   };
   await post(page, 'the gate opens with 1111');
   await post(page, 'the gate opens with 2468');
-  await search(2);
+  await expectFound(2);
   await remove('2468');
   await expect(other.getByRole('option')).toHaveText([/1111/]);
   await expect(other.locator('.room-row')).not.toContainText('2468');
@@ -128,7 +128,7 @@ test('what is deleted leaves the list of rooms and the search, at once and while
   await remove('1111');
   await other.goto(`${gateways.url(1)}/#elsewhere`);
   await expect(other.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
-  await search(0);
+  await expectFound(0);
   await expect(other.getByRole('dialog')).toContainText('Nothing with these words.');
   await expect(other.locator('body')).not.toContainText('1111');
 });
@@ -247,8 +247,7 @@ test('the Stage and the details stay open when the room changes, and Back leads 
 test('a letter to one person is read by the two alone', async ({ page }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
-  await page.keyboard.press('Control+k');
-  await page.keyboard.type('grace');
+  await search(page, 'grace');
   await page.getByRole('option', { name: 'Write a message' }).click();
   await expect(title(page)).toHaveText('grace');
   await expect(page.locator('main .bar')).toContainText('Only the two of you');

@@ -2,7 +2,7 @@
 
 import { devices, expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
-import { composer, createRoom, lines, openPage, post, register, title } from '../support/page.ts';
+import { composer, createRoom, lines, openPage, post, register, title, zoneOfNoon } from '../support/page.ts';
 import { test } from '../support/private.ts';
 
 const ROOM = 'Thursday climbing';
@@ -10,6 +10,8 @@ const PHONE = { viewport: { width: 390, height: 844 }, userAgent: devices['iPhon
 const TABLET = { userAgent: devices['iPad Pro 11'].userAgent };
 /** A folder for a picture of each state. */
 const PICTURES = process.env['OUTVOTE_PICTURES'];
+
+test.use({ timezoneId: zoneOfNoon() });
 
 const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
 const dialog = (page: Page, name: string) => page.getByRole('dialog', { name });
@@ -129,6 +131,8 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await register(kim, 'Kim');
   await post(kim, 'seen on the laptop');
   await expect(lines(laptop, 'seen on the laptop')).toBeVisible();
+  await expect(row(laptop)).toContainText('Kim: seen on the laptop');
+  await expect(row(laptop).locator('.count')).toHaveCount(0);
   await title(laptop).click();
   await laptop.getByText('Mentions', { exact: true }).click();
   await composer(laptop).fill('begun on the laptop');
@@ -270,6 +274,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   const finder = await visit(cluster.url(3), TABLET);
   await press(finder, 'I lost everything');
   await recover(finder, code);
+  await expect(finder.locator('.told')).toContainText('Welcome back, Mira.');
   await expect(dialog(laptop, 'Your recovery code was used')).toContainText('Safari on an iPad became Mira');
   await press(laptop, 'Not me, remove it');
   await expect(dialog(laptop, 'Safari on an iPad is removed')).toContainText('But the code works until');

@@ -8,7 +8,18 @@ import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
-import { closePages, expectNoProblems, openMachines, openPage, post, register, texts, waiting, write } from '../support/page.ts';
+import {
+  closePages,
+  expectAnswers,
+  expectNoProblems,
+  openMachines,
+  openPage,
+  post,
+  register,
+  texts,
+  waiting,
+  write,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -75,9 +86,14 @@ test('when one gateway forges, the proof comes from another one and the liar is 
   const lie = gateways.lies[0] ?? {};
   lie.submit = forged;
   lie.receipt = forged;
-  await post(page, 'hello');
-  await expect(checked(page)).toHaveCount(1);
+  // A lie that comes after the proof is not looked at.
+  const others = gateways.lies.slice(1);
+  others.forEach((other) => (other.submit = () => '{"outcome":"pending"}'));
+  await write(page, 'hello');
   await expectCaught(page, 0, 'Caught');
+  others.forEach((other) => delete other.submit);
+  await expectAnswers(page);
+  await expect(checked(page)).toHaveCount(1);
   await expect(page.locator('[data-facts="1"]')).not.toContainText('Caught');
   await expect(page.locator('.slot')).toContainText('showed something wrong. The others set it right.');
 });
@@ -93,6 +109,19 @@ async function sayUnheard(said: readonly string[]): Promise<void> {
   gateways.lies.forEach((lie) => delete lie.isSilent);
 }
 
+/** Opens the page anew. Whichever replica it asks first for the lines, 0 is first to answer. */
+async function hearLiarFirst(page: Page): Promise<void> {
+  const isForLines = (url: string, isLiars: boolean) =>
+    /answers\?question=(09[0-9a-f]{88})?0b/.test(url) && url.startsWith(gateways.url(0)) === isLiars;
+  await page.goto('about:blank');
+  const lied = page.waitForEvent('requestfinished', (request) => isForLines(request.url(), true));
+  await page.route(
+    ({ href }) => isForLines(href, false),
+    (route) => lied.then(() => route.continue()),
+  );
+  await page.goto(`${gateways.url(0)}/#lobby`);
+}
+
 const saying = (message: Shown, text: string): Shown => ({ ...message, text, content: toHex(contentOfText(text)) });
 
 // Faults: F-R20
@@ -101,7 +130,7 @@ test('a text that a replica changed gives way to the one that is proven', async 
   await sayUnheard(['pay Bob']);
   const lie = gateways.lies[0] ?? {};
   lie.messages = (messages) => messages.map((message) => saying(message, 'pay Eve'));
-  await page.reload();
+  await hearLiarFirst(page);
   await expect(texts(page)).toHaveText('pay Bob');
   await expect(page.locator('.log')).not.toContainText('Eve');
   await expectCaught(page, 0, 'its own signature stands under another answer');
@@ -118,7 +147,7 @@ test('messages that a replica swapped, or put into another’s mouth, stand as t
       const other = messages.find(({ index }) => index === [1, 0][message.index]);
       return other === undefined ? { ...message, key: 'ab'.repeat(32), author: 'eve' } : { ...other, index: message.index };
     });
-  await page.reload();
+  await hearLiarFirst(page);
   await expect(texts(page)).toHaveText(['one', 'two', 'three']);
   await expect(page.locator('.log')).not.toContainText('eve');
   await expectCaught(page, 0, 'Caught');
@@ -171,7 +200,8 @@ test('another committee at a known address is an alarm, and nothing is sent to i
   page.on('request', (request) => asked.push(new URL(request.url()).pathname));
   await page.goto(gateways.url(0));
   await expect(page.getByRole('alert')).toContainText('These are not the machines that you know');
-  expect(asked.filter((path) => path.startsWith('/api/'))).toEqual(['/api/v1/cluster']);
+  // If one replica takes its time, the others are asked the same.
+  expect(new Set(asked.filter((path) => path.startsWith('/api/')))).toEqual(new Set(['/api/v1/cluster']));
   await page.getByRole('button', { name: 'I know these machines' }).click();
   await expect(page.getByRole('textbox', { name: 'Your name' })).toBeVisible();
 });

@@ -4,10 +4,25 @@ import { expect, type Page } from '@playwright/test';
 import { fromHex } from '../../src/lib/bytes.ts';
 import { readInvitation, writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { complaints } from '../support/axe.ts';
-import { composer, createRoom, lines, openPage, openRoom, post, register, title } from '../support/page.ts';
+import {
+  composer,
+  copyBy,
+  createRoom,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  search,
+  title,
+  zoneOfNoon,
+} from '../support/page.ts';
 import { test } from '../support/real.ts';
 
 const ROOM = 'Thursday climbing';
+
+// Colours are judged once nothing fades in.
+test.use({ timezoneId: zoneOfNoon(), contextOptions: { reducedMotion: 'reduce' } });
 
 /** Opens a link where somebody is already. */
 async function follow(page: Page, link: string): Promise<void> {
@@ -34,8 +49,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await expect(dialog).toContainText('For up to 2 people, until ');
   await expect(field).not.toHaveValue(first);
   const link = await field.inputValue();
-  await dialog.getByRole('button', { name: 'Copy link' }).click();
-  await expect(dialog.getByRole('button', { name: 'Copied' })).toBeVisible();
+  await copyBy(dialog.getByRole('button', { name: 'Copy link' }));
   await host.keyboard.press('Escape');
 
   const ola = await (await browser.newContext()).newPage();
@@ -54,7 +68,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await expect(question).toContainText('Mira invites you.');
   expect(await complaints(kim)).toEqual([]);
   await kim.keyboard.press('Escape');
-  await expect(question).toHaveCount(0);
+  await expect(kim.locator('dialog')).toHaveCount(0);
   await expect(title(kim)).toHaveText('Lobby');
   await expect(kim.locator('.room-row', { hasText: ROOM })).toHaveCount(0);
   // One link right after another asks, too.
@@ -68,8 +82,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   // Opened again, it leads there without a question, also from where people look for rooms.
   await openRoom(kim, 'lobby');
   await expect(title(kim)).toHaveText('Lobby');
-  await kim.keyboard.press('Control+k');
-  await kim.keyboard.insertText(link);
+  await search(kim, link);
   await kim.getByRole('option', { name: 'Follow this link' }).click();
   await expect(title(kim)).toHaveText(ROOM);
 
@@ -143,8 +156,8 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await expect(field).toHaveValue(link);
   await expect(dialog.getByRole('listitem')).toContainText('0 of 5 people came, until ');
   await dialog.getByRole('button', { name: /^Withdraw/ }).click();
-  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
   await expect(field).not.toHaveValue(link);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
   await expect(dialog.getByRole('listitem')).toHaveCount(0);
   // Where phones can follow its code, somebody may have scanned it.
   await host.keyboard.press('Escape');

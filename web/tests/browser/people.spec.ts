@@ -2,7 +2,19 @@
 
 import { type Browser, expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
-import { composer, createRoom, lines, openPage, openRoom, post, register, texts, title } from '../support/page.ts';
+import {
+  composer,
+  copyBy,
+  createRoom,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  texts,
+  title,
+  withoutStageNews,
+} from '../support/page.ts';
 import { test } from '../support/real.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, reducedMotion: 'reduce' } as const;
@@ -90,8 +102,7 @@ test('a guest on a phone reads who invites, and the room’s new name, pulls to 
   const host = await person(0, 'Mira');
   await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await createRoom(host, 'attic', 'invite-only');
-  await host.getByRole('button', { name: 'Copy the invitation' }).click();
-  await expect(host.getByRole('button', { name: 'Copied' })).toBeVisible();
+  await copyBy(host.getByRole('button', { name: 'Copy the invitation' }));
   const link = await host.evaluate(() => navigator.clipboard.readText());
   await title(host).click();
   await host.getByRole('button', { name: 'Change name or picture' }).click();
@@ -120,6 +131,11 @@ test('a guest on a phone reads who invites, and the room’s new name, pulls to 
   const line = lines(guest, 'Who has the rope?').first();
   const devtools = await guest.context().newCDPSession(guest);
   const { x = 0, y = 0 } = (await line.locator('.words').boundingBox()) ?? {};
+  // However late this test moves the finger, that is no long press of 450 ms.
+  await guest.evaluate(() => {
+    const set = window.setTimeout.bind(window);
+    Object.assign(window, { setTimeout: (run: () => void, ms?: number) => (ms === 450 ? 0 : set(run, ms)) });
+  });
   // The finger has rested when it lifts. Else the browser flings, and the next tap only stops that.
   const begun = Date.now() / 1_000 - 1;
   for (const right of [5, 25, 50, 90]) {
@@ -174,6 +190,7 @@ async function beside(browser: Browser, url: string): Promise<Page> {
       return show.call(this, title, { ...options, requireInteraction: true });
     };
   });
+  await withoutStageNews(page);
   await openPage(page, url);
   return page;
 }
@@ -219,6 +236,8 @@ test('notifications are offered after a message, come through a service worker, 
   await title(page).click();
   await page.getByText('Mentions', { exact: true }).click();
   await page.route(/\/answers\?/, (route) => route.abort());
+  await composer(friend).fill('@Tov');
+  await expect(friend.getByRole('option', { name: 'Tove' })).toBeVisible();
   await post(friend, 'the key, @Tove');
   await post(friend, 'never mind');
   // The open room shows both before the list hears of them, which then counts no mention.

@@ -282,7 +282,7 @@ test('names that look alike or turn the text stand apart, each with its key', as
     }
     await line?.locator('.words').click();
     await last?.keyboard.press('p');
-    await last?.getByText('Details', { exact: true }).click();
+    await last?.locator('dialog').getByText('Details', { exact: true }).click();
     keys.add((await last?.locator('dialog code').last().textContent()) ?? '');
     await last?.keyboard.press('Escape');
   }

@@ -39,6 +39,13 @@ function lie(proxies: Proxies, filter: Filter): void {
   proxies.filter = (passing) => (passing.replica === 0 ? filter(passing) : truthful(passing));
 }
 
+/** A replica that was late once is asked last, and then has no turn to lie during that visit. */
+const reloadUntilCaught = (page: Page, why: string) =>
+  expect(async () => {
+    await page.reload();
+    await expectCaught(page, 0, why, { timeout: 15_000 });
+  }).toPass({ timeout: 120_000 });
+
 /** The answer of a chat in which these entries stand, in hexadecimal. */
 function madeUp(question: Question, ...messages: Partial<Shown>[]): string {
   const chat = new Chat();
@@ -118,10 +125,9 @@ test('a list of rooms with a made-up latest line, and rooms left out, is not bel
   };
   await post(page, 'true two');
   lie(proxies, ({ route, text }) => [withField(text, 'answer', (own) => lists[route] ?? own)]);
-  await page.reload();
+  await reloadUntilCaught(page, UNSIGNED);
   await expect(page.locator('.room-row', { hasText: room })).toContainText('true two');
   await expect(page.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
-  await expectCaught(page, 0, UNSIGNED);
 });
 
 test('a machine that has lost its network is left, and nothing is said to wait', async ({ page, proxies }) => {
@@ -186,7 +192,6 @@ test('a real replica that signs false answers is convicted by its own signature'
   await expect.poll(async () => (await demo.replicas())[0]?.behaviour).toBe('corrupt-answers');
   // Now one does lie, and pages say so.
   expectNothingFalse = () => undefined;
-  await page.reload();
+  await reloadUntilCaught(page, 'its own signature stands under another answer');
   await expect(texts(page)).toHaveText('true one');
-  await expectCaught(page, 0, 'its own signature stands under another answer');
 });

@@ -15,6 +15,7 @@ import {
   openRoom,
   post,
   register,
+  search,
   texts,
   title,
   write,
@@ -54,7 +55,19 @@ async function fill(room: string, count: number): Promise<void> {
 }
 
 const row = (page: Page, room: string) => page.locator('.room-row', { hasText: room });
-const scrollTo = (page: Page, top: number) => page.locator('.log').evaluate((log, to) => log.scrollTo({ top: to }), top);
+/** They come while the page is closed: an open one would read them. */
+async function findOnReturn(page: Page, messages: readonly Shown[]): Promise<void> {
+  await page.goto('about:blank');
+  gateways.chat.messages.push(...messages);
+  await page.goto(`${gateways.url(0)}/#lobby`);
+}
+
+/** The page hears of it with the next frame. */
+const scrollTo = (page: Page, top: number) =>
+  page.locator('.log').evaluate((log, to) => {
+    log.scrollTo({ top: to });
+    return new Promise(requestAnimationFrame);
+  }, top);
 const left = (page: Page) => page.locator('.log').evaluate((log) => log.scrollHeight - log.scrollTop - log.clientHeight);
 
 test('what is new in another room is counted until it was seen, and Back leads to the room before', async ({ page, browser }) => {
@@ -112,8 +125,7 @@ test('a hundred thousand messages are read without a click, and only what is in 
       receipt: '',
     };
   });
-  gateways.chat.messages.push(...messages);
-  await page.reload();
+  await findOnReturn(page, messages);
   // The first new one is far away, and the button that leads there would load all in between.
   await expect(page.getByRole('button', { name: 'To the first new one' })).toBeVisible();
   await expect(lines(page, `line ${count - 1}`)).toBeVisible();
@@ -165,8 +177,10 @@ test('messages are read however much is done to them, before and while a page is
       ...content,
     };
   };
-  gateways.chat.messages.push(...Array.from({ length: said + done }, (_, index) => entry(index)));
-  await page.reload();
+  await findOnReturn(
+    page,
+    Array.from({ length: said + done }, (_, index) => entry(index)),
+  );
   await expect(lines(page).first()).toContainText('line 0');
   await page.getByRole('button', { name: /\d+ new/ }).click();
   const latest = lines(page, `line ${said - 1}`);
@@ -222,6 +236,9 @@ test('who reads further up is told of new messages, and sees what they write the
   const other = await visitor(browser, 'lobby');
   await fill('lobby', 60);
   await expect(lines(page, 'line 59')).toBeVisible();
+  // They count as read a moment after they are shown.
+  await expect(row(page, 'Lobby')).toContainText('line 59');
+  await expect(page).toHaveTitle('Outvote');
   await scrollTo(page, 100);
   await expect.poll(() => left(page)).toBeGreaterThan(100);
   const place = await lines(page).first().boundingBox();
@@ -339,24 +356,29 @@ test('rooms, people and what was read are found, and a message that was found is
   await page.locator('.log').focus();
   await page.keyboard.press('End');
   await openRoom(page, 'lobby');
-  await page.keyboard.press('Control+k');
-  await page.keyboard.type('line 4');
+  await search(page, 'line 4');
   await expect(page.getByRole('option').first()).toContainText('line 49');
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Enter');
   await expect(title(page)).toHaveText('attic');
   await expect(page.locator('li[data-index="48"]')).toBeFocused();
-  await page.keyboard.press('Control+k');
-  await page.keyboard.type('nothing like this');
+  await search(page, 'nothing like this');
   await expect(page.getByRole('dialog')).toContainText('Nothing with these words.');
+  // One that is opened before the browser has told that the last was closed stays open.
+  await page.locator('dialog').evaluate(async (dialog: HTMLDialogElement) => {
+    const told = new Promise((resolve) => dialog.addEventListener('close', resolve));
+    dialog.close();
+    document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true, bubbles: true }));
+    await told;
+  });
+  await expect(page.getByRole('dialog').getByRole('combobox')).toHaveValue('');
   await page.keyboard.press('Escape');
   await expect(page.getByRole('dialog')).toBeHidden();
   // At the next visit, too, without the room being opened.
   await page.goto('about:blank');
   await page.goto(`${gateways.url(0)}/#lobby`);
   await expect(title(page)).toHaveText('Lobby');
-  await page.keyboard.press('Control+k');
-  await page.keyboard.type('line 48');
+  await search(page, 'line 48');
   await page.getByRole('option', { name: 'line 48 in attic' }).click();
   await expect(page.locator('li.found[data-index="48"]')).toBeFocused();
 });

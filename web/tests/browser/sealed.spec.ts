@@ -7,7 +7,7 @@ import { bytesOf, concat, toHex } from '../../src/lib/bytes.ts';
 import { readAnswer } from '../../src/lib/verify/answer.ts';
 import { complaints } from '../support/axe.ts';
 import { Client } from '../support/client.ts';
-import { composer, createRoom, lines, openPage, post, register, texts, title, waiting, write } from '../support/page.ts';
+import { composer, createRoom, lines, openPage, post, register, search, texts, title, waiting, write } from '../support/page.ts';
 import { gif } from '../support/pictures.ts';
 import { test } from '../support/real.ts';
 import { allReplicas, foundIn, keyIds, lineIn } from '../support/sealed.ts';
@@ -115,8 +115,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   await expect(row(mira, 'Noor').locator('.count')).toHaveText(/^1\b/);
   await mira.reload();
   await expect(row(mira, 'Quince harvest')).toContainText('You: then Saturday');
-  await mira.keyboard.press('Control+k');
-  await mira.keyboard.type('surprise');
+  await search(mira, 'surprise');
   await expect(mira.getByRole('option')).toHaveText([/surprise for Ola/]);
   await mira.keyboard.press('Escape');
 

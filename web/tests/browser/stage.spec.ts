@@ -3,7 +3,7 @@
  * a terminal.
  */
 
-import { expect, type Page } from '@playwright/test';
+import { expect, type Locator, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { composer, lines, post, texts, title } from '../support/page.ts';
 import { test } from '../support/real.ts';
@@ -40,13 +40,19 @@ async function atNow(page: Page, act: () => Promise<unknown>): Promise<void> {
 const SOON = { timeout: 3_000 };
 const press = (page: Page, name: string | RegExp) => atNow(page, () => button(page, name).click(SOON));
 const expectNow = (page: Page, words: string | RegExp) => atNow(page, () => expect(notice(page)).toContainText(words, SOON));
+async function choose(page: Page, machine: Locator, name: string): Promise<void> {
+  if (!(await page.getByRole('menu').isVisible())) {
+    await machine.click(SOON);
+  }
+  await page.getByRole('menuitem', { name }).click(SOON);
+}
 /** News play by themselves, or are offered while such a change of leaders plays. */
-const expectPlayed = (page: Page, words: RegExp) =>
+const inNews = (page: Page, act: () => Promise<unknown>) =>
   expect(async () => {
     if (await button(page, 'New replay').isVisible()) {
       await button(page, 'New replay').click(SOON);
     }
-    await expect(says(page)).toContainText(words, SOON);
+    await act();
   }).toPass({ timeout: 60_000 });
 /** Asks the Stage's own question, which the machines vote on. */
 const ask = (page: Page) => press(page, 'Write “Does this still arrive?”');
@@ -86,15 +92,18 @@ test('a line is replayed in a frame, and a leader’s death plays although nobod
   await button(other, 'See it slowly').click();
   await expect(head(other)).toContainText('Replay');
   await expectNow(page, /Machine\s\d leads now\./);
-  await expect(page.locator('.frame')).toHaveCount(0);
-  await expect(page.locator('.machine.away')).toContainText('away');
+  await atNow(page, async () => {
+    await expect(page.locator('.frame')).toHaveCount(0, SOON);
+    await expect(page.locator('.machine.away')).toContainText('away', SOON);
+  });
   await expect(button(page, 'Let one lie')).toHaveCount(0);
   await expectAccessible(page);
 
   // A second one is refused.
-  await page.locator('.machine:not(.away)').last().click();
-  await page.getByRole('menuitem', { name: 'fall silent' }).click();
-  await expect(notice(page)).toContainText('the most that four can bear');
+  await atNow(page, async () => {
+    await choose(page, page.locator('.machine:not(.away)').last(), 'fall silent');
+    await expect(notice(page)).toContainText('the most that four can bear', { timeout: 15_000 });
+  });
   await press(page, /^Start machine \d again/);
   await expectNow(page, 'is back, and has learned what it missed.');
 });
@@ -108,21 +117,22 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await expect(head(page)).toContainText('Replay');
   await expectNow(page, 'All four keep the same line.');
 
-  await press(page, /^Machine 3/);
-  await page.getByRole('menuitem', { name: 'make up answers' }).click();
+  await atNow(page, () => choose(page, button(page, /^Machine 3/), 'make up answers'));
   await ask(page);
-  await expectPlayed(page, /Machine\s3 made up an answer\./);
+  await inNews(page, () => expect(says(page)).toContainText(/Machine\s3 made up an answer\./, SOON));
   await expectNow(page, 'made up an answer, and was outvoted.');
-  await expect(page.locator('.machine.lies')).toContainText('Machine 3');
+  await atNow(page, () => expect(page.locator('.machine.lies')).toContainText('Machine 3', SOON));
   await press(page, 'Let it be honest');
 
   await press(page, 'Let one lie');
   await expectNow(page, 'will lie from now on.');
   await expect(page.locator('.machine.lies')).toHaveCount(0);
   await ask(page);
-  await expect(head(page)).toContainText('Just now');
-  await button(page, /^Step 2/).click();
-  await button(page, 'See both signatures').click();
+  await inNews(page, async () => {
+    await expect(head(page)).toContainText('Just now', SOON);
+    await button(page, /^Step 2/).click(SOON);
+    await button(page, 'See both signatures').click(SOON);
+  });
   await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([
     /To \d.*“Does this still arrive\?”/,
     /To \d.*(a line that nobody wrote|another version of it)/,

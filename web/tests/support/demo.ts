@@ -151,6 +151,11 @@ export class Demo {
     return stdout;
   }
 
+  /** To the process that looks after the replicas, and to none of them. */
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
   async stop(): Promise<void> {
     await this.end();
     // Replicas whose demo had to be killed end a moment after it, and may write until then.
@@ -165,7 +170,8 @@ export class Demo {
         resolve();
       }
     });
-    this.#child.kill('SIGINT');
+    this.signal('SIGCONT');
+    this.signal('SIGINT');
     const force = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS);
     await gone;
     clearTimeout(force);

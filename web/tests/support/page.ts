@@ -109,6 +109,36 @@ export async function openRoom(page: Page, room: string): Promise<void> {
   await expect(page.locator('.app')).toHaveAttribute('data-at', 'room');
 }
 
+/** The search is loaded on demand: what is typed before it is there goes elsewhere. */
+export async function search(page: Page, words: string): Promise<void> {
+  await page.keyboard.press('Control+k');
+  await expect(page.getByRole('dialog').getByRole('combobox')).toBeFocused();
+  await page.keyboard.insertText(words);
+}
+
+/** Presses a button that says "Copied" for two seconds, which a busy test may not look at. */
+export async function copyBy(button: Locator): Promise<void> {
+  const said = await button.evaluateHandle((one) => {
+    const words: string[] = [];
+    const note = () => words.push(one.textContent.trim());
+    new MutationObserver(note).observe(one, { subtree: true, childList: true, characterData: true });
+    return words;
+  });
+  await button.click();
+  await expect.poll(() => said.jsonValue()).toContain('Copied');
+}
+
+/** On a busy computer a leader may be replaced, and that takes the status line for a minute. */
+export async function withoutStageNews(page: Page): Promise<void> {
+  await page.route('**/api/v1/heard', (route) => route.abort());
+}
+
+/** A time zone in which no day ends during a test. */
+export function zoneOfNoon(): string {
+  const behind = new Date().getUTCHours() - 12;
+  return `Etc/GMT${behind < 0 ? '' : '+'}${behind}`;
+}
+
 export async function write(page: Page, text: string): Promise<void> {
   // Until the page knows what stands in the room it may show a message twice: where it was agreed,
   // and as one on its way.
