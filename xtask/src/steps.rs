@@ -72,11 +72,13 @@ pub(crate) const ALL: &[Step] = &[
     ),
     working("docs", "documentation of everything: warnings are errors, examples run", docs::run, &["clippy"]),
     working("mistakes", "planted mistakes that are caught within seconds", mistakes::run, &["docs"]),
-    working("browser", "the page in a real browser, at the real program", page::tests, &["build", "page"]),
+    // Its replicas and pages keep real time. Beside compilers they stand still for seconds, and
+    // then rightly replace leaders and call machines away.
     working(
-        "measuring",
-        "tests that measure, with nothing beside them",
-        tests::measuring,
-        &["tests", "mistakes", "browser"],
+        "browser",
+        "the page in a real browser, at the real program",
+        page::tests,
+        &["page", "tests", "mistakes"],
     ),
+    working("measuring", "tests that measure, with nothing beside them", tests::measuring, &["browser"]),
 ];
