@@ -32,7 +32,7 @@ export type OutboxEntry = {
   /** The request, once it is signed. */
   bytes: Uint8Array | null;
   digest: Uint8Array | null;
-  /** What it asks for; known before it is signed if it comes from the committee before. */
+  /** What it asks for; known before it is signed, unless another key has to sign it, too. */
   payload: Uint8Array | null;
   letter?: Letter | undefined;
 };
@@ -208,13 +208,14 @@ export class Outbox {
     });
   }
 
-  async reserve(nowMs: number): Promise<number | null> {
+  /** Takes a nonce. With its payload, any tab can sign the request if this one is closed first. */
+  async reserve(nowMs: number, payload: Uint8Array | null = null): Promise<number | null> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
       const nonce = freeNonce(next, entries, nowMs);
       if (nonce !== null) {
-        const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload: null };
+        const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
         await wait(store('outbox').put(entry, [this.#session, nonce]));
       }
       return nonce;

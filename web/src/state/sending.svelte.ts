@@ -239,13 +239,15 @@ export class Sender {
       return sending;
     }
     const name = 'room' in operation ? operation.room : 'name' in operation ? operation.name : '';
-    const numbered = this.#numbering.then(() => {
+    const reserved = this.#numbering.then(() => {
       if (isPart(name)) {
         throw new Error('this is a part of an invitation link, and no name');
       }
-      return this.#sign(sending, payload, author);
+      return this.#reserve(sending, author === null ? payload : null);
     });
-    sending.kept = this.#numbering = numbered.catch(() => undefined);
+    const numbered = reserved.then((nonce) => this.#sign(sending, nonce, payload, author));
+    this.#numbering = numbered.catch(() => undefined);
+    sending.kept = author === null ? reserved.catch(() => undefined) : this.#numbering;
     numbered.then(
       () => this.#handIn(sending),
       (error: unknown) => this.#finish(sending, { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }),
@@ -313,16 +315,26 @@ export class Sender {
     }
   }
 
-  async #sign(sending: Sending, payload: Uint8Array, author: Signer | null): Promise<void> {
+  async #reserve(sending: Sending, payload: Uint8Array | null): Promise<number> {
     await this.#begun;
-    const nonce = await this.#outbox.reserve(Date.now());
+    const nonce = await this.#outbox.reserve(Date.now(), payload);
     if (nonce === null) {
       throw new Error('too many of your messages wait already; send it again once they are through');
     }
     sending.nonce = nonce;
-    const request = await this.#signed(nonce, payload, author);
-    await this.#outbox.keep({ nonce, reservedAtMs: Date.now(), bytes: request.bytes, digest: request.digest, payload });
-    sending.request = request;
+    return nonce;
+  }
+
+  async #sign(sending: Sending, nonce: number, payload: Uint8Array, author: Signer | null): Promise<void> {
+    try {
+      const request = await this.#signed(nonce, payload, author);
+      await this.#outbox.keep({ nonce, reservedAtMs: Date.now(), bytes: request.bytes, digest: request.digest, payload });
+      sending.request = request;
+    } catch (error) {
+      // The visitor is told that it was not sent, so no later visit may send it.
+      await this.#outbox.drop(nonce);
+      throw error;
+    }
   }
 
   #signed(nonce: number, payload: Uint8Array, author: Signer | null = null): Promise<SignedRequest> {

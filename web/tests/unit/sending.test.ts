@@ -173,6 +173,34 @@ test('a visitor whose browser forgot its numbers asks for the next one before it
   assert.deepEqual(sent(unmoved), numbered('b'));
 });
 
+test('what is sent after a tab was closed while it signed does not wait for that tab', async () => {
+  const { tab, sent } = await browser(30);
+  let isSigning = false;
+  const closed = tab(unmoved, () => {
+    isSigning = true;
+    return new Promise(() => undefined);
+  });
+  const open = tab(unmoved);
+  await Promise.all([closed.resume(), open.resume()]);
+  closed.send(says('b'));
+  await until(() => isSigning);
+  open.send(says('c'));
+  await until(() => sent(unmoved).length === 2);
+  assert.deepEqual(sent(unmoved), numbered('b', 'c'));
+});
+
+test('what is said not to be sent is not sent at the next visit', async () => {
+  const { tab, sent } = await browser(31);
+  const keyless = tab(unmoved, () => Promise.reject(new Error('no key')));
+  await keyless.resume();
+  assert.equal((await keyless.send(says('b')).end).kind, 'unsent');
+  const next = tab(unmoved);
+  await next.resume();
+  next.send(says('c'));
+  await until(() => sent(unmoved).length === 1);
+  assert.deepEqual(sent(unmoved), numbered('c'));
+});
+
 test('a replica whose next number is no number keeps nobody from writing', async () => {
   const { first, tab, sent } = await browser(28);
   first.nonce = '{}';
