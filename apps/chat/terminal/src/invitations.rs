@@ -9,6 +9,7 @@ use crate::speaker::{Speaker, check_name};
 use crate::told::Told;
 use clap::{Args, value_parser};
 use outvote::KeyPair;
+use outvote_chat::devices::OfferCode;
 use outvote_chat::sealed::primitives;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
@@ -186,12 +187,22 @@ impl Withdraw {
 /// The invitation that a text is, if it is a link and not the name of a room.
 pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
     let is_link = text.contains("://") || text.len() > outvote_chat::MAX_NAME_BYTES && !text.starts_with('@');
-    let whole = || {
-        Failure::usage(
-            "this invitation link is not whole: copy all of it, or ask whoever sent it for a new one",
-        )
-    };
-    is_link.then(|| Invitation::parse(text).ok_or_else(whole))
+    is_link.then(|| read_link(text))
+}
+
+/// The invitation in a link.
+///
+/// # Errors
+/// When the link was cut, or is one that adds a device.
+pub fn read_link(link: &str) -> Result<Invitation, Failure> {
+    Invitation::parse(link).ok_or_else(|| {
+        Failure::usage(if OfferCode::parse(link).is_some() {
+            "this adds a device to a name, and is no invitation: give it to `outvote chat devices join`, in a \
+             folder that has the chat's committee.toml"
+        } else {
+            "this invitation link is not whole: copy all of it, or ask whoever sent it for a new one"
+        })
+    })
 }
 
 /// Comes in by a link. A name that has no key here gets one.

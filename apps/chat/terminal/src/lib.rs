@@ -43,3 +43,4 @@ mod typed;
 mod waited;
 
 pub use commands::Chat;
+pub use invitations::read_link;

@@ -39,11 +39,7 @@ pub(crate) struct Join {
 
 impl Join {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let invitation = Invitation::parse(&self.link).ok_or_else(|| {
-            Failure::usage(
-                "this invitation link is not whole: copy all of it, or ask whoever sent it for a new one",
-            )
-        })?;
+        let invitation = outvote_chat_terminal::read_link(&self.link)?;
         let folder = HomeFolder { home: self.home.clone() };
         // A replica's home gets its committee from its members.
         let is_new = folder.committee_path().is_err() && !Home::new(&self.home).config().exists();
