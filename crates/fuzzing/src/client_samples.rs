@@ -3,6 +3,7 @@
 use crate::samples::{blob, certificate, committee, fetches, few, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::news::{Address, Copied, CopyQuestion, News, OpenChange, SignedAddress, Tidings};
+use outvote_types::reply::Outcomes;
 use outvote_types::{
     Answer, BorderProof, Change, Digest, Epoch, Nonce, Outcome, PayloadLeaf, Phase, PublicKey, ReplicaId,
     Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient, ToReplica, View, WallTime, merkle,
@@ -129,7 +130,9 @@ pub fn to_client() -> Vec<ToClient> {
     };
     let (question, sequence, replica) = (Digest([4; 32]), Sequence(9), ReplicaId(2));
     let outcome = signed(Outcome { question, sequence, answer: answer.digest(), replica });
+    let outcomes = signed(Outcomes { each: few(vec![(1, outcome.body)]), replica });
     vec![
+        ToClient::Answers { outcomes, answers: few(vec![answer.clone()]) },
         ToClient::Results { reply: reply(), hint, bundle },
         ToClient::Busy { session, nonce, retry_after_ms: 50 },
         ToClient::Invalid { session, nonce, reason: blob(b"a bad signature") },
