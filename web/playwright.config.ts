@@ -12,8 +12,8 @@ export default defineConfig({
   projects: readdirSync('tests/browser')
     .filter((name) => name.endsWith('.spec.ts'))
     .map((name) => ({ testMatch: `**/${name}` })),
-  // Most of a test is waiting, for two cores as well.
-  workers: 3,
+  // Each has four replicas and some pages, which keep a core busy.
+  workers: 2,
   fullyParallel: false,
   forbidOnly: true,
   retries: 0,
