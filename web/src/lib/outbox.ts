@@ -1,6 +1,6 @@
 /**
- * The session's nonces, and the signed requests whose outcome is not known yet. A request is kept
- * with its very bytes: asking again with the same bytes never executes twice.
+ * The session's nonces, and the requests whose outcome is not known yet. A payload is kept with its
+ * nonce: asking again with both never executes twice.
  */
 
 import { type Table, transact } from './database.ts';
@@ -29,7 +29,7 @@ export type Letter = {
 export type OutboxEntry = {
   nonce: number;
   reservedAtMs: number;
-  /** The request, once it is signed. */
+  /** The signed request, where it could not be made again: another key has signed it, too. */
   bytes: Uint8Array | null;
   digest: Uint8Array | null;
   /** What it asks for; known before it is signed, unless another key has to sign it, too. */

@@ -33,7 +33,8 @@ import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
 import { Sealed } from './sealed/sealed.svelte.ts';
 import { dropKeptTexts } from './searching.svelte.ts';
-import { Sender, type Sending, type SendingState } from './sending.svelte.ts';
+import { Sender } from './sender.svelte.ts';
+import type { Sending, SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** People that a replica names for the beginning of a name. */

@@ -40,11 +40,19 @@ function lie(proxies: Proxies, filter: Filter): void {
 }
 
 /** A replica that was late once is asked last, and then has no turn to lie during that visit. */
-const reloadUntilCaught = (page: Page, why: string) =>
-  expect(async () => {
+async function reloadUntilCaught(page: Page, why: string, expectTruth: () => Promise<void>): Promise<void> {
+  for (let visits = 1; ; visits += 1) {
     await page.reload();
-    await expectCaught(page, 0, why, { timeout: 15_000 });
-  }).toPass({ timeout: 120_000 });
+    await expectTruth();
+    try {
+      return await expectCaught(page, 0, why, { timeout: 15_000 });
+    } catch (error) {
+      if (visits === 6) {
+        throw error;
+      }
+    }
+  }
+}
 
 /** The answer of a chat in which these entries stand, in hexadecimal. */
 function madeUp(question: Question, ...messages: Partial<Shown>[]): string {
@@ -125,9 +133,10 @@ test('a list of rooms with a made-up latest line, and rooms left out, is not bel
   };
   await post(page, 'true two');
   lie(proxies, ({ route, text }) => [withField(text, 'answer', (own) => lists[route] ?? own)]);
-  await reloadUntilCaught(page, UNSIGNED);
-  await expect(page.locator('.room-row', { hasText: room })).toContainText('true two');
-  await expect(page.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
+  await reloadUntilCaught(page, UNSIGNED, async () => {
+    await expect(page.locator('.room-row', { hasText: room })).toContainText('true two');
+    await expect(page.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
+  });
 });
 
 test('a machine that has lost its network is left, and nothing is said to wait', async ({ page, proxies }) => {
@@ -192,6 +201,7 @@ test('a real replica that signs false answers is convicted by its own signature'
   await expect.poll(async () => (await demo.replicas())[0]?.behaviour).toBe('corrupt-answers');
   // Now one does lie, and pages say so.
   expectNothingFalse = () => undefined;
-  await reloadUntilCaught(page, 'its own signature stands under another answer');
-  await expect(texts(page)).toHaveText('true one');
+  await reloadUntilCaught(page, 'its own signature stands under another answer', () =>
+    expect(texts(page)).toHaveText('true one'),
+  );
 });

@@ -10,7 +10,7 @@ import { Replicas } from '../../src/lib/replicas.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
 import type { Sealer } from '../../src/state/letters.ts';
-import { Sender } from '../../src/state/sending.svelte.ts';
+import { Sender } from '../../src/state/sender.svelte.ts';
 import { makeCluster, makeReceipt } from '../support/cluster.ts';
 import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
 

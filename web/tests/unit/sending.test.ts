@@ -7,7 +7,7 @@ import { encodeOperation, type Operation } from '../../src/lib/chat/operations.t
 import { Outbox } from '../../src/lib/outbox.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
-import { Sender } from '../../src/state/sending.svelte.ts';
+import { Sender } from '../../src/state/sender.svelte.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import { makeCluster, makeReceipt, type TestCluster } from '../support/cluster.ts';
 import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
@@ -187,6 +187,32 @@ test('what is sent after a tab was closed while it signed does not wait for that
   open.send(says('c'));
   await until(() => sent(unmoved).length === 2);
   assert.deepEqual(sent(unmoved), numbered('b', 'c'));
+});
+
+test('what a tab signs while another takes it along is sent once', async () => {
+  const { key, tab, sent } = await browser(32);
+  let signed: (() => void) | undefined;
+  const slow = tab(before, (bytes) => new Promise<void>((resolve) => (signed = resolve)).then(() => key.sign(bytes)));
+  slow.send(says('d'));
+  await until(() => signed !== undefined);
+  await tab(after).resume();
+  signed?.();
+  await until(() => sent(before).length === 4);
+  const next = tab(after);
+  await next.resume();
+  next.send(says('e'));
+  await until(() => sent().length >= 4);
+  assert.deepEqual(sent(), numbered('b', 'c', 'd', 'e'));
+});
+
+test('what is cancelled before it has a number is not sent', async () => {
+  const { tab, sent } = await browser(33);
+  const one = tab(unmoved);
+  void one.resume();
+  one.dismiss(one.send(says('b')));
+  one.send(says('c'));
+  await until(() => sent(unmoved).length === 1);
+  assert.deepEqual(sent(unmoved), numbered('c'));
 });
 
 test('what is said not to be sent is not sent at the next visit', async () => {

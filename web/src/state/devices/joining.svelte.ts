@@ -20,7 +20,7 @@ import { encryptionKeyOf } from '../../lib/sealed/secrets.ts';
 import { clearSeen } from '../../lib/seen.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { Sender } from '../sending.svelte.ts';
+import { Sender } from '../sender.svelte.ts';
 import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 

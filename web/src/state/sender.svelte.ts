@@ -1,0 +1,340 @@
+/** What the visitor asked for, from the click to the proven outcome. */
+
+import { toHex } from '../lib/bytes.ts';
+import { isPart } from '../lib/chat/invitation.ts';
+import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
+import { count, field } from '../lib/json.ts';
+import type { Replicas } from '../lib/replicas.ts';
+import type { OwnKey } from '../lib/keys.ts';
+import { backedNonce, Outbox } from '../lib/outbox.ts';
+import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts';
+import { type Outcome, type Report, submit } from '../lib/submit.ts';
+import type { Committee } from '../lib/verify/committee.ts';
+import type { Cluster } from './cluster.svelte.ts';
+import { Letters, type Sealer } from './letters.ts';
+import { Sending, type SendingState } from './sending.svelte.ts';
+
+/**
+ * When an unanswered request is handed in again by itself: at first soon, then ever more rarely.
+ */
+const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];
+/** The shortest pause between two attempts, while the replicas get on with their work. */
+const SOON_MS = 2_000;
+
+type Proven = Outcome & { kind: 'agreed' | 'rejected' };
+
+export class Sender {
+  /**
+   * Everything that has no proven agreement yet, oldest first; posts that were refused stay until
+   * they are dismissed.
+   */
+  waiting = $state.raw<Sending[]>([]);
+  readonly #letters: Letters;
+  readonly #key: OwnKey;
+  readonly #committee: Committee;
+  readonly #replicas: Replicas;
+  readonly #cluster: Cluster;
+  readonly #outbox: Outbox;
+  /** Requests are numbered in the order of the clicks. */
+  #numbering: Promise<unknown> = Promise.resolve();
+  /** What was on its way when the chat went on under this committee. */
+  readonly #before: Outbox | null;
+  /** Whether some of that still waits for a number. */
+  #hasRest = false;
+  /** Until then nothing new gets a number. */
+  #begun: Promise<void> = Promise.resolve();
+  readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown;
+
+  constructor(
+    key: OwnKey,
+    committee: Committee,
+    replicas: Replicas,
+    cluster: Cluster,
+    onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown,
+    clusterBefore: string | null = null,
+    sealer: Sealer | null = null,
+  ) {
+    this.#key = key;
+    this.#committee = committee;
+    this.#replicas = replicas;
+    this.#cluster = cluster;
+    this.#outbox = new Outbox(`${toHex(committee.cluster)}/${toHex(key.publicKey)}`);
+    this.#before = clusterBefore === null ? null : new Outbox(`${clusterBefore}/${toHex(key.publicKey)}`);
+    this.#onAgreed = onAgreed;
+    this.#letters = new Letters(this.#outbox, sealer, {
+      begun: () => this.#begun,
+      waiting: () => this.waiting,
+      adopt: ({ id, payload }) => this.#show(new Sending(payload), id),
+      takeUp: (nonce) => this.#takeUp(nonce, nonce + 1),
+      finish: (sending, state) => this.#finish(sending, state),
+    });
+  }
+
+  /**
+   * Hands in again what was never answered, once the session's next nonce is known: by this
+   * browser, or as the replicas say.
+   */
+  async resume(): Promise<void> {
+    this.#begun = this.#findStart();
+    await this.#begun;
+    await this.#takeUp(0, Infinity);
+    await this.#letters.resume();
+  }
+
+  /**
+   * What the committee before never executed is asked of this one. The rest stands in the chat: its
+   * numbers are used up, and which ones are is known once enough replicas say so.
+   */
+  async #findStart(): Promise<void> {
+    let next = (await this.#outbox.known()) ?? (this.#key.isNew ? 1 : null);
+    while ((next ??= await this.#statedNonce()) === null) {
+      await new Promise((resolve) => setTimeout(resolve, SOON_MS));
+    }
+    if (this.#before === null) {
+      await this.#outbox.advance(next);
+    } else {
+      this.#hasRest = !(await this.#outbox.takeOver(this.#before, next, Date.now()));
+    }
+  }
+
+  /** What found no number among so many gets one when others have used up theirs. */
+  async #takeRest(): Promise<void> {
+    if (this.#hasRest) {
+      await this.#findStart();
+      await this.#takeUp(0, Infinity);
+    }
+  }
+
+  /**
+   * Hands in what waits from this nonce on and below that one, and is not on its way from here: an
+   * earlier visit or another tab left it.
+   */
+  async #takeUp(from: number, below: number): Promise<void> {
+    const isLeft = (nonce: number) => nonce >= from && nonce < below && !this.waiting.some((sending) => sending.nonce === nonce);
+    for (const { nonce, bytes, digest, payload, letter } of await this.#outbox.waiting()) {
+      if (payload === null || !isLeft(nonce)) {
+        continue;
+      }
+      const isSigned = bytes !== null && digest !== null;
+      const request = isSigned ? { nonce: BigInt(nonce), digest, payload, bytes } : await this.#signed(nonce, payload);
+      // Another call may have taken it up meanwhile.
+      const known = this.waiting.find((one) => one.letter === letter?.id);
+      if (isLeft(nonce) && (known?.request ?? null) === null) {
+        const sending = known ?? this.#show(new Sending(letter?.payload ?? payload), letter?.id);
+        [sending.nonce, sending.request] = [nonce, request];
+        void this.#handIn(sending);
+      }
+    }
+  }
+
+  /** A letter of another tab stands where it will leave: also before one that is yet to be kept. */
+  #show(sending: Sending, letter: number | null = null): Sending {
+    const at = this.waiting.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
+    sending.letter = letter;
+    this.waiting = [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
+    return sending;
+  }
+
+  /**
+   * E3: a request waits for those before it. One of them may be that of a tab which was closed
+   * before it was answered.
+   */
+  async #takeUpEarlier(than: SignedRequest): Promise<void> {
+    await this.#takeUp((await this.#outbox.known()) ?? 0, Number(than.nonce));
+  }
+
+  /** Where the session stands, once enough replicas say so, or all that have a page. */
+  async #statedNonce(): Promise<number | null> {
+    const answers = await this.#replicas.getAll(`/api/v1/sessions/${toHex(this.#key.publicKey)}`);
+    const stated = answers.flatMap(({ json }) => count(field(json, 'next_nonce') ?? 1n) ?? []);
+    return backedNonce(stated, Math.min(this.#committee.f, this.#replicas.origins.length - 1));
+  }
+
+  async #findNonce(): Promise<void> {
+    const next = await this.#statedNonce();
+    if (next !== null) {
+      await this.#outbox.advance(next);
+    }
+  }
+
+  /**
+   * Signs and hands in, until an outcome is proven. A post comes `after` what its room shows. An
+   * `author` signs, too, where that is not the visitor.
+   */
+  send(operation: Operation, after: number | null = null, author: Signer | null = null): Sending {
+    const payload = encodeOperation(operation);
+    const sending = this.#show(new Sending(payload, after));
+    if (this.#letters.take(sending, payload)) {
+      return sending;
+    }
+    const name = 'room' in operation ? operation.room : 'name' in operation ? operation.name : '';
+    const reserved = this.#numbering.then(() => {
+      if (isPart(name)) {
+        throw new Error('this is a part of an invitation link, and no name');
+      }
+      return this.#reserve(sending, author === null ? payload : null);
+    });
+    const numbered = reserved.then((nonce) => this.#sign(sending, nonce, payload, author));
+    this.#numbering = numbered.catch(() => undefined);
+    sending.kept = author === null ? reserved.catch(() => undefined) : this.#numbering;
+    numbered.then(
+      () => this.#handIn(sending),
+      (error: unknown) => this.#finish(sending, { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }),
+    );
+    return sending;
+  }
+
+  /** The visitor asks once more, with the same bytes: never executed twice. */
+  again(sending: Sending): void {
+    if (sending.isOpen) {
+      sending.state = { kind: 'sending' };
+      void this.#handIn(sending);
+    }
+  }
+
+  /**
+   * The replicas get on with their work: what waits may be agreed on by now, and is not left
+   * waiting for its timer. Its pauses begin anew, since this news may be the last for long.
+   */
+  hurry(): void {
+    this.#letters.hurry();
+    this.waiting.forEach((sending) => (sending.attempts = 0));
+    for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
+      this.#handInLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
+    }
+  }
+
+  /**
+   * Takes it off the page. What has no outcome yet is not asked for any more, and its nonce is free
+   * for the next request, unless later ones were sent.
+   */
+  dismiss(sending: Sending): void {
+    const { nonce, request } = sending;
+    // What was never signed may have lost its nonce to another request by now.
+    if (nonce === null || request === null) {
+      this.#letters.drop(sending);
+      this.#forget(sending);
+    } else if (sending.isOpen) {
+      sending.isHidden = true;
+      const freed = this.#outbox.giveUp(nonce).catch(() => false);
+      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined)).then(() => this.#letters.goOn());
+    } else {
+      this.#forget(sending);
+      void this.#outbox.drop(nonce);
+    }
+  }
+
+  #forget(sending: Sending): void {
+    clearTimeout(sending.timer);
+    this.waiting = this.waiting.filter((other) => other !== sending);
+  }
+
+  /**
+   * Posts that were refused stay in sight until they are dismissed, at the next visit, too; of all
+   * else whoever sent it tells.
+   */
+  #stays(sending: Sending, state: SendingState): boolean {
+    return !['agreed', 'elsewhere'].includes(state.kind) && sending.room !== null && !sending.isHidden;
+  }
+
+  #finish(sending: Sending, state: SendingState): void {
+    sending.finish(state);
+    if (!this.#stays(sending, state)) {
+      this.#forget(sending);
+    }
+  }
+
+  async #reserve(sending: Sending, payload: Uint8Array | null): Promise<number> {
+    await this.#begun;
+    if (!this.waiting.includes(sending)) {
+      throw new Error('it was cancelled');
+    }
+    const nonce = await this.#outbox.reserve(Date.now(), payload);
+    if (nonce === null) {
+      throw new Error('too many of your messages wait already; send it again once they are through');
+    }
+    sending.nonce = nonce;
+    return nonce;
+  }
+
+  async #sign(sending: Sending, nonce: number, payload: Uint8Array, author: Signer | null): Promise<void> {
+    try {
+      const request = await this.#signed(nonce, payload, author);
+      // What is kept already may be another tab's by now, and is not written again.
+      if (author !== null) {
+        await this.#outbox.keep({ nonce, reservedAtMs: Date.now(), bytes: request.bytes, digest: request.digest, payload });
+      }
+      sending.request = request;
+    } catch (error) {
+      // The visitor is told that it was not sent, so no later visit may send it.
+      sending.nonce = null;
+      await this.#outbox.drop(nonce);
+      throw error;
+    }
+  }
+
+  #signed(nonce: number, payload: Uint8Array, author: Signer | null = null): Promise<SignedRequest> {
+    return signRequest(this.#key, this.#committee.clientDomain, BigInt(nonce), payload, author);
+  }
+
+  async #handIn(sending: Sending): Promise<void> {
+    const { request } = sending;
+    if (request === null || sending.isAsking) {
+      return;
+    }
+    clearTimeout(sending.timer);
+    sending.isAsking = true;
+    const { outcome, liars } = await this.#submit(sending, request);
+    sending.isAsking = false;
+    sending.askedAtMs = Date.now();
+    for (const liar of liars) {
+      this.#cluster.catchLiar(liar.replica, `it answered a request of yours without a proof that holds: ${liar.why}`);
+    }
+    if (outcome.kind === 'rejected' && (await this.#letters.takeBack(sending, outcome.code))) {
+      await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);
+      this.#letters.goOn();
+    } else if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
+      // What a browser cannot write down is asked for once more at the next visit.
+      await this.#settle(request, outcome, this.#stays(sending, outcome)).catch(() => undefined);
+      if (outcome.kind === 'agreed') {
+        sending.tookMs = Date.now() - sending.sentAtMs;
+        // Its row waits until the line stands opened in its place. Else the room fetches that.
+        await Promise.resolve(this.#onAgreed(outcome, sending)).catch(() => undefined);
+      }
+      this.#finish(sending, outcome);
+      void this.#takeRest().catch(() => undefined);
+      this.#letters.goOn();
+    } else if (this.waiting.includes(sending)) {
+      sending.state = outcome;
+      this.#handInLater(sending, AGAIN_MS[Math.min(sending.attempts, AGAIN_MS.length - 1)]);
+      sending.attempts += 1;
+      void this.#takeUpEarlier(request).catch(() => undefined);
+    }
+  }
+
+  #submit(sending: Sending, request: SignedRequest): Promise<Report> {
+    const handIn = (what: SignedRequest) => submit(this.#replicas, this.#committee, this.#key.publicKey, what);
+    const instead = async (payload: Uint8Array) => handIn(await this.#signed(Number(request.nonce), payload));
+    return sending.letter === null ? handIn(request) : this.#letters.submit(request.payload, () => handIn(request), instead);
+  }
+
+  #handInLater(sending: Sending, waitMs: number | undefined): void {
+    clearTimeout(sending.timer);
+    sending.timer = setTimeout(() => void this.#handIn(sending), waitMs);
+  }
+
+  /**
+   * The outcome is proven: the nonce is used up. What `stays` in sight is kept, and asked for anew
+   * by the next visit.
+   */
+  async #settle(request: SignedRequest, outcome: Proven, stays: boolean): Promise<void> {
+    await this.#outbox.advance(Number(request.nonce) + 1);
+    if (!stays) {
+      await this.#outbox.drop(Number(request.nonce));
+    }
+    if (outcome.kind === 'rejected' && outcome.code === 'nonce-reused') {
+      // This browser's data may be an old copy, and many more are used up.
+      await this.#findNonce();
+    }
+  }
+}
