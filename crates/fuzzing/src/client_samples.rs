@@ -132,12 +132,11 @@ pub fn to_client() -> Vec<ToClient> {
     let outcome = signed(Outcome { question, sequence, answer: answer.digest(), replica });
     let outcomes = signed(Outcomes { each: few(vec![(1, outcome.body)]), replica });
     vec![
-        ToClient::Answers { outcomes, answers: few(vec![answer.clone()]) },
         ToClient::Results { reply: reply(), hint, bundle },
         ToClient::Busy { session, nonce, retry_after_ms: 50 },
         ToClient::Invalid { session, nonce, reason: blob(b"a bad signature") },
         ToClient::Session { session, next: nonce, sequence },
-        ToClient::Answer { id: 1, outcome, answer },
+        ToClient::Answer { id: 1, outcome, answer: answer.clone() },
         ToClient::Receipt { id: 1, parts: Some(Box::new(receipt_parts())) },
         ToClient::Block { header: Box::new(header()), reply: reply(), operations: few(vec![operation]) },
         ToClient::StreamGone { oldest: Sequence(2) },
@@ -147,5 +146,6 @@ pub fn to_client() -> Vec<ToClient> {
         ToClient::NotYet(hint),
         ToClient::News(Box::new(News { first: Some(committee()), tidings: tidings(), ..News::default() })),
         ToClient::Copied(Box::new(Copied::Digest(sequence, Digest([4; 32])))),
+        ToClient::Answers { outcomes, answers: few(vec![answer]) },
     ]
 }
