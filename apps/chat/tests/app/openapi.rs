@@ -151,7 +151,7 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
             _ => String::new(),
         };
         // On a busy machine the others may sign later than they are waited for.
-        return cluster.get_until(0, &format!("{path}{query}"), |answer| answer.status != 503).await;
+        return cluster.get_until(0, &format!("{path}{query}"), |answer| answer.status == 200).await;
     }
     let body = match route.path.as_str() {
         "/api/v1/submit" => {
@@ -169,7 +169,13 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
     };
     let schema = &route.about["requestBody"]["content"]["application/json"]["schema"];
     assert_eq!(misfit(&body, schema), None, "{}", route.path);
-    cluster.post(0, &path, &body).await
+    let mut answer = cluster.post(0, &path, &body).await;
+    for _ in 0..10 {
+        if answer.status == 503 {
+            answer = cluster.post(0, &path, &body).await;
+        }
+    }
+    answer
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -247,6 +247,9 @@ fn a_demonstration_starts_over_in_its_place() {
     a_demonstration_with_a_strangers_file_goes_on(&demo);
     let cluster = || demo.json(&["status"])["cluster"].clone();
     let before = cluster();
+    until("the replica that is asked knows the Lobby", PATIENCE, || {
+        crate::door::get(demo.port, "/api/v1/rooms/lobby/messages").1.contains("gone soon").then_some(())
+    });
     let mut page = TcpStream::connect((Ipv4Addr::LOCALHOST, demo.port)).unwrap();
     let wish = "POST /api/v1/start-over HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\
                 Connection: close\r\n\r\n{}";

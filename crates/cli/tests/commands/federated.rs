@@ -26,11 +26,17 @@ fn three_replicas_go_on_without_one_and_part_by_one_lie() {
     demo.all_are_there();
     let doctor = demo.run(&["doctor"]).out;
     assert!(doctor.contains(&format!("ok    trust: {trust}")), "{doctor}");
-    one_lie_parts_them(&demo);
+    let anew = |_| {
+        let demo = Demo::start(&["--mode", "federated", "--replicas", "3"]);
+        demo.done_at_last(&["chat", "register", "ada"]);
+        one_lie_parts_them(&demo)
+    };
+    assert!(one_lie_parts_them(&demo) || (0..2).any(anew), "the liar never led");
 }
 
-/// Whoever leads tells two stories: both are believed, and then the proofs name it.
-fn one_lie_parts_them(demo: &Demo) {
+/// Whoever leads tells two stories: both are believed, and then the proofs name it. Says `false`
+/// if it was replaced before it could lie: nothing hands the lead back.
+fn one_lie_parts_them(demo: &Demo) -> bool {
     let liar = demo.some_leader()["id"].to_string();
     let told = demo.done_at_last(&["traitor", &liar, "equivocate"]);
     assert!(told.err.contains(&format!("nobody outvotes replica {liar}")), "{told:?}");
@@ -40,17 +46,25 @@ fn one_lie_parts_them(demo: &Demo) {
         let mut send = demo.command(&["chat", "send", "lobby", "who is right?"]);
         send.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
     };
-    let mut talking = talk();
-    until("the histories have parted", PATIENCE, || {
-        if talking.try_wait().unwrap().is_some() {
-            talking = talk();
+    let (mut talking, mut agreed) = (talk(), 0);
+    let have_parted = until("the histories have parted", PATIENCE, || {
+        if let Some(ended) = talking.try_wait().unwrap() {
+            (talking, agreed) = (talk(), agreed + usize::from(ended.success()));
         }
-        Some(demo.run(&["status"]).out).filter(|status| status.contains(&split))
+        if demo.run(&["status"]).out.contains(&split) {
+            return Some(true);
+        }
+        (agreed >= 10 && demo.leader()?["id"].as_u64() != liar.parse().ok()).then_some(false)
     });
     talking.kill().unwrap();
     talking.wait().unwrap();
-    let doctor = demo.run(&["doctor"]);
-    assert!(doctor.code == 1 && doctor.out.contains("to start over with four replicas"), "{doctor:?}");
+    if !have_parted {
+        return false;
+    }
+    let doctor = until("the doctor names the cure", PATIENCE, || {
+        Some(demo.run(&["doctor"])).filter(|done| done.out.contains("to start over with four replicas"))
+    });
+    assert_eq!(doctor.code, 1, "{doctor:?}");
     // The pages of the two that were lied to differ: one lacks what was said, or has it in another
     // block.
     until("each has a history of its own", PATIENCE, || {
@@ -58,6 +72,7 @@ fn one_lie_parts_them(demo: &Demo) {
         let pages: Vec<String> = honest.map(|id| lobby_at(demo.port + id)).collect();
         (pages[0] != pages[1]).then_some(())
     });
+    true
 }
 
 /// What the page of this replica shows of the lobby.

@@ -190,8 +190,8 @@ fn others_find_the_way(stage: &Stage) {
     says(stage, &format!("committee fetch --home attic --committee {cluster}"), 1, &["another name"]);
     comes_to_say(stage, &format!("committee fetch --home attic --committee {name}"), &[0], &["epoch 1"]);
     says(stage, "chat rooms --home attic", 0, &["lobby"]);
-    says(stage, "committee fetch --home attic -o eve.json", 2, &["exists"]);
-    says(stage, "committee fetch --home attic -o last.toml", 0, &[name]);
+    comes_to_say(stage, "committee fetch --home attic -o eve.json", &[2], &["exists"]);
+    comes_to_say(stage, "committee fetch --home attic -o last.toml", &[0], &[name]);
     // H25
     let address = shown["members"][0]["address"].as_str().unwrap().replace("127.0.0.1", "localhost");
     says(stage, &format!("committee address {address} --home demo/replica-0"), 0, &[]);

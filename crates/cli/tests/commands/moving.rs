@@ -1,8 +1,8 @@
 //! Friends move their chat to a new cluster after a machine died. No secret key leaves its home.
 
 use crate::common::Stage;
-use crate::common::running::{Running, all_reach_each_other};
-use crate::common::{free_ports, until_is};
+use crate::common::running::{PATIENCE, Running, all_reach_each_other};
+use crate::common::{free_ports, until, until_is};
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, public_parts, texts};
 use std::fs;
 use std::process::Command;
@@ -17,10 +17,38 @@ fn stopped_chat(stage: &Stage) {
     stop_leader_last(stage, running);
 }
 
+fn start_anyway(stage: &Stage) -> Vec<Running> {
+    let start = |name| {
+        Running::of(stage.command(&["start", "--with-parent", "--anyway", "--home", name]), stage, name)
+    };
+    PEOPLE.map(start).into()
+}
+
+/// A leader may be replaced at any time. Then nobody leads for a moment, and the next one's first
+/// block may come between two stops.
 fn stop_leader_last(stage: &Stage, mut running: Vec<Running>) {
-    let leader = all_reach_each_other(stage, "ada").iter().position(|one| one["leader"] == true).unwrap();
-    running.rotate_left(leader + 1);
-    running.into_iter().for_each(Running::stop);
+    until("all four have stopped at one block", PATIENCE, || {
+        let leader = all_reach_each_other(stage, "ada").iter().position(|one| one["leader"] == true)?;
+        running.rotate_left(leader + 1);
+        running.drain(..).for_each(Running::stop);
+        let blocks = last_blocks(stage);
+        if blocks == [blocks[0]; 4] {
+            return Some(());
+        }
+        running = start_anyway(stage);
+        None
+    });
+}
+
+/// Read from copies: signing marks a home.
+fn last_blocks(stage: &Stage) -> [u64; 4] {
+    let copies = Stage::new();
+    let asked = request(&copies, "probe.snapshot");
+    PEOPLE.map(|name| {
+        let paths = [stage.path(name), copies.path(name)];
+        assert!(Command::new("cp").arg("-rp").args(paths).status().unwrap().success());
+        copies.json(&["snapshot", "sign", &asked, "--home", name])["block"].as_u64().unwrap()
+    })
 }
 
 fn request(stage: &Stage, file: &str) -> String {
@@ -88,10 +116,7 @@ fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
     sign(&stage, &asked, "ben", "old.signed");
 
     // They start again, and talk on.
-    let start = |name: &&str| {
-        Running::of(stage.command(&["start", "--with-parent", "--anyway", "--home", name]), &stage, name)
-    };
-    let running: Vec<Running> = PEOPLE.iter().map(start).collect();
+    let running = start_anyway(&stage);
     stage.done_at_last(&["chat", "send", "garden", "one more", "--home", "ada"]);
     stop_leader_last(&stage, running);
 

@@ -89,7 +89,9 @@ impl Stage {
             }
             let is_agreed = [0, NOTHING_WAITS].contains(&sent.code);
             if is_agreed && !arguments.get(1).is_some_and(|command| REPEATABLE.contains(command)) {
-                return Ended { code: 0, ..sent };
+                // A link or a code is printed while it still waits.
+                let out = if done.out.is_empty() { sent.out } else { done.out };
+                return Ended { code: 0, out, err: sent.err };
             }
         }
     }

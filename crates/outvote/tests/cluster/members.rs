@@ -1,7 +1,8 @@
 //! What each replica knows of the others, and how many may be away.
 
-use crate::support::{Counter, count_up, leader, until};
+use crate::support::{Counter, PATIENCE, count_up, leader, until};
 use outvote::{Cluster, ReplicaId};
+use std::time::Instant;
 
 // D18: a key that has signed what excludes each other votes no more.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -15,7 +16,13 @@ async fn every_replica_says_who_may_vote() {
     until("all know that all may", || (0..4).all(|id| may_vote(ReplicaId(id)) == [Some(true); 4])).await;
     let liar = leader(&cluster);
     cluster.behave(liar, "equivocate").expect("a demo cluster");
-    for expected in 1..=10 {
+    let (begun, mut expected) = (Instant::now(), 0);
+    // A liar that stands still for a while lies only afterwards.
+    while expected < 10
+        || (0..4).all(|id| cluster.report(ReplicaId(id)).expect("running").evidence.is_empty())
+    {
+        assert!(begun.elapsed() < PATIENCE, "the liar is not caught");
+        expected += 1;
         assert_eq!(count_up(&client).await, expected);
     }
     cluster.behave(liar, "honest").expect("a demo cluster");

@@ -39,7 +39,7 @@ async fn links(cluster: &Cluster) -> Client {
 }
 
 async fn assert_journal(client: &Client, expected: &str) {
-    assert_eq!(client.query("").await.unwrap().answer, Answer::done(expected.as_bytes().to_vec()));
+    assert_eq!(client.query_latest("").await.unwrap().answer, Answer::done(expected.as_bytes().to_vec()));
 }
 
 #[tokio::test]

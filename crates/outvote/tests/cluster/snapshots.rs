@@ -54,7 +54,11 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     let operations = BoundedVec::new(vec![up]).unwrap();
     let body = RequestBody { session: keys.public_key(), nonce: Nonce(1), operations };
     let domain = Domain::clients(&counter.handle().committee().committee.cluster_id());
-    let again = client.start_signed(sign_request(&*keys, &domain, body)).finished().await;
+    let mut again = client.start_signed(sign_request(&*keys, &domain, body)).finished().await;
+    for _ in 0..20 {
+        let Ok(outvote::Finished { ticket, outcome: outvote::Outcome::Pending }) = again else { break };
+        again = client.ask_again(ticket).await;
+    }
     let gone = again.expect_err("nobody can say what came of it");
     assert!(matches!(gone, ClientError::Contradicted { .. }), "{gone}");
     assert_eq!(count_up(&client).await, 4);

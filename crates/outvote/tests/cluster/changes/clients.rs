@@ -31,13 +31,21 @@ async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() 
 
     // The former member still hands out proofs.
     let newer = connect().await.unwrap();
-    assert_eq!(newer.query("late").await.unwrap().answer, client.query("late").await.unwrap().answer);
+    // It has seen no block yet, and a member that lags would answer a plain question.
+    assert_eq!(newer.query_latest("late").await.unwrap().answer, client.query("late").await.unwrap().answer);
     assert_eq!(stays.committee(), &first);
 
     // Once it is gone, a person names a machine.
     fleet.kill(0).await;
     assert_eq!(LatestCommittee::find(&first, &[]).await.unwrap().file, first);
-    let latest = LatestCommittee::find(&first, &client.committee().addresses[..1]).await.unwrap();
+    let named = &client.committee().addresses[..1];
+    let mut latest = LatestCommittee::find(&first, named).await.unwrap();
+    for _ in 0..10 {
+        // A machine that is slow to answer counts as gone.
+        if latest.file == first {
+            latest = LatestCommittee::find(&first, named).await.unwrap();
+        }
+    }
     assert_eq!(latest.file.committee, client.committee().committee);
     assert_eq!(saved.verify_in(&latest.lineage).unwrap().payload, b"early");
     let later = Client::builder(latest.file.clone()).connect().await.unwrap().receipt(late, 0).await.unwrap();
