@@ -1,9 +1,9 @@
 //! The three outcomes: committed, rejected, pending.
 
-use crate::support::{Counter, count_up, in_the_end, settled};
+use crate::support::{Counter, count_up, error_of, in_the_end, settled};
 use outvote::{
-    Answer, Application, Client, ClientError, Cluster, Context, Finished, KeyPair, Outcome, ReplicaId,
-    Sequence, SessionKey, StateReader, StateWriter,
+    Answer, Application, Client, ClientError, Cluster, Context, KeyPair, Outcome, ReplicaId, Sequence,
+    SessionKey, StateReader, StateWriter,
 };
 use outvote_client::Tunables;
 use std::sync::Arc;
@@ -99,13 +99,7 @@ async fn an_application_that_answers_differently_at_each_replica_is_named_as_the
     let cluster = Cluster::start(4, move || Moody(made.fetch_add(1, Ordering::SeqCst))).await;
     let cluster = cluster.expect("started");
     let client = impatient(&cluster).await;
-    let mut asked = client.submit_bytes(b"up".to_vec()).await;
-    for _ in 0..20 {
-        // Until more than two have answered, nobody contradicts anybody.
-        let Ok(Finished { ticket, outcome: Outcome::Pending }) = asked else { break };
-        asked = client.ask_again(ticket).await;
-    }
-    let error = asked.expect_err("contradicted");
+    let error = error_of(&client, client.submit_bytes(b"up".to_vec()).await).await;
     assert!(matches!(error, ClientError::Contradicted { .. }), "{error}");
     cluster.stop().await;
 }

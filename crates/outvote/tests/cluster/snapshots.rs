@@ -2,7 +2,7 @@
 
 use crate::full_disks::Tiny;
 use crate::skipped::cannot_be_done_here;
-use crate::support::{Counter, count_of, count_up, until};
+use crate::support::{Counter, count_of, count_up, error_of, until};
 use outvote::{
     Blob, BoundedVec, Client, ClientError, Domain, Embedded, Home, KeyPair, Nonce, Operation, RequestBody,
     Snapshot, Tunables, sign_request,
@@ -54,12 +54,8 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     let operations = BoundedVec::new(vec![up]).unwrap();
     let body = RequestBody { session: keys.public_key(), nonce: Nonce(1), operations };
     let domain = Domain::clients(&counter.handle().committee().committee.cluster_id());
-    let mut again = client.start_signed(sign_request(&*keys, &domain, body)).finished().await;
-    for _ in 0..20 {
-        let Ok(outvote::Finished { ticket, outcome: outvote::Outcome::Pending }) = again else { break };
-        again = client.ask_again(ticket).await;
-    }
-    let gone = again.expect_err("nobody can say what came of it");
+    let again = client.start_signed(sign_request(&*keys, &domain, body)).finished().await;
+    let gone = error_of(&client, again).await;
     assert!(matches!(gone, ClientError::Contradicted { .. }), "{gone}");
     assert_eq!(count_up(&client).await, 4);
     counter.stop().await;

@@ -1,7 +1,8 @@
 //! Applications and helpers that the tests share.
 
 use outvote::{
-    Answer, Application, Client, Cluster, Context, Finished, Outcome, ReplicaId, StateReader, StateWriter,
+    Answer, Application, Client, ClientError, Cluster, Context, Finished, Outcome, ReplicaId, StateReader,
+    StateWriter,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -57,6 +58,15 @@ pub(crate) async fn settled(client: &Client, mut finished: Finished) -> Finished
         finished = client.ask_again(finished.ticket).await.expect("known");
     }
     finished
+}
+
+/// Why a request gets no outcome. Until enough replicas have answered, it only waits.
+pub(crate) async fn error_of(client: &Client, mut asked: Result<Finished, ClientError>) -> ClientError {
+    for _ in 0..20 {
+        let Ok(Finished { ticket, outcome: Outcome::Pending }) = asked else { break };
+        asked = client.ask_again(ticket).await;
+    }
+    asked.expect_err("nobody can say what came of it")
 }
 
 /// The count that a request led to.
