@@ -1,4 +1,4 @@
-//! The words of `docs/glossary.md` and where the code has them.
+//! The words of `docs/reference/glossary.md` and where the code has them.
 
 use crate::rust_source;
 use std::collections::BTreeSet;

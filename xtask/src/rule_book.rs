@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const LETTERS: &str = "QMNVTDCERPXWBGH";
 
 /// The protocol's rules.
-pub(crate) const PROTOCOL_BOOK: &str = "docs/protocol-rules.md";
+pub(crate) const PROTOCOL_BOOK: &str = "docs/reference/protocol-rules.md";
 /// The chat's rules, which have the letter G.
-pub(crate) const CHAT_BOOK: &str = "docs/chat.md";
+pub(crate) const CHAT_BOOK: &str = "docs/reference/chat.md";
 
 /// The book in which a rule of this number belongs.
 pub(crate) fn book_of(number: &str) -> &'static str {

@@ -1,4 +1,4 @@
-//! The scenarios of `docs/protocol-rules.md` and which tests play them.
+//! The scenarios of `docs/reference/protocol-rules.md` and which tests play them.
 
 use crate::rust_source;
 use std::collections::BTreeMap;

@@ -69,8 +69,11 @@ fn a_short_run_measures_a_mute_replica_and_crowds_and_writes_its_page() {
     let record: Value =
         serde_json::from_slice(&std::fs::read(stage.path("night/attack.json")).unwrap()).unwrap();
     assert!(["R01", "K02", "K17"].iter().all(|row| record["rows"][row]["result"].is_string()), "{record}");
-    let page = std::fs::read_to_string(stage.path("docs/attacks.md")).unwrap();
-    assert!(page.contains("`half-valid`") && stage.path("docs/attacks/kept.svg").is_file(), "{page}");
+    let page = std::fs::read_to_string(stage.path("docs/reference/attacks.md")).unwrap();
+    assert!(
+        page.contains("`half-valid`") && stage.path("docs/reference/attacks/kept.svg").is_file(),
+        "{page}"
+    );
 }
 
 #[test]

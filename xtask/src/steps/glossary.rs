@@ -1,11 +1,11 @@
-//! Each word of `docs/glossary.md` is called in the code what the glossary says.
+//! Each word of `docs/reference/glossary.md` is called in the code what the glossary says.
 
 use super::rules::sources;
 use crate::glossary::{Code, read_glossary};
 use crate::report::Report;
 use crate::tree::Tree;
 
-const GLOSSARY: &str = "docs/glossary.md";
+const GLOSSARY: &str = "docs/reference/glossary.md";
 /// Fewer than this and the reader has not understood the format.
 const FEWEST_IDENTIFIERS: usize = 50;
 

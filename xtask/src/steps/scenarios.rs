@@ -1,5 +1,5 @@
-//! Each scenario of `docs/protocol-rules.md` is played by a test, but for those that the book marks
-//! as later.
+//! Each scenario of `docs/reference/protocol-rules.md` is played by a test, but for those that the
+//! book marks as later.
 
 use super::rules::{grouped, sources};
 use crate::report::Report;

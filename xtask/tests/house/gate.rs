@@ -15,8 +15,8 @@ fn gate(tree: &Tree, step: &str) -> (bool, String) {
 fn write_books(root: &std::path::Path, protocol: &str) {
     let chat: String = (1..=20).map(|number| format!("- **G{number}** A rule.\n")).collect();
     let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();
-    fs::write(root.join("docs/protocol-rules.md"), protocol).expect("the protocol's book");
-    fs::write(root.join("docs/chat.md"), chat).expect("the chat's book");
+    fs::write(root.join("docs/reference/protocol-rules.md"), protocol).expect("the protocol's book");
+    fs::write(root.join("docs/reference/chat.md"), chat).expect("the chat's book");
     for part in ["apps/chat/src", "apps/chat/tests"] {
         fs::create_dir_all(root.join(part)).expect("folders");
         fs::write(root.join(part).join("a.rs"), &citing).expect("citations");
@@ -29,13 +29,13 @@ fn a_failure_fails_the_gate_and_is_counted_in_the_last_line() {
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert_eq!(text.lines().last(), Some("0 passed, 1 failed, 0 skipped"));
-    assert!(text.contains("docs/protocol-rules.md is missing"), "{text}");
+    assert!(text.contains("docs/reference/protocol-rules.md is missing"), "{text}");
 }
 
 #[test]
 fn rules_cited_by_code_and_tests_pass_the_gate() {
     let folder = tempfile::tempdir().expect("a folder");
-    for part in ["docs", "crates/a/src", "crates/a/tests"] {
+    for part in ["docs/reference", "crates/a/src", "crates/a/tests"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
@@ -52,7 +52,7 @@ fn rules_cited_by_code_and_tests_pass_the_gate() {
 #[test]
 fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
     let folder = tempfile::tempdir().expect("a folder");
-    for part in ["docs", "crates/a/src"] {
+    for part in ["docs/reference", "crates/a/src"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let book: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
@@ -68,7 +68,7 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
 #[test]
 fn the_simulator_and_the_liars_prove_no_rule() {
     let folder = tempfile::tempdir().expect("a folder");
-    for part in ["docs", "crates/sim/src", "crates/sim/tests"] {
+    for part in ["docs/reference", "crates/sim/src", "crates/sim/tests"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();

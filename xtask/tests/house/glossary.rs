@@ -24,18 +24,18 @@ fn lacks(rows: &str) -> Vec<String> {
     let glossary = read_glossary(&format!("{HEAD}{rows}"));
     assert_eq!(glossary.complaints, Vec::<String>::new());
     Code::read([SOURCE])
-        .lacks(&glossary, |path| path == "crates/node/Cargo.toml" || path == "docs/receipt.md")
+        .lacks(&glossary, |path| path == "crates/node/Cargo.toml" || path == "docs/reference/receipt.md")
 }
 
 #[test]
 fn a_row_names_items_variants_crates_and_files() {
-    let rows = "| a | b | `View`, `Record::Retired` |\n| c | d | `node` crate |\n| e | f | `docs/receipt.md` |\n| g | h | - |\n";
+    let rows = "| a | b | `View`, `Record::Retired` |\n| c | d | `node` crate |\n| e | f | `docs/reference/receipt.md` |\n| g | h | - |\n";
     let found = read_glossary(&format!("{HEAD}{rows}")).identifiers;
     let expected = [
         (3, Identifier::Item("View".into())),
         (3, Identifier::Variant("Record".into(), "Retired".into())),
         (4, Identifier::Crate("node".into())),
-        (5, Identifier::File("docs/receipt.md".into())),
+        (5, Identifier::File("docs/reference/receipt.md".into())),
     ];
     assert_eq!(found, expected);
     assert_eq!(lacks(rows), Vec::<String>::new());

@@ -51,7 +51,7 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
     assert_eq!(
         coverage(&read_book(BOOK), &code, &tests),
         [
-            "c.rs:2 cites V7, which docs/protocol-rules.md does not have",
+            "c.rs:2 cites V7, which docs/reference/protocol-rules.md does not have",
             "no comment in the code of a correct replica or client cites V2",
             "no comment in a test cites V1",
         ]
@@ -62,7 +62,7 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
 fn a_citation_of_no_rule_of_the_chat_names_the_chats_book() {
     let (code, tests) = (cited_in([("c.rs", "// G1, G7\n")]), cited_in([("t.rs", "// G1\n")]));
     let complaints = coverage(&read_book("- **G1** A name is unique.\n"), &code, &tests);
-    assert_eq!(complaints, ["c.rs:1 cites G7, which docs/chat.md does not have"]);
+    assert_eq!(complaints, ["c.rs:1 cites G7, which docs/reference/chat.md does not have"]);
 }
 
 #[test]
@@ -73,7 +73,9 @@ fn full_coverage_has_nothing_to_say() {
 
 #[test]
 fn the_real_book_can_be_read() {
-    let text = xtask::Tree::own().read("docs/protocol-rules.md").expect("docs/protocol-rules.md");
+    let text = xtask::Tree::own()
+        .read("docs/reference/protocol-rules.md")
+        .expect("docs/reference/protocol-rules.md");
     let book = read_book(&text);
     assert_eq!(book.complaints, Vec::<String>::new());
     assert!(book.rules.len() >= 90, "{} rules", book.rules.len());

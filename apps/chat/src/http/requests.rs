@@ -22,7 +22,10 @@ pub(super) const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
 const REJECTED_RECEIPT_PATIENCE: Duration = Duration::from_secs(1);
 
 pub(super) fn receipt_schema() -> Value {
-    open_object(&[("format", text()), ("cluster", hexadecimal())], "docs/receipt.md says every field")
+    open_object(
+        &[("format", text()), ("cluster", hexadecimal())],
+        "docs/reference/receipt.md says every field",
+    )
 }
 
 pub(crate) fn about_submit() -> Route {

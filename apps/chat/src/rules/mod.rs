@@ -1,5 +1,5 @@
-//! The chat's rules, one file for each thing that people do. `docs/chat.md` states them, and
-//! comments cite them by number.
+//! The chat's rules, one file for each thing that people do. `docs/reference/chat.md` states them,
+//! and comments cite them by number.
 //!
 //! What differs between generations is a named condition in the rule that changed, such as
 //! [`Rules::has_links`]. Only the rules of 0.1.0 stand apart, frozen, in `first`.

@@ -44,7 +44,7 @@ fn is_named(path: &str, code: &str) -> bool {
 fn is_signed(methods: &Value) -> bool {
     methods.as_object().unwrap().values().all(|about| {
         let shape = about["responses"]["200"]["content"].to_string();
-        shape.contains("\"signature\":") || shape.contains("docs/receipt.md")
+        shape.contains("\"signature\":") || shape.contains("docs/reference/receipt.md")
     })
 }
 

@@ -110,13 +110,13 @@ fn remarks(report: &AttackReport) -> String {
     text
 }
 
-/// Writes the figures into `attacks.md` in this folder, and the drawings beside it. A folder
-/// without that page gets one.
+/// Writes the figures into `reference/attacks.md` in this folder, and the charts beside it.
+/// The page is created if it does not exist.
 ///
 /// # Errors
 /// When a file cannot be read or written, or the page lacks the markers.
 pub fn write(report: &AttackReport, docs: &Path) -> Result<(), BenchError> {
-    let (path, drawings) = (docs.join("attacks.md"), docs.join("attacks"));
+    let (path, drawings) = (docs.join("reference/attacks.md"), docs.join("reference/attacks"));
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }

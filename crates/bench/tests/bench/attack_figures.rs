@@ -202,7 +202,7 @@ fn the_page_has_a_line_for_each_attack_and_every_drawing_that_it_shows() {
     let folder = tempfile::tempdir().unwrap();
     let report = report();
     page::write(&report, folder.path()).unwrap();
-    let page = std::fs::read_to_string(folder.path().join("attacks.md")).unwrap();
+    let page = std::fs::read_to_string(folder.path().join("reference/attacks.md")).unwrap();
     let table: Vec<&str> = page.lines().filter(|line| line.starts_with("| ") && line.contains('`')).collect();
     assert_eq!(table.len(), report.rows.len());
     let columns = |line: &str| line.replace("\\|", "").matches('|').count();
@@ -211,7 +211,7 @@ fn the_page_has_a_line_for_each_attack_and_every_drawing_that_it_shows() {
     let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
     assert!(shown.len() > 5);
     for path in shown {
-        let drawing = std::fs::read_to_string(folder.path().join(path)).unwrap();
+        let drawing = std::fs::read_to_string(folder.path().join("reference").join(path)).unwrap();
         assert!(drawing.starts_with("<svg ") && drawing.ends_with("</svg>\n"), "{path}");
     }
 }

@@ -1,5 +1,5 @@
 //! The vectors of `docs/receipt-vectors.json`, given to the program and to the verifier that
-//! `docs/receipt.md` prints: all agree on each.
+//! `docs/reference/receipt.md` prints: all agree on each.
 
 use crate::common::{Stage, ended};
 use crate::receipts::{can_run_python, document, documents_verifier};

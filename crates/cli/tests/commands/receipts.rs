@@ -1,5 +1,5 @@
-//! The verifier that `docs/receipt.md` prints for readers, run as they would, beside the program's
-//! own: what one refuses, the other refuses, too.
+//! The verifier that `docs/reference/receipt.md` prints for readers, run as they would, beside the
+//! program's own: what one refuses, the other refuses, too.
 
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, Stage, ended};
@@ -14,9 +14,9 @@ pub(crate) fn document(name: &str) -> String {
     fs::read_to_string(format!("{DOCS}{name}")).unwrap()
 }
 
-/// The program in `docs/receipt.md`.
+/// The program in `docs/reference/receipt.md`.
 pub(crate) fn documents_verifier() -> String {
-    let text = document("receipt.md");
+    let text = document("reference/receipt.md");
     let (_, program) = text.split_once("```python\n").unwrap();
     program.split_once("```").unwrap().0.into()
 }

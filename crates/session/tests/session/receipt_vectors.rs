@@ -1,5 +1,5 @@
 //! Test vectors for whoever writes a verifier: `docs/receipt-vectors.json`. The page's verifier and
-//! the one in `docs/receipt.md` are held to the same file by their own tests.
+//! the one in `docs/reference/receipt.md` are held to the same file by their own tests.
 #![allow(unreachable_pub, clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod cases;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/protocol-rules.md` about liars, clients, clocks and load.
+//! Scenarios of `docs/reference/protocol-rules.md` about liars, clients, clocks and load.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

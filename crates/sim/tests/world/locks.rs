@@ -1,5 +1,5 @@
-//! Scenarios of `docs/protocol-rules.md` about locks that others know nothing of, and leaders that
-//! tell two stories.
+//! Scenarios of `docs/reference/protocol-rules.md` about locks that others know nothing of, and
+//! leaders that tell two stories.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,5 +1,5 @@
-//! Scenarios of `docs/protocol-rules.md` about messages that are almost right: one field off, one
-//! attachment exchanged.
+//! Scenarios of `docs/reference/protocol-rules.md` about messages that are almost right: one field
+//! off, one attachment exchanged.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,4 +1,4 @@
-//! The chat's rules (`docs/chat.md`), and how newer ones begin.
+//! The chat's rules (`docs/reference/chat.md`), and how newer ones begin.
 
 pub mod town;
 

@@ -49,7 +49,7 @@ pub(crate) struct Attack {
     /// The first replica's page; the others' ports follow, and the links lie 100 above.
     #[arg(long, default_value_t = 25_000)]
     port: u16,
-    /// Writes the page `attacks.md` and its drawings into this folder.
+    /// Writes the page `reference/attacks.md` and its charts into this folder.
     #[arg(long, value_name = "FOLDER")]
     write: Option<PathBuf>,
     /// Writes the result of each row into this file, as JSON.
