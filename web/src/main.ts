@@ -1,5 +1,6 @@
 // First of all: other modules read the browser's storage as they are loaded.
 import './lib/storage.ts';
+import './lib/migrate.ts';
 import { mount } from 'svelte';
 import App from './App.svelte';
 import './styles/tokens.css';

@@ -2,15 +2,17 @@
  * What was begun in each room. This tab alone keeps it, so that a reload costs nobody a sentence.
  */
 
+import { scoped } from './scope.ts';
+
 type Drafts = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
 /** What is said, and the message that it answers. */
 export type Written = { text: string; reply: number | null };
 /** Another text for one's own message. It is not open while an answer is written instead. */
 export type Edit = { index: number; text: string; isOpen: boolean };
 
-const textPlace = (room: string) => `outvote.draft.${room}`;
-const replyPlace = (room: string) => `outvote.reply.${room}`;
-const editPlace = (room: string) => `outvote.edit.${room}`;
+const textPlace = (room: string) => scoped(`outvote.draft.${room}`);
+const replyPlace = (room: string) => scoped(`outvote.reply.${room}`);
+const editPlace = (room: string) => scoped(`outvote.edit.${room}`);
 
 export function readDraft(room: string, store: Drafts): Written {
   const reply = store.getItem(replyPlace(room));

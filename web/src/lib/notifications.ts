@@ -2,11 +2,12 @@
 
 import type { LineAddress } from './chat/content.ts';
 import { home } from './home.ts';
+import { scoped } from './scope.ts';
 
 export type Notice = LineAddress & { title: string; body: string; isLoud: boolean };
 
 /** The tab in which somebody works holds this lock, and the others stay quiet. */
-const FOCUS = 'outvote.focus';
+const FOCUS = scoped('outvote.focus');
 /** The page's policy allows a trusted type of this name for a script's address. */
 const POLICY = 'outvote-worker';
 
@@ -14,7 +15,7 @@ type Policies = {
   createPolicy(name: string, rules: { createScriptURL: () => string }): { createScriptURL(url: string): string };
 };
 
-const tagOf = ({ room, index }: LineAddress) => `${index} ${room}`;
+const tagOf = ({ room, index }: LineAddress) => scoped(`${index} ${room}`);
 
 export class Notifications {
   readonly #onPress: (line: LineAddress) => void;
@@ -76,8 +77,13 @@ export class Notifications {
       };
     } catch {
       // Browsers on phones refuse the constructor.
-      await navigator.serviceWorker.register(this.#scriptAddress());
-      await (await navigator.serviceWorker.ready).showNotification(title, options);
+      const registration = await navigator.serviceWorker.register(this.#scriptAddress());
+      // `serviceWorker.ready` would accept the worker of another chat, served from a parent path.
+      const worker = registration.installing ?? registration.waiting;
+      while (registration.active === null && worker !== null && worker.state !== 'redundant') {
+        await new Promise((resolve) => worker.addEventListener('statechange', resolve, { once: true }));
+      }
+      await registration.showNotification(title, options);
     }
   }
 

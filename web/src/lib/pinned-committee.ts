@@ -6,13 +6,10 @@
 import { areEqual, fromHex, toHex } from './bytes.ts';
 import { formatJson, type Json } from './json.ts';
 import { field } from './replicas.ts';
+import { COMMITTEE, DESCRIPTION } from './scope.ts';
 import { type Committee, CommitteeError, decodeCommittee } from './verify/committee.ts';
 
-/** Where the committee is kept that this browser trusts. */
-export const COMMITTEE = 'outvote.committee';
-
-/** What the page's own replica said of the cluster at the last visit. */
-export const DESCRIPTION = 'outvote.description';
+export { COMMITTEE, DESCRIPTION };
 
 export type Store = Pick<Storage, 'getItem' | 'setItem'>;
 

@@ -3,6 +3,8 @@
  * a replica, for all its tabs together: with a stream in each, the seventh tab would wait for ever.
  */
 
+import { scoped } from './scope.ts';
+
 /** Opens the stream. What it returns ends it. */
 export type Source<T> = (tell: (news: T) => void) => () => void;
 
@@ -36,7 +38,7 @@ export class SharedStream<T> {
   #silence: ReturnType<typeof setTimeout> | undefined;
 
   constructor(sharing: Sharing<T>) {
-    this.#sharing = sharing;
+    this.#sharing = { ...sharing, name: scoped(sharing.name) };
   }
 
   get #isHolding(): boolean {

@@ -1,8 +1,9 @@
 /** Whom the visitor does not want to read. This browser alone knows it: nobody is told. */
 
 import { keep, readKept } from '../lib/kept.ts';
+import { scoped } from '../lib/scope.ts';
 
-const PLACE = 'outvote.blocked';
+const PLACE = scoped('outvote.blocked');
 
 export class Blocked {
   keys = $state.raw<readonly string[]>([]);

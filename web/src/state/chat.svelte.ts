@@ -16,6 +16,7 @@ import { clusterBefore, clustersOf } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
 import type { Signer } from '../lib/request.ts';
+import { scoped } from '../lib/scope.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -44,8 +45,8 @@ const MOST_COMPARED = 500;
 /** How long the start waits for the visitor's name, which decides what is in sight. */
 const NAME_MS = 1_500;
 
-/** What the visitor was called latest, in whichever chat. */
-const CALLED = 'outvote.called';
+/** The visitor's most recent name at this address. */
+const CALLED = scoped('outvote.called');
 
 export class Chat {
   /** The present one, also behind a border. */
@@ -342,11 +343,11 @@ export class Chat {
     const { entries } = await this.sealed.open(entry.room, { entries: [entry], nextIndex: entry.index + 1 });
     entries.forEach((opened) => room.addOwn(opened, { kind: 'checked', verdict, receipt }));
     if (sending.room !== null) {
-      const isFirst = this.agreed === null && localStorage.getItem('outvote.wrote') === null;
+      const isFirst = this.agreed === null && localStorage.getItem(scoped('outvote.wrote')) === null;
       // The proof names as many as decide. The others came a moment later, if they could.
       const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
       this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst };
-      localStorage.setItem('outvote.wrote', 'yes');
+      localStorage.setItem(scoped('outvote.wrote'), 'yes');
     }
     if (room.lines.newest < entry.index) {
       void room.refresh();

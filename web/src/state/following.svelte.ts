@@ -9,6 +9,7 @@ import { home } from '../lib/home.ts';
 import { count, field, type Json, type JsonObject } from '../lib/json.ts';
 import { keepDescription, pin } from '../lib/pinned-committee.ts';
 import { type Origin, originsIn, type Replicas } from '../lib/replicas.ts';
+import { Pins } from '../lib/scope.ts';
 import type { Fork } from '../lib/verify/border.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 
@@ -110,8 +111,9 @@ export class Following {
     [this.#present, this.#crossedMs] = [committee, Date.now()];
     this.#replicas.renumber([{ id: me, url: home() }, ...originsIn(description)]);
     try {
-      pin(committee, localStorage);
-      keepDescription(this.description, localStorage);
+      const pins = new Pins(localStorage);
+      pin(committee, pins);
+      keepDescription(this.description, pins);
     } catch {
       // The next visit follows by the same proofs.
     }

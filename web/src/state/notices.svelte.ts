@@ -3,14 +3,15 @@
 import type { Entry } from '../lib/chat/entries.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { keep, readKept } from '../lib/kept.ts';
+import { scoped } from '../lib/scope.ts';
 import { blocked } from './blocked.svelte.ts';
 
 export type Level = 'always' | 'mentions' | 'never';
 type Room = Pick<RoomInfo, 'name' | 'direct' | 'members' | 'role'>;
 
-const PLACE = 'outvote.notices';
-const SOUND = 'outvote.sound';
-const DECLINED = 'outvote.notices-declined';
+const PLACE = scoped('outvote.notices');
+const SOUND = scoped('outvote.sound');
+const DECLINED = scoped('outvote.notices-declined');
 /** In a room of so many people at most, every message is meant for each of them. */
 const FEW = 20;
 

@@ -1,12 +1,13 @@
 /** From the first look at the committee to a chat that is ready. */
 
 import { latestOf, placeIn, provenIn } from '../lib/borders.ts';
-import { areEqual } from '../lib/bytes.ts';
+import { areEqual, toHex } from '../lib/bytes.ts';
 import { followHandover } from '../lib/handover.ts';
 import { home } from '../lib/home.ts';
 import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
 import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
 import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
+import { Pins } from '../lib/scope.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
 
@@ -15,11 +16,12 @@ const START_MS = 20_000;
 /** After so long the replicas that this browser knows from its last visit are asked as well. */
 const OTHERS_MS = 500;
 const CLUSTER = '/api/v1/cluster';
+const pins = new Pins(localStorage);
 
 /** The description of the last visit, once another replica confirms that its committee holds. */
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
   await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
-  const before = parseJson(localStorage.getItem(DESCRIPTION) ?? 'null');
+  const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
   const others = new Replicas(isWanted() ? reachableFrom(home(), originsIn(before)).filter(({ url }) => url !== home()) : []);
   return others.first(async (origin) => {
     if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
@@ -42,10 +44,10 @@ async function describe(): Promise<Json> {
 /** H22: a browser never goes back. Its own replica may be behind what it knows. */
 async function latest(description: Json): Promise<[Json, Committee]> {
   const shown = await provenIn(description);
-  const pinned = localStorage.getItem(COMMITTEE);
+  const pinned = pins.getItem(COMMITTEE);
   if (pinned !== null && pinned !== field(description, 'committee')) {
     try {
-      const before = parseJson(localStorage.getItem(DESCRIPTION) ?? 'null');
+      const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
       const known = await provenIn(before);
       if (field(before, 'committee') === pinned && areEqual(known.cluster, shown.cluster) && latestOf(shown, [known]) === known) {
         const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
@@ -60,7 +62,7 @@ async function latest(description: Json): Promise<[Json, Committee]> {
 
 async function enter(description: Json, committee: Committee, isAnew: boolean): Promise<Phase> {
   try {
-    keepDescription(description, localStorage);
+    keepDescription(description, pins);
   } catch {
     // The next visit waits for its own replica.
   }
@@ -89,12 +91,16 @@ export class Startup {
         this.phase = { kind: 'waiting', description: cluster, n: shown.n };
         return;
       }
-      await followHandover(cluster, shown, localStorage);
-      const isKnown = localStorage.getItem(COMMITTEE) !== null;
-      const found = checkPin(cluster, localStorage, shown);
+      const { isInherited } = pins;
+      await followHandover(cluster, shown, pins);
+      const isKnown = pins.getItem(COMMITTEE) !== null;
+      const found = checkPin(cluster, pins, shown);
       if (found.kind === 'changed') {
         this.phase = { kind: 'alarm', change: found, cluster };
         return;
+      }
+      if (isInherited) {
+        pins.adopt(toHex(shown.bytes));
       }
       this.phase = await enter(cluster, found.committee, isKnown && found.isNew);
     } catch (error) {
@@ -120,7 +126,7 @@ export class Startup {
   /** The visitor trusts the changed committee. */
   async acceptChange(cluster: Json): Promise<void> {
     const committee = await provenIn(cluster);
-    trust(cluster, localStorage);
+    trust(cluster, pins);
     this.phase = await enter(cluster, committee, false);
   }
 }

@@ -2,6 +2,7 @@
 
 import { within } from '../lib/machine-names.ts';
 import { Refusal } from '../lib/replicas.ts';
+import { scoped } from '../lib/scope.ts';
 import { capital, number } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 
@@ -60,7 +61,7 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
 /** How long everybody in the chat can still keep it. */
 const NOTICE_S = 20;
 /** What the visitor is called in the next demonstration, for this tab alone. */
-const AGAIN = 'outvote.again';
+const AGAIN = scoped('outvote.again');
 
 /** Asks one replica after the other. Says why it was not done; `''` if it was. */
 async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {

@@ -6,6 +6,7 @@
 import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
 import { keepDraft, readDraft, type Written } from '../../lib/drafts.ts';
 import { keep, readKept } from '../../lib/kept.ts';
+import { scoped } from '../../lib/scope.ts';
 import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { notices } from '../notices.svelte.ts';
@@ -57,7 +58,7 @@ export class Notebook {
 
   /** Where this tab keeps the draft that it has last told or taken: each tab has its own drafts. */
   #agreedPlace(room: string): string {
-    return `outvote.draft-told.${room}`;
+    return scoped(`outvote.draft-told.${room}`);
   }
 
   #agreed(room: string): string {
