@@ -2,16 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { type Browser, expect, type Page } from '@playwright/test';
-import { Reader, Writer } from '../../src/lib/borsh.ts';
-import { bytesOf, concat, toHex } from '../../src/lib/bytes.ts';
-import { readAnswer } from '../../src/lib/verify/answer.ts';
+import { Writer } from '../../src/lib/borsh.ts';
+import { concat } from '../../src/lib/bytes.ts';
+import { LyingReplicas, QUERY } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
 import { Client } from '../support/client.ts';
 import { composer, createRoom, lines, openPage, post, register, search, texts, title, waiting, write } from '../support/page.ts';
 import { gif } from '../support/pictures.ts';
 import { test } from '../support/real.ts';
-import { allReplicas, foundIn, keyIds, lineIn } from '../support/sealed.ts';
-import { signAnswer } from '../support/signed.ts';
+import { foundIn, keyIds, lineIn } from '../support/sealed.ts';
 
 const dialog = (page: Page) => page.getByRole('dialog');
 const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
@@ -212,25 +211,13 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   await expect(old.act({ kind: 'post', room: 'Book club', text: 'me too' })).rejects.toThrow('text-not-sealed');
 
   // K1: the next roster has one more seat, and nobody's signature for it.
-  const liars = await allReplicas(demo);
-  await kim.route('**/api/v1/answers?*', async (route) => {
-    const question = bytesOf(new URL(route.request().url()).searchParams.get('question') ?? '');
-    if (
-      question[0] !== 9 ||
-      question[1 + 32 + 8 + 4] !== 25 ||
-      !toHex(question).includes(Buffer.from('Book club').toString('hex'))
-    ) {
-      return route.continue();
+  (await LyingReplicas.inFrontOf(demo, kim)).lie(({ kind, bytes }, response) => {
+    if (kind !== QUERY.roster || !bytes.includes('Book club')) {
+      return undefined;
     }
-    const response = await route.fetch();
-    const json = (await response.json()) as { answer: string; signatures: { sequence: number }[] };
-    const told = readAnswer(bytesOf(json.answer));
-    const number = new Reader('done' in told ? told.done.subarray(1) : new Uint8Array()).u64();
     const key = spy.signer.publicKey;
     const seat = new Writer().fixed(key, 32).string('Spy').u64(1n).u32(0).u32(1).fixed(key, 32).bytes();
-    const done = concat(new Writer().u8(154).u64(number).u32(0).u32(0).u32(1).bytes(), seat, new Uint8Array(8));
-    const sequence = Math.max(...json.signatures.map((one) => one.sequence));
-    return route.fulfill({ response, json: signAnswer(liars, question, { done }, sequence) });
+    return concat(response.subarray(0, 1 + 8), new Writer().u32(0).u32(0).u32(1).bytes(), seat, new Uint8Array(8));
   });
   await old.act({ kind: 'leave', room: 'Book club' });
   await write(kim, 'chapter eleven');

@@ -1,11 +1,13 @@
 //! `outvote chat`, run as people run it. These tests need the `outvote` binary, so they are a part
 //! of the test program of `crates/cli`: `cargo test -p outvote-cli --test commands chat::`.
 
+mod all_lie;
 mod devices;
 mod import;
 mod import_logs;
 mod invitations;
 mod keys;
+mod lying;
 mod pictures;
 mod rooms;
 mod sealed;

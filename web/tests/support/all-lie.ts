@@ -1,0 +1,111 @@
+/**
+ * A cluster in which every replica lies to one browser. The real replicas answer, the test changes
+ * the response, and it is signed again with the consensus keys of all replicas.
+ */
+
+import { expect, type Page, type Route } from '@playwright/test';
+import { Reader } from '../../src/lib/borsh.ts';
+import { areEqual, bytesOf } from '../../src/lib/bytes.ts';
+import { readAnswer } from '../../src/lib/verify/answer.ts';
+import type { TestCluster } from './cluster.ts';
+import type { Demo } from './demo.ts';
+import { allReplicas } from './sealed.ts';
+import { signAnswer } from './signed.ts';
+
+/** The numbers of the chat's queries, as in `ChatQuestion`. */
+export const QUERY = {
+  identity: 5,
+  identityByName: 6,
+  myRooms: 10,
+  entries: 11,
+  people: 12,
+  directory: 13,
+  summary: 15,
+  devices: 20,
+  myDevices: 21,
+  offer: 22,
+  seals: 24,
+  roster: 25,
+  rotations: 26,
+  sharedKeys: 27,
+  keyRequests: 28,
+} as const;
+
+const SIGNED = 9;
+const MOST_BYTES = 1 << 20;
+
+/** A query without its signature. `bytes` starts with `kind`. */
+export type Query = { kind: number; bytes: Buffer };
+/** Returns the encoded `ChatAnswer` that replaces the true one, or `undefined` to tell the truth. */
+export type Lie = (query: Query, response: Buffer) => Uint8Array | undefined;
+
+function unsigned(query: Uint8Array): Query {
+  const bytes = Buffer.from(query[0] === SIGNED ? new Reader(query.subarray(1 + 32 + 8)).blob(MOST_BYTES) : query);
+  return { kind: bytes[0] ?? -1, bytes };
+}
+
+/** Returns the bytes with every occurrence of `from` replaced by `to`. */
+export function replaced(bytes: Uint8Array, from: Uint8Array, to: Uint8Array): Buffer {
+  const text = (some: Uint8Array) => Buffer.from(some).toString('latin1');
+  return Buffer.from(text(bytes).split(text(from)).join(text(to)), 'latin1');
+}
+
+export class LyingReplicas {
+  readonly #cluster: TestCluster;
+  /** Every query, response and submitted request that has passed. */
+  readonly #traffic: Buffer[] = [];
+  #lie: Lie | null = null;
+  #altered = 0;
+
+  private constructor(cluster: TestCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Stands between the demo and all tabs of this browser, and tells the truth until `lie`. */
+  static async inFrontOf(demo: Demo, page: Page): Promise<LyingReplicas> {
+    const replicas = new LyingReplicas(await allReplicas(demo));
+    // The browser may close while a response is on its way.
+    await page.context().route('**/api/v1/answers?*', (route) => replicas.#answer(route).catch(() => undefined));
+    page.context().on('request', (request) => {
+      if (request.url().endsWith('/api/v1/submit') && request.method() === 'POST') {
+        replicas.#traffic.push(Buffer.from((request.postDataJSON() as { request: string }).request, 'hex'));
+      }
+    });
+    return replicas;
+  }
+
+  /** From now on every replica changes its responses in this way. It replaces the previous lie. */
+  lie(lie: Lie): void {
+    [this.#lie, this.#altered] = [lie, 0];
+  }
+
+  /** Ends the lie, and checks that it changed at least one response. */
+  stopLying(): void {
+    this.#lie = null;
+    expect(this.#altered, 'responses that the lie changed').toBeGreaterThan(0);
+  }
+
+  /** Returns true if these bytes passed between any replica and the browser. */
+  hasSeen(bytes: string | Uint8Array): boolean {
+    return this.#traffic.some((one) => one.includes(typeof bytes === 'string' ? bytes : Buffer.from(bytes)));
+  }
+
+  async #answer(route: Route): Promise<void> {
+    const query = bytesOf(new URL(route.request().url()).searchParams.get('question') ?? '');
+    const response = await route.fetch().catch(() => null);
+    if (response === null || !response.ok()) {
+      return response === null ? route.abort() : route.fulfill({ response });
+    }
+    const json = (await response.json()) as { answer: string; signatures: { sequence: number }[] };
+    const truth = readAnswer(bytesOf(json.answer));
+    this.#traffic.push(Buffer.from(query), Buffer.from(json.answer, 'hex'));
+    const done = 'done' in truth ? this.#lie?.(unsigned(query), Buffer.from(truth.done)) : undefined;
+    if (done === undefined || ('done' in truth && areEqual(done, truth.done))) {
+      return route.fulfill({ response });
+    }
+    this.#altered += 1;
+    const sequence = Math.min(...json.signatures.map((one) => one.sequence));
+    const everybody = this.#cluster.secrets.map((_, id) => id);
+    return route.fulfill({ response, json: signAnswer(this.#cluster, query, { done }, sequence, everybody) });
+  }
+}
