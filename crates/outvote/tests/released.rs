@@ -22,6 +22,12 @@ mod embedded;
 #[rustfmt::skip]
 #[path = "../../../released/23a3914d/programs/committee.rs"]
 mod committee;
+#[rustfmt::skip]
+#[path = "../../../released/ab22915c/programs/notes.rs"]
+mod notes;
+#[rustfmt::skip]
+#[path = "../../../released/ab22915c/programs/strict.rs"]
+mod strict;
 
 /// It has no test of its own, and writes where it runs. The others here name whole paths.
 #[test]

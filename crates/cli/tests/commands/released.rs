@@ -33,6 +33,11 @@ pub(crate) fn second_release() -> PathBuf {
     Path::new(RELEASED).join("23a3914d")
 }
 
+/// The first release with devices, encrypted rooms and membership changes.
+pub(crate) fn third_release() -> PathBuf {
+    Path::new(RELEASED).join("ab22915c")
+}
+
 /// A stage whose folder `demo` holds the release's cluster of this name.
 pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
     let stage = Stage::new();
@@ -46,7 +51,11 @@ pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
 
 /// A stage with the snapshot of the second release.
 pub(crate) fn with_snapshot() -> Stage {
-    let (release, stage) = (second_release(), Stage::new());
+    with_snapshot_of(&second_release())
+}
+
+fn with_snapshot_of(release: &Path) -> Stage {
+    let stage = Stage::new();
     // A checkout keeps no permissions, and a key that all can read is refused.
     for name in ["chat.snapshot", "chat.snapshot.key"] {
         fs::copy(release.join(name), stage.path(name)).unwrap();
@@ -80,7 +89,7 @@ fn rooms_are_as_before(demo: &Demo, release: &Path) {
     is_as_before(demo, release, "history lobby --limit 1000", "lobby.json");
     is_as_before(demo, release, "history circle --as ben --limit 1000", "circle.json");
     is_as_before(demo, release, "history ubuntu --limit 1000", "ubuntu.json");
-    if release == second_release() {
+    if release.join("expected/direct.json").exists() {
         is_as_before(demo, release, "history @ben --as ada", "direct.json");
         is_as_before(demo, release, "members circle --as ben", "members.json");
     }
@@ -113,23 +122,32 @@ fn a_released_demonstration_opens_whole_and_its_people_go_on() {
 // G2
 #[test]
 fn a_released_federated_cluster_opens_whole_and_takes_the_newest_rules() {
-    let demo = Demo::start_in(unpacked(&second_release(), "federated"), &[]);
-    is_upgraded(&demo);
-    is_as_before(&demo, &second_release(), "history lobby", "federated-lobby.json");
-    writes(&demo, "dee");
+    for release in [second_release(), third_release()] {
+        let demo = Demo::start_in(unpacked(&release, "federated"), &[]);
+        is_upgraded(&demo);
+        is_as_before(&demo, &release, "history lobby", "federated-lobby.json");
+        writes(&demo, "dee");
+    }
 }
 
 #[test]
 fn a_new_cluster_goes_on_from_a_released_snapshot() {
-    let release = second_release();
-    let demo = Demo::start_in(with_snapshot(), &["--from", "chat.snapshot"]);
-    let old = unpacked(&release, "demo");
-    for key in ["ada.key", "ben.key"].map(|name| format!("demo/client/identities/{name}")) {
-        fs::copy(old.path(&key), demo.stage.path(&key)).unwrap();
+    for release in [second_release(), third_release()] {
+        let demo = Demo::start_in(with_snapshot_of(&release), &["--from", "chat.snapshot"]);
+        let old = unpacked(&release, "demo");
+        // The signing keys, and the keyrings that decrypt encrypted rooms.
+        for entry in fs::read_dir(old.path("demo/client/identities")).unwrap() {
+            let name = entry.unwrap().file_name().into_string().unwrap();
+            let is_key = name.ends_with(".key") || name.ends_with(".keyring");
+            if is_key && (name.starts_with("ada.") || name.starts_with("ben.")) {
+                let key = format!("demo/client/identities/{name}");
+                fs::copy(old.path(&key), demo.stage.path(&key)).unwrap();
+            }
+        }
+        is_upgraded(&demo);
+        rooms_are_as_before(&demo, &release);
+        writes(&demo, "ada");
     }
-    is_upgraded(&demo);
-    rooms_are_as_before(&demo, &release);
-    writes(&demo, "ada");
 }
 
 /// Each route with its method, and each of its parameters.
@@ -167,6 +185,14 @@ fn a_released_receipt_verifies() {
         let verdict = Stage::new().json(&["receipt", "verify", &receipt, "--committee", &committee]);
         assert_eq!(verdict["valid"], true, "{verdict}");
     }
+}
+
+#[test]
+fn a_released_receipt_from_after_a_membership_change_verifies_with_the_first_committee() {
+    let file = |name: &str| third_release().join(name).into_os_string().into_string().unwrap();
+    let (receipt, committee) = (file("private-receipt.json"), file("private-first-committee.toml"));
+    let verdict = Stage::new().json(&["receipt", "verify", &receipt, "--committee", &committee]);
+    assert_eq!(verdict["valid"], true, "{verdict}");
 }
 
 #[test]
