@@ -30,11 +30,11 @@ cargo xtask bugs --only BUG    one of them
 cargo xtask proof [MISTAKE]    how each mistake of proof/epoch.model breaks safety, step by step
 cargo xtask torture            real processes under every fault that this host can make:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
-cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/performance.md:
+cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/reference/benchmarks.md:
                                [--ladder | --reads | --all | --only SYSTEM,...] [--rounds N] [--seconds S] [--warm-up S]
                                [--quick] [--output text|json]
 cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back;
-                               real processes, into docs/performance.md:
+                               real processes, into docs/reference/benchmarks.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
 cargo xtask faults             each fault of tests/faults.md: which tests play it, and what came of them
 cargo xtask faults --open      those that have no test yet, or not for all of it

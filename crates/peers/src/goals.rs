@@ -19,14 +19,14 @@ pub enum Bound {
 
 /// What is measured, its unit (none for a ratio), and what is allowed.
 const GOALS: [(&str, &str, Bound); 8] = [
-    ("writes a second by etcd's, each operation signed", "", Bound::AtLeast(2.0)),
-    ("writes a second by etcd's, 50 under one signature", "", Bound::AtLeast(6.0)),
-    ("the same by openraft's, without signatures and TLS", "", Bound::AtLeast(1.0)),
-    ("writes a second by those of 4 byzantine replicas", "", Bound::AtLeast(1.5)),
-    ("p50 of a client that is alone by etcd's", "", Bound::AtMost(1.1)),
-    ("p99 at 70 % by etcd's", "", Bound::AtMost(1.5)),
+    ("throughput relative to etcd, each operation signed", "", Bound::AtLeast(2.0)),
+    ("throughput relative to etcd, 50 under one signature", "", Bound::AtLeast(6.0)),
+    ("the same relative to openraft, which has no signatures or TLS", "", Bound::AtLeast(1.0)),
+    ("throughput relative to 4 byzantine replicas", "", Bound::AtLeast(1.5)),
+    ("single-client p50 relative to etcd", "", Bound::AtMost(1.1)),
+    ("p99 at 70 % relative to etcd", "", Bound::AtMost(1.5)),
     ("SIGKILL of the leader to the next write", " ms", Bound::AtMost(150.0)),
-    ("needless changes of leader, also when it comes back", " in all", Bound::AtMost(0.0)),
+    ("unnecessary leader changes, including after the leader returns", " in all", Bound::AtMost(0.0)),
 ];
 
 /// A goal, and what came of it.

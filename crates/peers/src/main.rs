@@ -109,7 +109,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     };
     plan.shares = plan.table.shares();
     if let Err(why) = ControlGroup::share("probe", 100) {
-        say(&format!("machines of one size are left out: {why}"));
+        say(&format!("equal CPU limits are not measured: {why}"));
         plan.shares.clear();
     }
     plan.rounds = arguments.rounds.unwrap_or(plan.rounds).max(1);
@@ -135,7 +135,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     }
     if let Some(docs) = arguments.docs.as_deref().filter(|_| is_for_the_page(arguments)) {
         page::write(&report, docs)?;
-        say(&format!("wrote {}", docs.join("performance.md").display()));
+        say(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
     }
     if is_whole {
         // What cannot be removed lies in the target folder.

@@ -30,13 +30,13 @@ pub const END: &str = "<!-- peers: end -->";
 const HEAD: [&str; 9] = [
     "system",
     "members",
-    "bears",
+    "tolerates",
     "writes a second",
     "p50 / p99 saturated",
     "p50 / p99 one in flight",
     "p99 at 70 %",
     "leader killed",
-    "switched off",
+    "missing protections",
 ];
 
 fn both(latency: Milliseconds) -> String {
@@ -69,7 +69,7 @@ fn goals(report: &PeersReport) -> String {
         let [own, byzantine] = [goal.measured, goal.byzantine].map(|figure| goal.in_words(figure));
         vec![goal.what.to_owned(), own, goal.allowed(), goal.verdict().to_owned(), byzantine]
     };
-    let head = ["", "3 federated replicas", "their goal", "", "4 byzantine replicas"];
+    let head = ["", "3 federated replicas", "goal", "", "4 byzantine replicas"];
     "\n".to_owned() + &table(&head, report.goals.iter().map(cells))
 }
 
@@ -80,17 +80,14 @@ fn beside_etcd(report: &PeersReport, table: &str) -> String {
 }
 
 fn shown(report: &PeersReport) -> String {
-    drawings(report)
-        .iter()
-        .map(|(file, title, _)| format!("\n![{title}](performance/{file}.svg)\n"))
-        .collect()
+    drawings(report).iter().map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
 }
 
 /// What was not measured, and why.
 fn lacking(report: &PeersReport) -> String {
     let mut text = String::new();
     if report.shares.is_empty() {
-        text += "\nThis host gives no control groups, so machines of one size were not measured.\n";
+        text += "\nThis host gives no control groups, so equal CPU limits were not measured.\n";
     }
     if !report.skipped.is_empty() {
         text += "\nNot run, or not to the end:\n\n";
@@ -134,7 +131,7 @@ fn systems(report: &PeersReport) -> String {
     }
     text += &goals(report);
     text += &shown(report);
-    text += "\nVersions, and how each was loaded at its best:\n\n";
+    text += "\nVersions, and the client settings that gave each system its highest throughput:\n\n";
     text += &list(
         report
             .rows
@@ -187,7 +184,7 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
             })
             .into(),
         Table::Ladder => {
-            let title = "Writes a second by etcd's, each signed, for so many clients (more is better)";
+            let title = "Signed writes relative to etcd, by number of clients (more is better)";
             // Beside envelopes the other bars would be too short to compare.
             let rungs = report.ladder.iter().filter(|rung| rung.goal.is_some());
             let groups =
@@ -196,7 +193,7 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
             vec![("peers-ladder", title, ratios(title, &legend, &groups.collect::<Vec<_>>()))]
         }
         Table::Reads => {
-            let title = "Reads a second by etcd's (more is better)";
+            let title = "Reads relative to etcd (more is better)";
             let both = |share| {
                 ["read_latest by linearizable", "read by serializable"]
                     .map(|reads| format!("{reads}, {}", machine(share)))
@@ -222,7 +219,7 @@ fn crowds(report: &PeersReport) -> Vec<(String, Vec<Pair>)> {
     crowds.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
 }
 
-/// Writes the section into `performance.md`, and drawings beside it.
+/// Writes the section into `reference/benchmarks.md`, and its charts beside it.
 ///
 /// # Errors
 /// When a file cannot be read or written, or the page lacks the markers.
@@ -236,7 +233,7 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
         Table::Ladder => (LADDER_BEGIN, LADDER_END),
         Table::Reads => (READS_BEGIN, READS_END),
     };
-    let (path, folder) = (docs.join("performance.md"), docs.join("performance"));
+    let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
     let page = replaced(&page, markers, &section(report), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;

@@ -37,10 +37,10 @@ pub(crate) fn ladder(report: &PeersReport) -> String {
     let is_held = !report.shares.is_empty();
     let mut head = vec!["clients".to_owned(), machine(None)];
     head.extend(report.shares.iter().enumerate().map(|(place, percent)| match place {
-        0 => format!("machines of one size: {percent} % of a core"),
+        0 => format!("equal CPU limits: {percent} % of a core"),
         _ => format!("{percent} %"),
     }));
-    head.extend(is_held.then(|| "their goal".to_owned()));
+    head.extend(is_held.then(|| "goal".to_owned()));
     let cells = |rung: &Rung| {
         let pairs = [&rung.shared].into_iter().chain(&rung.held).map(pair);
         let goal = is_held.then(|| verdict(rung.goal, rung.is_met));
@@ -63,12 +63,12 @@ pub(crate) fn reads(report: &PeersReport) -> String {
         ]
     };
     let head = [
-        "members have",
+        "setup",
         "readers",
         "writers",
         "`read_latest` / linearizable",
         "`read` / serializable",
-        "writes beside the latest reads",
+        "concurrent writes a second",
     ];
     table(&head, report.reads.iter().map(cells))
 }
@@ -92,13 +92,13 @@ pub(crate) fn rivals(report: &PeersReport) -> String {
         ]
     };
     let head = [
-        "members have",
-        "who outvotes a liar",
+        "setup",
+        "BFT system",
         "writes a second",
-        "Outvote's by that",
+        "Outvote / this system",
         "goal",
-        "one client waits, p50",
-        "that by Outvote's",
+        "single-client latency, p50",
+        "this system / Outvote",
     ];
     table(&head, report.rivals.iter().map(cells))
 }

@@ -93,11 +93,12 @@ fn only_what_stands_between_the_markers_is_replaced() {
 fn every_drawing_that_the_section_shows_is_written() {
     let docs = tempfile::tempdir().unwrap();
     let empty = format!("{LADDER_BEGIN}\n{LADDER_END}\n{READS_BEGIN}\n{READS_END}\n{BEGIN}\n{END}\n");
-    std::fs::write(docs.path().join("performance.md"), empty).unwrap();
+    std::fs::create_dir(docs.path().join("reference")).unwrap();
+    std::fs::write(docs.path().join("reference/benchmarks.md"), empty).unwrap();
     for table in [Table::Systems, Table::Ladder, Table::Reads] {
         write(&report_of(&Plan { table, shares: table.shares(), ..Plan::quick() }), docs.path()).unwrap();
     }
-    let page = std::fs::read_to_string(docs.path().join("performance.md")).unwrap();
+    let page = std::fs::read_to_string(docs.path().join("reference/benchmarks.md")).unwrap();
     let same = "12,346 / 12,346 = **1.00**";
     for line in [
         format!("| 16 | {same} | not measured | not measured | {same} | 2.5: missed |"),
@@ -109,7 +110,10 @@ fn every_drawing_that_the_section_shows_is_written() {
     let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
     assert_eq!(shown.len(), 6, "{page}");
     for drawing in shown {
-        assert!(std::fs::read_to_string(docs.path().join(drawing)).unwrap().starts_with("<svg"), "{drawing}");
+        assert!(
+            std::fs::read_to_string(docs.path().join("reference").join(drawing)).unwrap().starts_with("<svg"),
+            "{drawing}"
+        );
     }
 }
 
@@ -134,7 +138,9 @@ fn a_load_that_fails_loses_no_other_figure() {
     let mut made = Command::new("/bin/sh");
     made.args(["-c", r#"printf '#!/bin/sh\n%s\n' "$1" > "$0" && chmod +x "$0""#]).arg(&program).arg(script);
     assert!(made.status().unwrap().success());
-    std::fs::write(folder.path().join("performance.md"), format!("{LADDER_BEGIN}\n{LADDER_END}\n")).unwrap();
+    std::fs::create_dir(folder.path().join("reference")).unwrap();
+    std::fs::write(folder.path().join("reference/benchmarks.md"), format!("{LADDER_BEGIN}\n{LADDER_END}\n"))
+        .unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_outvote-peers"));
     run.args(["--ladder", "--rounds", "1", "--program"])
         .arg(program)
@@ -143,7 +149,7 @@ fn a_load_that_fails_loses_no_other_figure() {
         run.arg(option).arg(folder.path());
     }
     let done = run.output().unwrap();
-    let page = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
+    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
     for words in
         ["| 1 | 77 / not measured |", "| 256 | 77 / not measured |", "16 writing", "broken", "`etcd-3`"]
     {

@@ -84,7 +84,7 @@ fn skipped(record: &Record) -> String {
 
 fn pictures(series: Growth, record: &Record) -> String {
     let drawn = drawings(series, record).into_iter();
-    drawn.map(|(file, title, _)| format!("\n![{title}](performance/{file}.svg)\n")).collect()
+    drawn.map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
 }
 
 /// Words above a table, if there are any.
@@ -106,7 +106,7 @@ fn history(row: &HistoryRow) -> String {
     if !row.restarts_s.is_empty() {
         let restarts: Vec<String> = row.restarts_s.iter().map(|seconds| format!("{seconds:.2}")).collect();
         let about = format!(
-            "A replica that was killed (SIGKILL) at the end had executed what the others had {:.2} s after its start ({}; goal: 3 s).",
+            "A replica that was killed (SIGKILL) at the end had caught up {:.2} s after its restart ({}; goal: 3 s).",
             median(&row.restarts_s),
             restarts.join(", ")
         );
@@ -218,7 +218,7 @@ fn catch_up_drawing(row: &super::CatchUpRow) -> Drawing {
     ("growth-catch-up".to_owned(), title.to_owned(), curves(title, x, y, &drawn))
 }
 
-/// Writes the section into `performance.md`, and its drawings beside it.
+/// Writes the section into `reference/benchmarks.md`, and its charts beside it.
 ///
 /// # Errors
 /// When a file cannot be read or written, or the page lacks the markers.
@@ -227,7 +227,7 @@ pub fn write(records: &Records, docs: &Path) -> Result<(), BenchError> {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }
     };
-    let (path, folder) = (docs.join("performance.md"), docs.join("performance"));
+    let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
     let page = replaced(&page, (BEGIN, END), &section(records, &page), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;

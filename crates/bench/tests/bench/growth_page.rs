@@ -78,7 +78,8 @@ fn a_short_run_never_takes_the_place_of_a_whole_one() {
 #[test]
 fn the_section_goes_between_its_markers_with_its_drawings_beside_it() {
     let docs = tempfile::tempdir().unwrap();
-    let page = docs.path().join("performance.md");
+    std::fs::create_dir(docs.path().join("reference")).unwrap();
+    let page = docs.path().join("reference/benchmarks.md");
     std::fs::write(&page, format!("before\n{BEGIN}\nold\n{END}\nafter\n")).unwrap();
     write(&all(&Plan::full()), docs.path()).unwrap();
     let text = std::fs::read_to_string(&page).unwrap();
@@ -89,7 +90,7 @@ fn the_section_goes_between_its_markers_with_its_drawings_beside_it() {
         .collect();
     assert_eq!(drawings.len(), 10, "{drawings:?}");
     for drawing in drawings {
-        let svg = std::fs::read_to_string(docs.path().join(drawing)).unwrap();
+        let svg = std::fs::read_to_string(docs.path().join("reference").join(drawing)).unwrap();
         assert!(
             svg.starts_with("<svg") && svg.contains("<polyline") && !svg.contains("NaN"),
             "{drawing}: {svg}"
@@ -102,7 +103,8 @@ fn the_section_goes_between_its_markers_with_its_drawings_beside_it() {
 #[test]
 fn a_series_without_a_record_keeps_its_part_of_the_page() {
     let docs = tempfile::tempdir().unwrap();
-    let page = docs.path().join("performance.md");
+    std::fs::create_dir(docs.path().join("reference")).unwrap();
+    let page = docs.path().join("reference/benchmarks.md");
     std::fs::write(&page, format!("{BEGIN}\n{END}\n")).unwrap();
     let mut records = all(&Plan::full());
     write(&records, docs.path()).unwrap();

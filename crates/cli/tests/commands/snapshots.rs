@@ -267,7 +267,7 @@ async fn the_state_of_another_program_is_that_ones_to_save_and_gets_homes_here()
     notes.client().await.unwrap().submit_bytes("milk").await.unwrap();
     notes.stop().await;
     let foreign = stage.run(&["snapshot", "save", "--home", "notes", "-o", "file"]);
-    for words in ["the application `notes`", "`outvote::Snapshot::save`", "docs/snapshot.md"] {
+    for words in ["the application `notes`", "`outvote::Snapshot::save`", "docs/members.md"] {
         assert!(foreign.code == 2 && foreign.err.contains(words), "{words}: {foreign:?}");
     }
     assert!(!stage.path("file").exists());

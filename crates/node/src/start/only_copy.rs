@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 /// What is to be done where something is lost for good.
 const LATEST_COPY: &str = "Put the latest copy of the whole folder data/ back. Or go on in a new folder from \
-                           your last snapshot, without what came after it (docs/snapshot.md)";
+                           your last snapshot, without what came after it (docs/members.md)";
 /// What is to be done where the log has the rest.
 const FIRST_STATE: &str = "The log has all that came after the state with which this cluster began: put that \
                            back with `outvote snapshot restore`, or in your own program with `Snapshot::restore`";

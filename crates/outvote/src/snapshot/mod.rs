@@ -1,4 +1,4 @@
-//! The state of a stopped cluster in a file, for another cluster to go on from. `docs/snapshot.md`
+//! The state of a stopped cluster in a file, for another cluster to go on from. `docs/members.md`
 //! has the format.
 
 mod consent;

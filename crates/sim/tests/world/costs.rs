@@ -1,4 +1,4 @@
-//! A block costs the delays, messages and signatures that `docs/performance.md` says.
+//! A block costs the delays, messages and signatures that `docs/reference/benchmarks.md` says.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -33,10 +33,10 @@ function found<T>(value: T | undefined, what: string): T {
 function barsOf(performance: string, heading: string): Bar[] {
   const rows = performance.split('\n').map((row) => row.split('|').map((cell) => cell.trim()));
   const at = rows.findIndex((row) => row[1] === 'system' && row.includes(heading));
-  const column = found(rows[at], `the column "${heading}" of docs/performance.md`).indexOf(heading);
+  const column = found(rows[at], `the column "${heading}" of docs/reference/benchmarks.md`).indexOf(heading);
   const bars = SYSTEMS.map(([name, system, members]) => {
     const row = rows.slice(at).find((cells) => cells[1]?.startsWith(system) === true && cells[2] === members);
-    const what = `"${heading}" of "${system}" with ${members} members in docs/performance.md`;
+    const what = `"${heading}" of "${system}" with ${members} members in docs/reference/benchmarks.md`;
     // Of "p50 / p99" the first. Bars in different units could not be compared.
     const figure = found(/^[\d,.]+( ms)?(?= \/|$)/.exec(row?.[column] ?? '')?.[0], what);
     return { name, isOurs: system !== 'etcd', figure, percent: parseFloat(figure.replaceAll(',', '')) };
@@ -47,7 +47,7 @@ function barsOf(performance: string, heading: string): Bar[] {
 
 /** `read` gives a file of the repository. */
 export function readDocuments(read: (path: string) => string): Documents {
-  const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/performance.md')];
+  const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/reference/benchmarks.md')];
   const repository = found(/^repository = "(.+)"/m.exec(read('Cargo.toml'))?.[1], 'the repository of Cargo.toml');
   const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
   return {

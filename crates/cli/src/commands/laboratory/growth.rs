@@ -49,7 +49,7 @@ pub(crate) struct GrowthCommand {
     /// Keeps what was measured in this folder, a file for each series.
     #[arg(long, value_name = "FOLDER", default_value = "target/growth")]
     record: PathBuf,
-    /// Writes the section of `performance.md` in this folder, and its drawings, from all that is
+    /// Updates `reference/benchmarks.md` in this folder, and its charts, from all that is
     /// kept.
     #[arg(long, value_name = "FOLDER")]
     write: Option<PathBuf>,

@@ -146,7 +146,7 @@ fn check_application(home: &Home) -> Result<(), Failure> {
     };
     Err(Failure::usage(format!(
         "{} holds the state of {owner}, which this program does not have: the program that has it saves it, with one call of \
-         `outvote::Snapshot::save` (docs/snapshot.md)",
+         `outvote::Snapshot::save` (docs/members.md)",
         home.root().display()
     )))
 }

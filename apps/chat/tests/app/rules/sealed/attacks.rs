@@ -1,5 +1,5 @@
-//! The attacks on rooms in `docs/encryption.md`, and the ordinary days that must look like none.
-//! Forged rosters are in `vectors`.
+//! The attacks on rooms in `docs/reference/encryption.md`, and the ordinary days that must look
+//! like none. Forged rosters are in `vectors`.
 
 use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use super::forgeries::Forgery;

@@ -1,4 +1,5 @@
-//! A device that does what `docs/encryption.md` says, with the real checks and the real formats.
+//! A device that does what `docs/reference/encryption.md` says, with the real checks and the real
+//! formats.
 
 use crate::rules::town::{Town, code, committee, person};
 use outvote_chat::devices::{Chain, Listed};

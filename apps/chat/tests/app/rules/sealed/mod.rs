@@ -1,4 +1,4 @@
-//! Sealed rooms: the replicas' rules, and what clients check (`docs/encryption.md`).
+//! Sealed rooms: the replicas' rules, and what clients check (`docs/reference/encryption.md`).
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod client;
