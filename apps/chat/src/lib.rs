@@ -51,6 +51,8 @@ pub mod view;
 
 #[cfg(feature = "routes")]
 mod http;
+#[cfg(feature = "routes")]
+mod public_url;
 
 pub use answer::{ChatAnswer, ChatError, IdentityView, MemberView, RoomView};
 pub use chat::Chat;
@@ -74,6 +76,8 @@ pub use names::{MAX_NAME_BYTES, composed, direct_name, is_name};
 pub use operation::{
     Access, ChatOperation, MAX_FILE_BYTES, MAX_NOTIFIED, MAX_TEXT_BYTES, PIECE_BYTES, Restriction, Role,
 };
+#[cfg(feature = "routes")]
+pub use public_url::public_url;
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
 pub use rules::{

@@ -1,19 +1,26 @@
 //! What holds for the arguments of all commands: an empty variable is an unset one, and `~` is the
 //! user's folder also where no shell has replaced it.
 
-use crate::home_folder::{expanded, is_set};
+use crate::home_folder::{default_client_home, expanded, is_set};
 use clap::builder::{PathBufValueParser, Resettable, TypedValueParser as _};
 use clap::{Arg, Command, Error, FromArgMatches};
 use std::any::TypeId;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+/// The commands that also work in the directory that `outvote join` creates. `chat` chooses its own
+/// default.
+const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "committee"];
+
 /// Reads these words by this grammar.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     words: impl IntoIterator<Item = OsString>,
 ) -> Result<T, Error> {
-    let mut command = prepared(command);
+    let client_home = default_client_home();
+    let mut command = prepared(command).mut_subcommands(|one| {
+        if CLIENT_COMMANDS.contains(&one.get_name()) { with_default_home(one, client_home) } else { one }
+    });
     let matches = command.try_get_matches_from_mut(words)?;
     T::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
@@ -25,6 +32,14 @@ pub(crate) fn with_help_last(mut words: Vec<OsString>) -> Vec<OsString> {
         words.push("--help".into());
     }
     words
+}
+
+fn with_default_home(command: Command, home: &'static str) -> Command {
+    let has_default =
+        |argument: &Arg| argument.get_id() == "home" && !argument.get_default_values().is_empty();
+    command
+        .mut_args(|argument| if has_default(&argument) { argument.default_value(home) } else { argument })
+        .mut_subcommands(|one| with_default_home(one, home))
 }
 
 fn prepared(command: Command) -> Command {

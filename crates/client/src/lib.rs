@@ -9,6 +9,7 @@ mod epochs;
 mod error;
 
 mod command;
+mod directory;
 mod latest;
 mod link;
 mod send_queue;
@@ -28,6 +29,8 @@ mod outbox;
 
 pub use builder::ClientBuilder;
 pub use client::{Client, LinkState};
+#[doc(hidden)]
+pub use directory::request_directory;
 pub use error::ClientError;
 pub use follow::Follow;
 pub use latest::LatestCommittee;

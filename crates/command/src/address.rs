@@ -1,6 +1,6 @@
 //! Where others reach a replica: `HOST:PORT`, as `committee.toml` has it.
 
-use outvote::CommitteeFile;
+use outvote::{CommitteeFile, PublicKey};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 const FORM: &str = "it must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
@@ -75,6 +75,19 @@ pub fn is_here(address: &str) -> bool {
 pub fn page_for_others<'a>(http: &'a str, address: &str) -> Option<&'a str> {
     let page = Reached::parse(http).ok()?;
     (is_here(address) || !page.is_loopback()).then_some(http)
+}
+
+/// The members' addresses in the order in which an invitation link lists them: starting with the
+/// member that has the consensus key `own`, and without those that other machines cannot reach.
+pub fn addresses_for_link(file: &CommitteeFile, own: Option<PublicKey>) -> Vec<String> {
+    let position = file.committee.members.iter().position(|member| Some(member.consensus_key) == own);
+    let mut addresses = file.addresses.clone();
+    addresses.rotate_left(position.unwrap_or(0));
+    addresses.retain(|address| Reached::parse(address).is_ok());
+    if !addresses.iter().all(|address| is_here(address)) {
+        addresses.retain(|address| !is_here(address));
+    }
+    addresses
 }
 
 /// What is wrong with a demonstration cluster that is not on one machine alone. Members compare the

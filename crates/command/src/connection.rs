@@ -52,12 +52,13 @@ pub fn out_of_reach(folder: &HomeFolder) -> String {
     }
 }
 
-fn are_deserted(addresses: &[String]) -> bool {
+/// Returns true if nothing listens at any of these loopback addresses.
+pub(crate) fn are_deserted(addresses: &[String]) -> bool {
     addresses.iter().all(|address| is_deserted(address))
 }
 
-/// Whether this is an address of this machine alone, and nothing listens there.
-fn is_deserted(address: &str) -> bool {
+/// Returns true if this is a loopback address at which nothing listens.
+pub(crate) fn is_deserted(address: &str) -> bool {
     let is_refused = |address: SocketAddr| {
         address.ip().is_loopback()
             && TcpStream::connect(address).is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)

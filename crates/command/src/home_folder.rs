@@ -1,5 +1,6 @@
 //! Which folder a command works on: a replica's home, or the folder of a whole cluster.
 
+use crate::connection::are_deserted;
 use crate::failure::Failure;
 use crate::files;
 use clap::Args;
@@ -9,15 +10,17 @@ use outvote_crypto::shell::shell_word;
 use outvote_session::committee_file::machine_names;
 use outvote_session::{borders, handovers_in};
 use outvote_types::handover::origin_of;
-use outvote_types::{Handovers, Origin};
+use outvote_types::{Digest, Handovers, Origin};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
-/// Where the demo lives unless something else is said.
+/// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
+/// The default directory that `outvote join` creates.
+pub const GUEST_HOME: &str = "outvote-chat";
 /// Where the committee file lies in the folder of a cluster, and in a replica's home.
 const OF_CLUSTER: &str = "committee.toml";
 const OF_REPLICA: &str = "config/committee.toml";
@@ -40,6 +43,15 @@ impl Default for HomeFolder {
     }
 }
 
+/// The default directory for commands that talk to a cluster: the one that `outvote join` created
+/// here, unless the demo is running here too.
+pub fn default_client_home() -> &'static str {
+    let demo = HomeFolder { home: DEFAULT_HOME.into() };
+    let is_demo_running = || demo.committee().is_ok_and(|file| !are_deserted(&file.addresses));
+    let has_joined = Path::new(GUEST_HOME).join(OF_CLUSTER).is_file();
+    if has_joined && !is_demo_running() { GUEST_HOME } else { DEFAULT_HOME }
+}
+
 /// Whether a variable says anything: an empty one is an unset one.
 pub fn is_set(variable: impl AsRef<OsStr>) -> bool {
     std::env::var_os(variable).is_some_and(|value| !value.is_empty())
@@ -55,6 +67,23 @@ pub fn expanded(path: PathBuf) -> PathBuf {
 }
 
 impl HomeFolder {
+    /// The directory that a command which talks to a cluster uses without `--home`.
+    pub fn for_clients() -> Self {
+        if is_set("OUTVOTE_HOME") { Self::default() } else { Self { home: default_client_home().into() } }
+    }
+
+    /// Returns true if a committee file has been installed in this directory.
+    pub fn has_committee(&self) -> Result<bool, Failure> {
+        Ok(files::is_there(&self.home.join(OF_CLUSTER))? || files::is_there(&self.home.join(OF_REPLICA))?)
+    }
+
+    /// The IDs of this cluster and of the earlier clusters whose state it took over.
+    pub fn cluster_ids(&self) -> Result<Vec<Digest>, Failure> {
+        let mut clusters = vec![self.committee()?.committee.cluster_id()];
+        clusters.extend(self.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
+        Ok(clusters)
+    }
+
     /// The latest committee that is proven in this folder.
     pub fn committee(&self) -> Result<CommitteeFile, Failure> {
         Ok(proven_at(&self.committee_path()?)?.file.clone())

@@ -14,15 +14,19 @@ pub mod address;
 pub mod files;
 pub mod home_folder;
 pub mod text_arguments;
+pub mod web_address;
 
 // Signals.
 pub mod first_process;
 pub mod stopping;
 
 // How it talks to a cluster.
+pub mod cluster_clock;
 pub mod cluster_report;
 pub mod connection;
+pub mod discovery;
 pub mod following;
+pub mod http;
 pub mod identities;
 pub mod members_report;
 pub mod seen;

@@ -75,8 +75,11 @@ impl Chat {
 
     /// Runs the command that was typed.
     pub fn run(self, output: Output) -> Result<(), Failure> {
-        let speaker = Speaker::from(self.who);
-        let runtime = runtime()?;
+        let (mut who, runtime) = (self.who, runtime()?);
+        if let Command::Join(rooms::Join { room }) = &self.command {
+            runtime.block_on(crate::first_use::prepare_join(&mut who.home, room))?;
+        }
+        let speaker = Speaker::from(who);
         let done = match self.command {
             Command::History(command) => runtime.block_on(command.run(&speaker, output)),
             Command::Tail(command) => {

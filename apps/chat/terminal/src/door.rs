@@ -1,4 +1,4 @@
-//! The ways into a chat that takes an invitation, for somebody on one of its machines.
+//! How `outvote chat register` gets an invitation in a replica's or a moderator's directory.
 
 use crate::answers::not_invited;
 use crate::invitations::status;
@@ -12,15 +12,14 @@ use outvote_command::failure::Failure;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::identities::Identities;
 use outvote_command::output::note;
-use outvote_command::time_words::now_us;
 use outvote_types::WallTime;
 use std::path::Path;
 
-/// How long a link works that is used at once.
-const BRIEFLY_US: u64 = 3600 * 1_000_000;
+/// The lifetime of an invitation that `register` creates and redeems immediately.
+const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 
-/// The key of a link for the speaker: that of a machine in this folder, or else a new one by
-/// somebody here who may invite to the lobby.
+/// Returns the key of an invitation for the speaker: the unused owner's invitation of a replica in
+/// this directory, or else a new one from a user here who may invite to the lobby.
 pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
     match link_of_machine(speaker).await? {
         Some(link) => {
@@ -31,9 +30,9 @@ pub(super) async fn own_link(speaker: &Speaker) -> Result<KeyPair, Failure> {
     }
 }
 
-/// The consensus keys of the members whose home is this folder, or lies in it.
+/// The consensus keys of the members whose replica directory is this directory, or is inside it.
 pub(super) fn machines(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
-    // Mostly it is no replica's home, or somebody else's.
+    // Usually it is not a replica directory, or its keys belong to another user.
     let homes = HomeFolder { home: folder.into() }.homes().into_iter();
     let keys = homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus));
     keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
@@ -42,12 +41,15 @@ pub(super) fn machines(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
 async fn link_of_machine(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> {
     let committee = speaker.folder.committee()?.committee;
     for member in machines(speaker.folder.path(), &committee) {
-        let Some(opening) = seat_opening(&committee, &member, WallTime(now_us())) else { continue };
         let link = Invitation::of_machine(committee.cluster_id(), &member).ticket;
         match status(speaker, &link).await?.state {
             InvitationState::Open => {}
-            // Its replica has only just started, or does not run.
-            InvitationState::Unknown => drop(speaker.act_by(Some(&link), &opening).await?),
+            // The replica has only just started, or is not running.
+            InvitationState::Unknown => {
+                let now = WallTime(speaker.cluster_now_us().await);
+                let Some(opening) = seat_opening(&committee, &member, now) else { continue };
+                speaker.act_by(Some(&link), &opening).await?;
+            }
             _ => continue,
         }
         return Ok(Some(link));
@@ -64,7 +66,7 @@ async fn link_of_inviter(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> 
         let link =
             KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
         let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), 1));
-        let until = WallTime(now_us().saturating_add(BRIEFLY_US));
+        let until = WallTime(speaker.cluster_now_us().await.saturating_add(INTERNAL_LINK_US));
         inviter.act(&ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;
         return Ok(Some(link));
     }

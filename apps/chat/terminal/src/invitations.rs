@@ -1,6 +1,7 @@
 //! Who is let into a room: somebody by name, or whoever has a link.
 
 use crate::answers::misfit;
+use crate::door;
 use crate::reader::Reader;
 use crate::register::name_of;
 use crate::roles::duration;
@@ -16,9 +17,13 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationStatus, InvitationView,
     MAX_GUESTS, Opens,
 };
+use outvote_command::address::{addresses_for_link, is_here};
 use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
 use outvote_command::identities::Identities;
-use outvote_command::time_words::{now_us, span};
+use outvote_command::output::note;
+use outvote_command::time_words::span;
+use outvote_command::web_address;
 use outvote_types::{Digest, PublicKey, Sequence, WallTime};
 use serde_json::json;
 use std::sync::Arc;
@@ -49,8 +54,9 @@ pub(super) struct Invite {
     /// What it is for. Those who look after the room see it.
     #[arg(long, value_name = "TEXT", default_value = "", conflicts_with = "person")]
     label: String,
-    /// Where your friends reach the chat's page.
-    #[arg(long, value_name = "URL", conflicts_with = "person")]
+    /// The web address that the link leads to. Defaults to that of your own replica (the first
+    /// entry of `network.http_hosts`), or to the one in the link that you joined with.
+    #[arg(long, value_name = "URL", conflicts_with = "person", value_parser = web_url)]
     page: Option<String>,
     /// In a sealed room they also read all that you can read there; otherwise what is said from now
     /// on.
@@ -80,6 +86,16 @@ pub(super) struct Withdraw {
     invitation: String,
 }
 
+/// Accepts a URL, or a host name, which stands for its HTTPS address.
+fn web_url(text: &str) -> Result<String, String> {
+    let url = if text.contains("://") { text.into() } else { format!("https://{text}") };
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
+    if rest.is_empty() || rest.contains(|sign: char| sign == '#' || sign.is_whitespace()) {
+        return Err("expected the address of the web app, such as https://chat.example.org".into());
+    }
+    Ok(url)
+}
+
 impl Invite {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let Some(person) = &self.person else { return self.make_link(speaker).await };
@@ -97,22 +113,28 @@ impl Invite {
 
     async fn make_link(self, speaker: &Speaker) -> Result<Told, Failure> {
         let file = speaker.folder.committee()?;
-        let page = self.page.or(speaker.own_page()?).ok_or_else(|| {
-            Failure::usage("no replica here has a page: say --page URL, where your friends reach one")
-        })?;
+        let page = match self.page {
+            Some(page) => page,
+            None => speaker.own_page()?.unwrap_or_else(|| web_address::DEFAULT_URL.into()),
+        };
         let keys =
             KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
         let (room, key) = (speaker.room(&self.room).await?, keys.public_key());
-        let until = Duration::from_micros(now_us()) + self.time;
+        let until = Duration::from_micros(speaker.cluster_now_us().await) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
         let (previous, first_key) = (Digest::ZERO, u64::from(self.history));
         let opens = Opens::Room { room: room.clone(), previous, first_key, uses: self.people };
         let inviter = speaker.person().await?;
         let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
-        let title =
-            speaker.own_keyring()?.title(&room).map(|shown| shown.title).filter(|title| !title.is_empty());
-        let secret = title.map_or_else(|| invitation.to_string(), |title| invitation.with_title(&title));
-        let link = format!("{}/#{secret}", page.trim_end_matches('/'));
+        let title = speaker.own_keyring()?.title(&room).map(|shown| shown.title).unwrap_or_default();
+        let own = door::machines(speaker.folder.path(), &file.committee).first().map(KeyPair::public_key);
+        let link = invitation.link(&page, &title, &addresses_for_link(&file, own));
+        if web_address::is_local(&page) && !file.addresses.iter().all(|address| is_here(address)) {
+            note(
+                "Friends can use this link with `outvote join LINK --as NAME`. It does not open in their browsers, \
+                 because no public web address is configured: set up HTTPS (docs/deploy.md), or pass one with --page URL.",
+            );
+        }
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = format!("{link}\nlets {people} into {}, for {left}", escape_name(&room));
@@ -147,7 +169,8 @@ impl Invitations {
             invitation.label =
                 keyring.as_ref().and_then(|keyring| keyring.label(&invitation.key)).unwrap_or_default();
         }
-        let mut lines: Vec<String> = invitations.iter().map(line).collect();
+        let now_us = speaker.cluster_now_us().await;
+        let mut lines: Vec<String> = invitations.iter().map(|one| line(one, now_us)).collect();
         if lines.is_empty() {
             lines.push(
                 "no invitation links that are shown to you: `outvote chat invite ROOM` makes one".into(),
@@ -157,13 +180,13 @@ impl Invitations {
     }
 }
 
-fn line(invitation: &InvitationView) -> String {
+fn line(invitation: &InvitationView, now_us: u64) -> String {
     let label: &str = if invitation.label.is_empty() { "Link" } else { &invitation.label };
     let names: Vec<_> = invitation.came.iter().map(|guest| escape_name(&guest.name)).collect();
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
     let state = match invitation.state {
         InvitationState::Open => {
-            format!("works for {} more", span(invitation.until_us.saturating_sub(now_us())))
+            format!("works for {} more", span(invitation.until_us.saturating_sub(now_us)))
         }
         over => over.in_words().into(),
     };
@@ -193,31 +216,45 @@ pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
 /// The invitation in a link.
 ///
 /// # Errors
-/// When the link was cut, or is one that adds a device.
+/// When the link is incomplete, or is a link that adds a device.
 pub fn read_link(link: &str) -> Result<Invitation, Failure> {
     Invitation::parse(link).ok_or_else(|| {
         Failure::usage(if OfferCode::parse(link).is_some() {
-            "this adds a device to a name, and is no invitation: give it to `outvote chat devices join`, in a \
-             folder that has the chat's committee.toml"
+            "this link adds a device to an existing name, and is not an invitation. Pass it to `outvote chat \
+             devices join`. On a new machine, first run `outvote join --setup-only` with any invitation link"
         } else {
-            "this invitation link is not whole: copy all of it, or ask whoever sent it for a new one"
+            "this invitation link is incomplete. Copy all of it, or ask the sender for a new one"
         })
     })
 }
 
-/// Comes in by a link. A name that has no key here gets one.
+/// Checks that the link is for the chat that this directory belongs to.
+///
+/// # Errors
+/// When the link is incomplete, or is for another chat.
+pub fn check_link_matches(folder: &HomeFolder, link: &str) -> Result<(), Failure> {
+    check_cluster(folder, &read_link(link)?)
+}
+
+fn check_cluster(folder: &HomeFolder, invitation: &Invitation) -> Result<(), Failure> {
+    if folder.cluster_ids()?.contains(&invitation.cluster) {
+        return Ok(());
+    }
+    Err(Failure::usage(format!(
+        "this invitation is for another chat than the one in {}. Each chat needs its own directory: choose a new \
+         one with --home DIR",
+        folder.path().display()
+    )))
+}
+
+/// Redeems an invitation, and creates a key for the name if this directory has none.
 pub(super) async fn redeem(
     speaker: &Speaker,
     invitation: Invitation,
     title: Option<String>,
 ) -> Result<Told, Failure> {
     let folder = &speaker.folder;
-    if !speaker.clusters()?.contains(&invitation.cluster) {
-        return Err(Failure::usage(format!(
-            "this invitation is for another chat than the one of {}: name the right folder with --home",
-            folder.path().display()
-        )));
-    }
+    check_cluster(folder, &invitation)?;
     let identities = Identities::of(folder);
     let is_new = match &speaker.name {
         Some(name) => {
@@ -225,7 +262,9 @@ pub(super) async fn redeem(
             identities.load_or_create(name)?.1
         }
         None if identities.names().is_empty() => {
-            return Err(Failure::usage("under which name? Say --as NAME: it is yours for good"));
+            return Err(Failure::usage(
+                "a name is required. Choose one with --as NAME; it cannot be changed later",
+            ));
         }
         None => false,
     };

@@ -12,6 +12,7 @@ mod door;
 mod export;
 mod fetch;
 mod file;
+mod first_use;
 mod history;
 mod import;
 mod invitations;
@@ -43,4 +44,5 @@ mod typed;
 mod waited;
 
 pub use commands::Chat;
-pub use invitations::read_link;
+pub use first_use::set_up_folder;
+pub use invitations::{check_link_matches, read_link};

@@ -13,7 +13,7 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatAnswer, ChatOperation, Invitation, ReadMark};
 use outvote_command::connection::{connect, settled};
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
+use outvote_command::home_folder::{HomeFolder, default_client_home};
 use outvote_command::identities::{DRAFTS, Identities, KEYRING, READ, UNSENT, WISHES};
 use outvote_command::output::note;
 use outvote_command::sending::{Hearer, Sender};
@@ -30,8 +30,8 @@ pub(super) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
 /// Where the chat is and who talks. All commands of the chat take it.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Who {
-    /// A replica's home, or the folder of a demo or a trial network; `outvote-demo` unless told
-    /// otherwise.
+    /// A replica directory, or the directory of a demo, a test network or `outvote join`. Defaults
+    /// to `outvote-chat` if that exists and no demo is running here, and otherwise `outvote-demo`.
     #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
     pub(super) home: Option<PathBuf>,
     /// Under which of the names registered here; the last registered one unless told otherwise.
@@ -61,7 +61,7 @@ pub(super) struct Speaker {
 impl From<Who> for Speaker {
     fn from(Who { home, name }: Who) -> Self {
         let is_folder_assumed = home.is_none();
-        let home = home.unwrap_or_else(|| DEFAULT_HOME.into());
+        let home = home.unwrap_or_else(|| default_client_home().into());
         Self { is_folder_assumed, ..Self::new(HomeFolder { home }, name) }
     }
 }
@@ -165,21 +165,20 @@ impl Speaker {
 
     /// This cluster, and those from which it went on.
     pub(super) fn clusters(&self) -> Result<Vec<Digest>, Failure> {
-        let mut clusters = vec![self.folder.committee()?.committee.cluster_id()];
-        clusters
-            .extend(self.folder.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
-        Ok(clusters)
+        self.folder.cluster_ids()
     }
 
-    /// The address of a replica's page, if the committee's file names one.
+    /// The URL of the web app that links made here lead to, if one is known.
     pub(super) fn own_page(&self) -> Result<Option<String>, Failure> {
-        Ok(self
-            .folder
-            .committee()?
-            .http
-            .iter()
-            .find(|page| !page.is_empty())
-            .map(|page| format!("http://{page}")))
+        outvote_command::web_address::of_folder(&self.folder)
+    }
+
+    /// The replicas' time in microseconds since 1970, or the local time if they are unreachable.
+    pub(super) async fn cluster_now_us(&self) -> u64 {
+        match self.client().await {
+            Ok(client) => outvote_command::cluster_clock::cluster_now_us(client).await,
+            Err(_) => outvote_command::time_words::now_us(),
+        }
     }
 
     /// How far the speaker has read each room at this terminal.
@@ -249,7 +248,7 @@ impl Speaker {
         self.folder.committee_path()?;
         let identity = Identities::of(&self.folder).load(self.name.as_deref())?;
         let mut again = "outvote chat send".to_string();
-        if self.folder.path() != HomeFolder::default().path() {
+        if self.folder.path() != HomeFolder::for_clients().path() {
             again.push_str(&format!(" --home {}", shell_word(self.folder.path())));
         }
         if self.name.is_some() {

@@ -1,6 +1,6 @@
 //! `outvote start`: one replica in the foreground.
 
-use crate::address::open_demo;
+use crate::address::{addresses_for_link, open_demo};
 use crate::application::App;
 use crate::failure::Failure;
 use crate::first_process::leave_to_command;
@@ -10,12 +10,13 @@ use crate::medium::{data_of, unfit};
 use crate::moved::Moved;
 use crate::output::{Output, line, note};
 use clap::Args;
-use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
+use outvote::{Home, Member, Network, Node, NodeHandle, newcomer_code};
+use outvote_command::web_address::local_url;
 use outvote_node::{LogFormat, RunningNode};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
@@ -71,7 +72,8 @@ impl Start {
     }
 
     async fn serve(self, node: Node, app: App, output: Output) -> Result<(), Failure> {
-        let http = node.config().network.http;
+        let network = node.config().network.clone();
+        let http = network.http;
         // Beforehand: a machine that has left deletes its key. The node says better what is wrong.
         let own = self.own();
         let mut running = node.start().await?;
@@ -87,17 +89,14 @@ impl Start {
         if let Some(found) = open_demo(running.handle().committee()) {
             tracing::warn!("this cluster is for trials alone; {found}");
         }
-        let link = match app {
-            App::Chat => outvote_chat::owner_link(running.handle()).await,
+        let links = match app {
+            App::Chat => OwnerLinks::of(&handle, &own, &network).await,
             App::Kv => None,
         };
-        let link = link.map(|link| format!("http://{}/#{link}", to_open(http)));
         if output == Output::Json {
-            self.greet(&running, &own, http, link.as_deref())?;
-        } else if let Some(link) = link {
-            note(&format!(
-                "This machine lets you in, once. Keep the link to yourself, and open it when most machines run:\n  {link}"
-            ));
+            self.greet(&running, &own, http, links.as_ref())?;
+        } else if let Some(links) = links {
+            note(&links.message());
         }
         let parent = parent_gone(self.with_parent);
         tokio::select! {
@@ -126,15 +125,42 @@ impl Start {
         running: &RunningNode,
         own: &Member,
         http: SocketAddr,
-        link: Option<&str>,
+        links: Option<&OwnerLinks>,
     ) -> Result<(), Failure> {
         let (handle, committee) = (running.handle(), running.handle().committee());
         let greeting = json!({
             "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
-            "http": format!("http://{http}"), "link": link, "code": newcomer_code(own),
+            "http": format!("http://{http}"), "code": newcomer_code(own),
+            "link": links.map(|links| &links.local), "public_link": links.and_then(|links| links.public.as_ref()),
         });
         line(&greeting.to_string())
+    }
+}
+
+/// The one-time invitation for this replica's owner, at each address of the web app.
+struct OwnerLinks {
+    local: String,
+    public: Option<String>,
+}
+
+impl OwnerLinks {
+    /// Returns `None` once the invitation has been used.
+    async fn of(handle: &NodeHandle, own: &Member, network: &Network) -> Option<Self> {
+        let (invitation, file) = (outvote_chat::owner_link(handle).await?, handle.committee());
+        let replicas = addresses_for_link(file, Some(own.consensus_key));
+        let link = |url: String| invitation.link(&url, "", &replicas);
+        let public = outvote_chat::public_url(network, file.address(handle.me()).unwrap_or_default());
+        Some(Self { local: link(local_url(network.http)), public: public.map(link) })
+    }
+
+    /// A browser stores a user's key per address, so the owner should start at the public one.
+    fn message(&self) -> String {
+        let link = self.public.as_ref().unwrap_or(&self.local);
+        format!(
+            "To join the chat as this replica's owner, open this link once most replicas are running. It works only \
+             once, so keep it private:\n  {link}"
+        )
     }
 }
 
@@ -161,16 +187,6 @@ async fn tell_changes(handle: &NodeHandle, own: &Member) {
         handle.until_after(handle.lineage().epoch()).await;
         note(&standing(handle, own));
     }
-}
-
-/// Where a browser on this machine finds what listens there.
-fn to_open(mut listening: SocketAddr) -> SocketAddr {
-    match listening.ip() {
-        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => listening.set_ip(Ipv4Addr::LOCALHOST.into()),
-        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => listening.set_ip(Ipv6Addr::LOCALHOST.into()),
-        _ => {}
-    }
-    listening
 }
 
 /// Ends when standard input does; never if that was not asked for.

@@ -5,6 +5,7 @@
 
 mod changes;
 pub mod clocks;
+mod directory;
 mod executed_blocks;
 mod gateway;
 mod handle;
@@ -18,6 +19,7 @@ mod statement;
 
 pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Place, Standing, Teller, keep_telling};
 pub use changes::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
+use directory::directory_report;
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
 pub(crate) use gateway::{

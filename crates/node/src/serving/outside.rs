@@ -49,6 +49,10 @@ async fn serve(
                 let json = serde_json::to_vec(&state.status.report()).ok().and_then(Blob::new);
                 Ok(json.map(|json| ToClient::Report { id, json }))
             }
+            ToReplica::Inspect { id, what } if *what == *b"directory" => {
+                let json = super::directory_report(state).ok().and_then(Blob::new);
+                Ok(json.map(|json| ToClient::Report { id, json }))
+            }
             other => desk.answer(other, bytes).await,
         };
         match answer {

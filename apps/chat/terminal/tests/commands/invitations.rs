@@ -43,7 +43,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     let late = demo.run(&["chat", "join", &other, "--as", "eve"]);
     assert!(late.code == 3 && late.err.contains("was withdrawn"), "{late:?}");
     let cut = demo.run(&["chat", "join", &other[..26 + 153], "--as", "eve"]);
-    assert!(cut.code == 2 && cut.err.contains("is not whole"), "{cut:?}");
+    assert!(cut.code == 2 && cut.err.contains("is incomplete"), "{cut:?}");
     let of_a_device = demo.run(&["join", "http://127.0.0.1:4000/#device=k7qm2xwd9htv"]);
     assert!(of_a_device.code == 2 && of_a_device.err.contains("chat devices join"), "{of_a_device:?}");
     // Its secret is the middle third, and would stand in a block.

@@ -274,6 +274,7 @@ impl Lookups {
         let report = self.state.status.report();
         let json = match what {
             b"status" => serde_json::to_vec(&report),
+            b"directory" => crate::serving::directory_report(&self.state),
             b"evidence" => serde_json::to_vec(&serde_json::json!({ "evidence": report.evidence })),
             _ => serde_json::to_vec(
                 &serde_json::json!({ "error": "unknown report: ask for status or evidence" }),

@@ -1,0 +1,26 @@
+//! Asks a replica about its cluster before any committee is known.
+
+use outvote_transport::{Limits, connect_anybody};
+use outvote_types::{Blob, PublicKey, ToClient, ToReplica, decode, encode};
+
+/// Requests the `directory` report (JSON, at most 1 MiB) from the replica at `address`, and returns
+/// it with the link key that the replica proved in the handshake.
+///
+/// Any key is accepted, so the caller must verify the report. The caller also sets the timeout.
+///
+/// # Errors
+/// A description of the failure, if the replica cannot be reached or does not send a report.
+#[doc(hidden)]
+pub async fn request_directory(address: &str) -> Result<(PublicKey, Vec<u8>), String> {
+    let (mut reader, mut writer, key) =
+        connect_anybody(address, &Limits::default()).await.map_err(|error| error.to_string())?;
+    let what = Blob::new(b"directory".to_vec()).unwrap_or_default();
+    writer.send(&[encode(&ToReplica::Inspect { id: 0, what })]).await.map_err(|error| error.to_string())?;
+    loop {
+        let frame = reader.next().await.map_err(|error| error.to_string())?;
+        let frame = frame.ok_or("the replica closed the connection")?;
+        if let ToClient::Report { json, .. } = decode(&frame).map_err(|error| error.to_string())? {
+            return Ok((key, json.into_inner()));
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! One server's description of its cluster: the first committee and the members' addresses.
+
+use crate::http;
+use outvote::{Committee, CommitteeFile, Digest, PublicKey};
+use outvote_client::request_directory;
+use outvote_crypto::{Verifier, names_successor};
+use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
+use outvote_session::handovers_in;
+use outvote_types::limits::MAX_REPLICAS;
+use outvote_types::{Epoch, Handovers};
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+/// How long one server may take to respond.
+const TIMEOUT: Duration = Duration::from_secs(8);
+/// The largest HTTP response that is read.
+const RESPONSE_BYTES_MAX: u64 = 4 << 20;
+
+/// A server that can be asked for a directory.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    /// A replica's public port, `HOST:PORT`.
+    Replica(String),
+    /// The `http://` URL of a web app.
+    WebApp(String),
+}
+
+/// What a committee file says about a member besides its keys.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct Place {
+    pub(super) address: String,
+    pub(super) http: String,
+    pub(super) name: String,
+}
+
+/// A well-formed response. It may still describe another cluster, or list false addresses.
+pub(super) struct Directory {
+    /// The link key that the replica proved in the handshake. A web app proves none.
+    pub(super) sender: Option<PublicKey>,
+    pub(super) first: Committee,
+    pub(super) handovers: Handovers,
+    /// The current members, by link key.
+    pub(super) places: BTreeMap<PublicKey, Place>,
+}
+
+/// A replica's `directory` report.
+#[derive(Deserialize)]
+struct Report {
+    first_committee_file: String,
+    members: Vec<ReportedMember>,
+}
+
+#[derive(Deserialize)]
+struct ReportedMember {
+    link_key: String,
+    #[serde(flatten)]
+    place: Place,
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Replica(text) | Self::WebApp(text)) = self;
+        f.write_str(text)
+    }
+}
+
+impl Source {
+    pub(super) async fn fetch(&self) -> Result<Directory, String> {
+        let request = async {
+            match self {
+                Self::Replica(address) => from_replica(address).await,
+                Self::WebApp(url) => from_web_app(url).await,
+            }
+        };
+        let timed_out = |_| format!("no response within {} seconds", TIMEOUT.as_secs());
+        tokio::time::timeout(TIMEOUT, request).await.map_err(timed_out)?
+    }
+}
+
+async fn from_replica(address: &str) -> Result<Directory, String> {
+    let (sender, json) = request_directory(address).await?;
+    let report: Report = serde_json::from_slice(&json)
+        .map_err(|_| "it did not list the members; it may run an older version of Outvote")?;
+    let members = report.members.into_iter().take(MAX_REPLICAS);
+    let places = members.filter_map(|one| Some((PublicKey::from_hex(&one.link_key)?, one.place)));
+    Directory::new(Some(sender), &report.first_committee_file, places)
+}
+
+async fn from_web_app(url: &str) -> Result<Directory, String> {
+    let (host, port, path) = split_url(url).ok_or("this is not a valid URL")?;
+    let (host, path) = (format!("{host}:{}", port.unwrap_or(80)), format!("{path}/api/v1/cluster"));
+    let response = http::get(&host, &path, RESPONSE_BYTES_MAX).await.map_err(|error| error.to_string())?;
+    let body = response.split_once("\r\n\r\n").and_then(|(_, body)| serde_json::from_str(body).ok());
+    let body: Value = body.unwrap_or_default();
+    let error = body["error"]["message"].as_str().unwrap_or("it did not list the members");
+    let text = body["committee_file"].as_str().ok_or(error)?;
+    let file = CommitteeFile::parse(text).map_err(|error| error.to_string())?;
+    let places = file.addresses.into_iter().zip(file.http).zip(machine_names(text));
+    let places = places.map(|((address, http), name)| Place { address, http, name });
+    Directory::new(None, text, file.committee.members.iter().map(|one| one.link_key).zip(places))
+}
+
+/// Splits a URL into its host, its port if it has one, and its path.
+pub(super) fn split_url(url: &str) -> Option<(&str, Option<u16>, &str)> {
+    let (_, rest) = url.split_once("://")?;
+    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let with_port = authority.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    let (host, port) = with_port.map_or((authority, None), |(host, port)| (host, Some(port)));
+    is_plain_address(&format!("{host}:0")).then_some((host, port, path))
+}
+
+impl Directory {
+    fn new(
+        sender: Option<PublicKey>,
+        committee_file: &str,
+        places: impl Iterator<Item = (PublicKey, Place)>,
+    ) -> Result<Self, String> {
+        let (_, lineage) =
+            CommitteeFile::parse_with_lineage(committee_file).map_err(|error| error.to_string())?;
+        let is_usable = |Place { address, http, name }: &Place| {
+            is_plain_address(address)
+                && address != NOWHERE
+                && (http.is_empty() || is_plain_address(http))
+                && (name.is_empty() || is_machine_name(name))
+        };
+        let places = places.filter(|(_, place)| is_usable(place)).collect();
+        Ok(Self { sender, first: lineage.first().clone(), handovers: handovers_in(committee_file), places })
+    }
+
+    /// How many signed handovers lead from the cluster with this ID to the described one: zero if
+    /// they are the same cluster, and `None` if no connection is proven.
+    pub(super) fn handovers_since(&self, cluster: &Digest) -> Option<usize> {
+        let (mut committee, mut count) = (&self.first, 0);
+        // H12: only a first committee proves its cluster ID. A later one merely claims it.
+        while committee.epoch() != Epoch(0) || committee.cluster_id() != *cluster {
+            let is_signed = |handover: &&_| names_successor(&Verifier::default(), handover, committee);
+            committee = &self.handovers.get(count).filter(is_signed)?.record.committee;
+            count += 1;
+        }
+        Some(count)
+    }
+}

@@ -1,0 +1,67 @@
+//! Chooses the web address that a link made in this directory leads to.
+
+use crate::address::is_here;
+use crate::connection::is_deserted;
+use crate::failure::Failure;
+use crate::files;
+use crate::home_folder::HomeFolder;
+use outvote::{CommitteeFile, Home, NodeConfig};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::PathBuf;
+
+/// Where a replica serves the web app on its own machine by default.
+pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
+/// The longest stored URL that is read.
+const URL_BYTES_MAX: u64 = 4096;
+
+/// The URL of the web app that belongs to this directory. In order of preference, it is served by
+/// the directory's own replica, by the machine that the user's invitation led to, or by any member.
+/// Among several candidates, those that are known to be stopped come last.
+pub fn of_folder(folder: &HomeFolder) -> Result<Option<String>, Failure> {
+    let file = folder.committee()?;
+    let mut urls: Vec<String> =
+        folder.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
+    if urls.is_empty() {
+        urls.extend(files::read(&stored_path(folder), URL_BYTES_MAX).ok().map(|url| url.trim().into()));
+        urls.extend(file.http.iter().filter(|http| !http.is_empty()).map(|http| format!("http://{http}")));
+    }
+    let is_stopped = |url: &String| url.strip_prefix("http://").is_some_and(is_deserted);
+    Ok(urls.iter().find(|url| !is_stopped(url)).or(urls.first()).cloned())
+}
+
+/// Returns `None` unless this is the readable directory of a current member.
+fn of_replica(home: &Home, file: &CommitteeFile) -> Option<String> {
+    let key = home.keys().ok()?.consensus.public_key();
+    let id = file.committee.members.iter().position(|member| member.consensus_key == key)?;
+    let network = NodeConfig::load(&home.config()).ok()?.network;
+    let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_here(http));
+    let public = outvote_chat::public_url(&network, file.addresses.get(id)?);
+    public.or(announced.map(|http| format!("http://{http}"))).or_else(|| Some(local_url(network.http)))
+}
+
+/// The URL at which a browser on this machine reaches a web server that listens here.
+pub fn local_url(mut listen: SocketAddr) -> String {
+    match listen.ip() {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => listen.set_ip(Ipv4Addr::LOCALHOST.into()),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => listen.set_ip(Ipv6Addr::LOCALHOST.into()),
+        _ => {}
+    }
+    format!("http://{listen}")
+}
+
+/// Returns true if the URL leads every machine to itself.
+pub fn is_local(url: &str) -> bool {
+    let authority = url.split('/').nth(2).unwrap_or_default();
+    is_here(authority) || is_here(&format!("{authority}:80"))
+}
+
+/// Stores the URL that the user's invitation led to, for the links that they make later.
+pub fn store(folder: &HomeFolder, url: &str) -> Result<(), Failure> {
+    let path = stored_path(folder);
+    path.parent().map_or(Ok(()), files::create_private_folder)?;
+    files::replace(&path, format!("{url}\n").as_bytes())
+}
+
+fn stored_path(folder: &HomeFolder) -> PathBuf {
+    folder.path().join("client/web-address")
+}
