@@ -1,5 +1,7 @@
 //! `outvote init`: one replica's home with fresh keys.
 
+mod pasted;
+
 use crate::address::Reached;
 use crate::failure::Failure;
 use crate::files;
@@ -16,8 +18,8 @@ use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::path::Path;
 
-/// Bytes of a public part at most: two keys and two addresses, with room.
-const PART_BYTES_MAX: u64 = 4096;
+/// The largest public identity file that is read, with room for a message around the identity.
+const PART_BYTES_MAX: u64 = 64 << 10;
 /// So much of what is no public part is shown.
 const SHOWN_CHARACTERS: usize = 80;
 
@@ -144,26 +146,31 @@ impl PublicPart {
         self.rules.map_or(1, NonZeroU16::get)
     }
 
-    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME][@rules=N]`, or a file that holds it or
-    /// its JSON form.
+    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME][@rules=N]` or the JSON form, from the
+    /// argument itself or from the file that it names. Both may have been pasted from a message.
     pub(crate) fn read(text: &str) -> Result<Self, Failure> {
         let path = Path::new(text);
         let is_file = path.is_file();
         let content = if is_file { files::read(path, PART_BYTES_MAX)? } else { text.to_string() };
-        // None of it has blanks, but mail programs break long lines.
-        let content: String = content.split_whitespace().collect();
         let bad = |why: &str| {
-            let what = if is_file { "holds no public part" } else { "is neither a file nor a public part" };
+            let what = if is_file {
+                "does not contain a public identity"
+            } else {
+                "is neither a file nor a public identity"
+            };
             Failure::usage(format!(
-                "`{}` {what}{why}: give what `outvote init` printed, or a file that holds it",
+                "`{}` {what}{why}. Pass the output of `outvote init`, or a file that contains it",
                 shown(text)
             ))
         };
-        if content.starts_with(['{', '[', '"']) {
+        let content = pasted::identity_in(&content).map_err(|why| bad(&format!(" ({why})")))?;
+        if content.starts_with('{') {
             return serde_json::from_str(&content).map_err(|error| bad(&format!(" ({error})")));
         }
         let (line, rules) = match content.rsplit_once(RULES_FIELD) {
-            Some((line, rules)) => (line, Some(rules.parse().map_err(|_| bad(" (`rules` is no number)"))?)),
+            Some((line, rules)) => {
+                (line, Some(rules.parse().map_err(|_| bad(" (`rules` is not a number)"))?))
+            }
             None => (content.as_str(), None),
         };
         let parts: Vec<&str> = line.split('@').collect();

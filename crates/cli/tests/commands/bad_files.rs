@@ -124,13 +124,12 @@ fn a_public_part_is_taken_whole_or_named() {
         Vec::new(),
         NO_TEXT.to_vec(),
         whole.as_bytes()[..whole.len() - 1].to_vec(),
-        format!("{whole}x").into(),
+        format!("{whole}{whole}").into(),
         whole.replacen("link_key", "link_kee", 1).into(),
         whole.replacen('{', "{\"more\": 1, ", 1).into(),
         whole.replacen("\"127", "127", 1).into(),
         b"[]".to_vec(),
         "[".repeat(4_000).into(),
-        format!("\"{line}\"").into(),
         format!("{line}@").into(),
         format!("{line}\n{line}").into(),
         line.rsplit_once('@').unwrap().0.into(),
@@ -143,11 +142,11 @@ fn a_public_part_is_taken_whole_or_named() {
         assert!(has_cure && done.err.len() < 500, "{done:?}");
     }
     make_enormous(&stage.path("part"));
-    assert_says(&create("part"), 2, &["part", "longer than 4096 bytes"]);
+    assert_says(&create("part"), 2, &["part", "longer than 65536 bytes"]);
     let long = create(&"no part ".repeat(10_000));
     assert_says(&long, 2, &["no part", "outvote init"]);
     assert!(long.err.len() < 500, "it is shown in part: {long:?}");
-    assert_says(&create("\u{1b}[2J"), 2, &["neither a file nor a public part"]);
+    assert_says(&create("\u{1b}[2J"), 2, &["neither a file nor a public identity"]);
     assert!(!create("\u{1b}[2J").err.contains('\u{1b}'), "no terminal obeys it");
     assert!(!stage.path("committee.toml").exists(), "nothing was made of any of these");
     fs::write(stage.path("part"), format!(" {line}\n")).unwrap();
