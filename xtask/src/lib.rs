@@ -32,6 +32,7 @@ mod rust_source;
 mod scenario_book;
 mod schedules;
 mod steps;
+mod system_package;
 mod tools;
 mod torture;
 mod tree;

@@ -2,9 +2,10 @@
 //! real browser once there is a program to open it.
 
 use super::tests::binary;
-use crate::process::{Finished, is_ci, run as run_program, run_with};
+use crate::process::{Finished, is_ci, run_with};
 use crate::report::Report;
 use crate::results::{self, Outcome, page_results, spec_results};
+use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,10 +18,9 @@ const SOURCE: &str = "web";
 const BUILT: &str = "apps/chat/dist";
 /// Where it is built anew for comparison, below the target folder.
 const REBUILT: &str = "xtask-page";
-/// The names under which systems install Chromium.
-const BROWSERS: &[&str] = &["chromium", "chromium-browser", "google-chrome"];
-/// Debian's package of it.
-const BROWSER_PACKAGE: &str = "chromium";
+/// The browser for the tests.
+const BROWSER: SystemPackage =
+    SystemPackage { name: "chromium", programs: &["chromium", "chromium-browser", "google-chrome"] };
 /// Tells the browser's tests where to write what became of each.
 const RESULTS_VARIABLE: &str = "OUTVOTE_PAGE_RESULTS";
 /// Where that is, below the target folder.
@@ -48,8 +48,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
         keep(tree, "page", &spec_results(&finished.stdout), &mut report);
     }
     report.add(judge(tested, "npm run test:unit", "see `npm run test:unit`"));
-    // Where it is missing it is installed while others compile; its tests say what came of that.
-    let _ = browser(tree);
+    // Install it while other steps compile. The browser tests report any failure.
+    let _ = BROWSER.find_or_install(tree);
     report
 }
 
@@ -131,7 +131,7 @@ fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
 
 /// The tests in a browser, which start the real program.
 pub(crate) fn tests(tree: &Tree) -> Report {
-    let browser = match browser(tree) {
+    let browser = match BROWSER.find_or_install(tree) {
         Ok(browser) => browser,
         Err(why) if is_ci() => return Report::one_failed(why),
         Err(why) => return Report::one_skipped(why),
@@ -153,36 +153,4 @@ pub(crate) fn tests(tree: &Tree) -> Report {
     keep(tree, "browser", &page_results(&fs::read_to_string(&list).unwrap_or_default()), &mut report);
     report.add(judge(outcome, "npm run test:browser", "see `npm run test:browser`"));
     report
-}
-
-/// The system's Chromium; where it is missing and this process may, it is installed.
-fn browser(tree: &Tree) -> Result<String, String> {
-    if let Some(found) = installed_browser(tree) {
-        return Ok(found);
-    }
-    let is_root = run_program(tree.root(), "id", &["-u"]).is_ok_and(|finished| finished.stdout.trim() == "0");
-    if !is_root {
-        return Err(format!("the browser tests need Chromium: `apt-get install {BROWSER_PACKAGE}` as root"));
-    }
-    for arguments in [&["update"][..], &["install", "--yes", "--no-install-recommends", BROWSER_PACKAGE][..]]
-    {
-        let environment = [("DEBIAN_FRONTEND", "noninteractive")];
-        match run_with(tree.root(), "apt-get", arguments, &environment) {
-            Ok(finished) if finished.success => {}
-            Ok(finished) => {
-                return Err(format!("apt-get {} fails\n{}", arguments[0], finished.tail()));
-            }
-            Err(error) => {
-                return Err(format!("apt-get cannot be started: {error}; install Chromium by hand"));
-            }
-        }
-    }
-    installed_browser(tree).ok_or_else(|| "Chromium was installed but cannot be found".to_owned())
-}
-
-fn installed_browser(tree: &Tree) -> Option<String> {
-    BROWSERS.iter().find_map(|name| {
-        let found = run_program(tree.root(), "which", &[name]).ok()?;
-        found.success.then(|| found.stdout.trim().to_owned())
-    })
 }

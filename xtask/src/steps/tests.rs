@@ -5,6 +5,7 @@ use crate::process::{cargo, is_ci, run as run_program};
 use crate::programs::{self, Pace, Played, Program};
 use crate::report::Report;
 use crate::results::{self, Outcome, TestResult, libtest_results};
+use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,6 +30,11 @@ const ALONE: &[&str] = &[
 /// An ignored test is fine in CI only when its reason begins so and names what only some hosts
 /// offer.
 const HOST_REASON: &str = "needs a host";
+/// What the tests of the README and the deployment guide need to set up their hosts.
+const HOST_PACKAGES: [SystemPackage; 2] = [
+    SystemPackage { name: "iproute2", programs: &["ip"] },
+    SystemPackage { name: "sudo", programs: &["sudo"] },
+];
 
 /// What was built in this process: another step may hold Cargo's lock by now.
 static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
@@ -64,7 +70,12 @@ pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
 
 /// Runs all but those that measure.
 pub(crate) fn run(tree: &Tree) -> Report {
-    selected(tree, "tests", AT_A_TIME, |program| !ALONE.contains(&program.name().as_str()))
+    // Without a package, the tests that need it report themselves as skipped.
+    let missing: Vec<String> =
+        HOST_PACKAGES.iter().filter_map(|one| one.find_or_install(tree).err()).collect();
+    let mut report = selected(tree, "tests", AT_A_TIME, |program| !ALONE.contains(&program.name().as_str()));
+    report.warnings.extend(missing);
+    report
 }
 
 /// Runs those that measure.

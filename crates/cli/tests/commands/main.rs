@@ -22,6 +22,7 @@ mod federated;
 mod first_process;
 mod folders;
 mod greetings;
+mod guides;
 mod help;
 mod homes;
 mod kv;

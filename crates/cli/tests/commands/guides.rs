@@ -1,0 +1,174 @@
+//! Runs the commands in the README and the deployment guide on five separate hosts.
+//!
+//! In those documents, a comment such as `<!-- test: every member -->` before each code block says
+//! who runs it. The test only does what the text asks the reader to do by hand: it substitutes the
+//! member's name and the link, and sends the public files between the members. `cargo install` is
+//! replaced by the binary under test. Without systemd, the service's `ExecStart` is run directly.
+
+mod hosts;
+
+use crate::common::running::PATIENCE;
+use crate::common::skipped::cannot_be_done_here;
+use crate::common::{PROGRAM, until};
+use hosts::{Host, Network};
+use serde_json::Value;
+use std::fs;
+
+const README: &str = include_str!("../../../../README.md");
+const DEPLOYMENT_GUIDE: &str = include_str!("../../../../docs/deploy.md");
+const MEMBERS: [&str; 4] = ["ada", "ben", "cy", "dee"];
+const GUEST: &str = "eve";
+
+/// A code block, and the instruction in the comment before it.
+struct Block<'a> {
+    instruction: &'a str,
+    code: &'a str,
+}
+
+/// Every shell, TOML and unit file block must have an instruction, so none is skipped by accident.
+fn blocks(markdown: &str) -> Vec<Block<'_>> {
+    let parts: Vec<&str> = markdown.split("```").collect();
+    let mut found = Vec::new();
+    for [prose, fenced] in parts.as_chunks().0 {
+        let (language, code) = fenced.split_once('\n').unwrap();
+        let comment =
+            prose.lines().last().and_then(|line| line.strip_prefix("<!-- test: ")?.strip_suffix(" -->"));
+        match comment {
+            Some(instruction) => found.push(Block { instruction, code }),
+            None => assert!(!["sh", "toml", "ini"].contains(&language), "no test comment before:\n{code}"),
+        }
+    }
+    found
+}
+
+/// The state of one walk through a document.
+struct Walkthrough {
+    network: Network,
+    /// The replica directory, with `ada` standing for the member's name.
+    home: &'static str,
+    link: String,
+    not_run: Vec<String>,
+    was_message_read: bool,
+}
+
+impl Walkthrough {
+    fn of(markdown: &str, network: Network, home: &'static str) -> Self {
+        let mut walk =
+            Self { network, home, link: String::new(), not_run: Vec::new(), was_message_read: false };
+        for block in blocks(markdown) {
+            walk.follow(&block);
+            walk.send_public_files();
+        }
+        assert!(walk.was_message_read, "the document ends before the guest's message is read");
+        walk
+    }
+
+    fn follow(&mut self, &Block { instruction, code }: &Block<'_>) {
+        match instruction.split_once(", ").unwrap_or((instruction, "")) {
+            ("not run", _) => self.not_run.extend(code.lines().map(String::from)),
+            ("every member", "") => {
+                for name in MEMBERS {
+                    self.run(name, &code.replace("ada", name));
+                }
+            }
+            ("every member", "keeps running") => self.start_replicas(code),
+            ("every member", "service") => {
+                let setting = |key: &str| code.lines().find_map(|line| line.strip_prefix(key)).unwrap();
+                let (umask, user, command) = (setting("UMask="), setting("User="), setting("ExecStart="));
+                self.start_replicas(&format!("cd /\numask {umask}\nsudo -u {user} {command}"));
+            }
+            (name, "") => self.run(name, code),
+            (name, "configuration") => {
+                let (section, setting) = code.trim().split_once('\n').unwrap();
+                let (key, file) =
+                    (setting.split(' ').next().unwrap(), format!("{}/config/config.toml", self.home));
+                let section = section.trim_matches(['[', ']']);
+                self.run(name, &format!("sed -i -e '/^{key} /d' -e '/^\\[{section}\\]/a {setting}' {file}"));
+            }
+            (name, "reads the message") => {
+                let host = self.network.host(name);
+                until("the member has the guest's message", PATIENCE, || {
+                    host.run(code).contains("eve: Hello from Eve").then_some(())
+                });
+                self.was_message_read = true;
+            }
+            _ => panic!("unknown instruction: {instruction}"),
+        }
+    }
+
+    fn run(&mut self, name: &str, code: &str) {
+        let install = format!("mkdir -p ~/.cargo/bin && ln -s '{PROGRAM}' ~/.cargo/bin/outvote");
+        let lines = code.lines().map(|line| if line.starts_with("cargo install ") { &install } else { line });
+        let code = lines.collect::<Vec<_>>().join("\n").replace("LINK", &self.link);
+        let output = self.network.host(name).run(&code);
+        if let Some(link) = output.lines().find(|line| line.starts_with("http") && line.contains("/#")) {
+            self.link = link.into();
+        }
+    }
+
+    /// Starts all replicas, and waits until they reach each other.
+    fn start_replicas(&mut self, code: &str) {
+        for name in MEMBERS {
+            self.network.host(name).start(&code.replace("ada", name));
+        }
+        let status = format!("outvote status --home {} --output json 2>/dev/null || true", self.home);
+        let ada = self.network.host("ada");
+        until("all replicas reach each other", PATIENCE, || {
+            let report: Value = serde_json::from_str(&ada.run(&status)).ok()?;
+            let is_connected =
+                |one: &Value| one["reachable"] == true && one["cannot_reach"] == Value::Array(vec![]);
+            report["replicas"].as_array()?.iter().all(is_connected).then_some(())
+        });
+    }
+
+    /// The members send Ada their public identities, and she sends them the committee file. The
+    /// guest never receives a file.
+    fn send_public_files(&mut self) {
+        let path = |host: &mut Host, file: &str| host.directory.join(file);
+        for name in &MEMBERS[1..] {
+            for (file, from, to) in
+                [(format!("{name}.json"), *name, "ada"), ("committee.toml".into(), "ada", name)]
+            {
+                let (source, target) =
+                    (path(self.network.host(from), &file), path(self.network.host(to), &file));
+                if source.exists() {
+                    fs::copy(source, target).unwrap();
+                }
+            }
+        }
+    }
+}
+
+fn five_hosts(test: &str, programs: &[&str]) -> Option<Network> {
+    let network = Network::create(&[&MEMBERS[..], &[GUEST]].concat(), programs);
+    network.map_err(|needs| cannot_be_done_here(test, &needs)).ok()
+}
+
+#[test]
+fn the_readme_leads_from_four_machines_to_a_guests_first_message() {
+    let Some(network) = five_hosts("the_readme_leads_from_four_machines_to_a_guests_first_message", &[])
+    else {
+        return;
+    };
+    let section = README.split("\n## ").find(|section| section.starts_with("On four machines")).unwrap();
+    let walk = Walkthrough::of(section, network, "ada");
+    assert_eq!(walk.not_run, [""; 0]);
+}
+
+#[test]
+fn the_deployment_guide_leads_to_a_guests_first_message() {
+    let Some(network) =
+        five_hosts("the_deployment_guide_leads_to_a_guests_first_message", &["sudo", "useradd"])
+    else {
+        return;
+    };
+    let mut walk = Walkthrough::of(DEPLOYMENT_GUIDE, network, "/var/lib/outvote");
+    assert!(walk.not_run.iter().all(|line| line.starts_with("sudo systemctl enable ")), "{:?}", walk.not_run);
+    let public = "https://chat.ada.example.org/#";
+    assert!(walk.link.starts_with(public), "{}", walk.link);
+    assert!(walk.network.host("ada").background_output().contains(public), "the owner's link is public too");
+    // A guest's own links lead to the address that she was invited to.
+    walk.run(GUEST, "outvote chat create hut");
+    let output = walk.network.host(GUEST).run("outvote chat invite hut");
+    assert!(output.starts_with(public), "{output}");
+}

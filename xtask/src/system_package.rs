@@ -1,0 +1,46 @@
+//! Programs that tests need from the operating system, installed with `apt-get` if they are missing.
+
+use crate::process::{run, run_with};
+use crate::tree::Tree;
+use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+
+/// Steps run concurrently, and `apt-get` fails while another instance holds its lock.
+static INSTALLING: Mutex<()> = Mutex::new(());
+
+/// A Debian package, and the names under which systems install its program.
+pub(crate) struct SystemPackage {
+    pub(crate) name: &'static str,
+    pub(crate) programs: &'static [&'static str],
+}
+
+impl SystemPackage {
+    /// Returns the program's path. If it is missing and this process is root, installs it first.
+    pub(crate) fn find_or_install(&self, tree: &Tree) -> Result<String, String> {
+        if let Some(found) = self.find(tree) {
+            return Ok(found);
+        }
+        let name = self.name;
+        if !run(tree.root(), "id", &["-u"]).is_ok_and(|finished| finished.stdout.trim() == "0") {
+            return Err(format!("some tests need {name}: run `apt-get install {name}` as root"));
+        }
+        let _turn = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
+        for arguments in [&["update"][..], &["install", "--yes", "--no-install-recommends", name][..]] {
+            match run_with(tree.root(), "apt-get", arguments, &[("DEBIAN_FRONTEND", "noninteractive")]) {
+                Ok(finished) if finished.success => {}
+                Ok(finished) => return Err(format!("apt-get {} failed\n{}", arguments[0], finished.tail())),
+                Err(error) => return Err(format!("cannot start apt-get: {error}; install {name} manually")),
+            }
+        }
+        self.find(tree).ok_or_else(|| format!("{name} was installed, but its program cannot be found"))
+    }
+
+    fn find(&self, tree: &Tree) -> Option<String> {
+        self.programs.iter().find_map(|program| {
+            // An ordinary user's PATH often omits this directory.
+            let in_sbin = Some(format!("/usr/sbin/{program}")).filter(|path| Path::new(path).is_file());
+            let in_path = run(tree.root(), "which", &[program]).ok().filter(|found| found.success);
+            in_path.map(|found| found.stdout.trim().to_owned()).or(in_sbin)
+        })
+    }
+}
