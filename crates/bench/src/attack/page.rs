@@ -69,7 +69,7 @@ fn shown(report: &AttackReport) -> impl Iterator<Item = &RowReport> {
 fn section(report: &AttackReport) -> String {
     let about = format!(
         "**This run.** {} replicas on {} cores, with the users' processes on the same machine. At most {:.0} operations a second; {}. \
-         Programs that wanted to run, before and after: {:.1} and {:.1}. {}Made on {} by",
+         Load average before and after: {:.1} and {:.1}. {}Made on {} by",
         report.n,
         report.cores,
         report.saturation_ops_per_s,
@@ -83,7 +83,7 @@ fn section(report: &AttackReport) -> String {
     text += "![Kept share of each attack, with goals](attacks/kept.svg)\n\n";
     text += &table(&HEAD, report.rows.iter().map(cells));
     text += &format!(
-        "\nThe limit for memory is {RSS_MAX_MIB:.0} MiB. Bold shares belong to rows that missed a goal.\n"
+        "\nThe goal for memory is {RSS_MAX_MIB:.0} MiB. Bold figures mark attacks that missed a goal.\n"
     );
     text += &remarks(report);
     let drawings: String =
