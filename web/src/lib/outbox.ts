@@ -6,8 +6,8 @@
 import { type Table, transact } from './database.ts';
 
 /**
- * A nonce that was taken for a request which was never signed (the tab closed) is free again after
- * this.
+ * Earlier versions reserved a nonce without a payload while a second key signed. Such a reservation
+ * may belong to a tab that is still open, and expires after this time.
  */
 const RESERVATION_MS = 30_000;
 /** Replicas hold requests only this far ahead of the next nonce. */
@@ -209,21 +209,31 @@ export class Outbox {
   }
 
   /** Takes a nonce. With its payload, any tab can sign the request if this one is closed first. */
-  async reserve(nowMs: number, payload: Uint8Array | null = null): Promise<number | null> {
-    return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
-      const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
-      const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
+  reserve(nowMs: number, payload: Uint8Array): Promise<number | null> {
+    return this.#withLetters(({ next, entries }, outbox) => {
       const nonce = freeNonce(next, entries, nowMs);
       if (nonce !== null) {
         const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
-        await wait(store('outbox').put(entry, [this.#session, nonce]));
+        outbox.put(entry, [this.#session, nonce]);
       }
       return nonce;
     });
   }
 
-  async keep(entry: OutboxEntry): Promise<void> {
-    await transact(['outbox'], 'readwrite', (store, wait) => wait(store('outbox').put(entry, [this.#session, entry.nonce])));
+  /** The nonce that the next request would get, without taking it; `null` if too many wait. */
+  peekNonce(nowMs: number): Promise<number | null> {
+    return this.#withLetters(({ next, entries }) => freeNonce(next, entries, nowMs));
+  }
+
+  /** Stores a signed request. Returns false if its nonce is no longer the next free one. */
+  storeSigned(entry: OutboxEntry): Promise<boolean> {
+    return this.#withLetters(({ next, entries }, outbox) => {
+      const isFree = freeNonce(next, entries, entry.reservedAtMs) === entry.nonce;
+      if (isFree) {
+        outbox.put(entry, [this.#session, entry.nonce]);
+      }
+      return isFree;
+    });
   }
 
   async drop(nonce: number): Promise<void> {

@@ -21,6 +21,8 @@ const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];
 /** The shortest pause between two attempts, while the replicas get on with their work. */
 const SOON_MS = 2_000;
 
+const TOO_MANY = 'too many of your messages are waiting; send this one again after they are delivered';
+
 type Proven = Outcome & { kind: 'agreed' | 'rejected' };
 
 export class Sender {
@@ -172,11 +174,11 @@ export class Sender {
       if (isPart(name)) {
         throw new Error('this is a part of an invitation link, and no name');
       }
-      return this.#reserve(sending, author === null ? payload : null);
+      return author === null ? this.#reserve(sending, payload) : this.#signWithAuthor(sending, payload, author);
     });
-    const numbered = reserved.then((nonce) => this.#sign(sending, nonce, payload, author));
+    const numbered = reserved.then((nonce) => (author === null ? this.#sign(sending, nonce, payload) : undefined));
     this.#numbering = numbered.catch(() => undefined);
-    sending.kept = author === null ? reserved.catch(() => undefined) : this.#numbering;
+    sending.kept = reserved.catch(() => undefined);
     numbered.then(
       () => this.#handIn(sending),
       (error: unknown) => this.#finish(sending, { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }),
@@ -244,27 +246,47 @@ export class Sender {
     }
   }
 
-  async #reserve(sending: Sending, payload: Uint8Array | null): Promise<number> {
+  async #reserve(sending: Sending, payload: Uint8Array): Promise<number> {
     await this.#begun;
-    if (!this.waiting.includes(sending)) {
-      throw new Error('it was cancelled');
-    }
+    this.#checkNotCancelled(sending);
     const nonce = await this.#outbox.reserve(Date.now(), payload);
     if (nonce === null) {
-      throw new Error('too many of your messages wait already; send it again once they are through');
+      throw new Error(TOO_MANY);
     }
     sending.nonce = nonce;
     return nonce;
   }
 
-  async #sign(sending: Sending, nonce: number, payload: Uint8Array, author: Signer | null): Promise<void> {
-    try {
-      const request = await this.#signed(nonce, payload, author);
-      // What is kept already may be another tab's by now, and is not written again.
-      if (author !== null) {
-        await this.#outbox.keep({ nonce, reservedAtMs: Date.now(), bytes: request.bytes, digest: request.digest, payload });
+  /**
+   * No other tab can sign for a second key, so the nonce is taken only together with the finished
+   * request. A tab that closes while it signs then leaves no gap for later requests to wait behind.
+   */
+  async #signWithAuthor(sending: Sending, payload: Uint8Array, author: Signer): Promise<number> {
+    await this.#begun;
+    for (;;) {
+      const nonce = await this.#outbox.peekNonce(Date.now());
+      if (nonce === null) {
+        throw new Error(TOO_MANY);
       }
-      sending.request = request;
+      const request = await this.#signed(nonce, payload, author);
+      this.#checkNotCancelled(sending);
+      const { bytes, digest } = request;
+      if (await this.#outbox.storeSigned({ nonce, reservedAtMs: Date.now(), bytes, digest, payload })) {
+        [sending.nonce, sending.request] = [nonce, request];
+        return nonce;
+      }
+    }
+  }
+
+  #checkNotCancelled(sending: Sending): void {
+    if (!this.waiting.includes(sending)) {
+      throw new Error('it was cancelled');
+    }
+  }
+
+  async #sign(sending: Sending, nonce: number, payload: Uint8Array): Promise<void> {
+    try {
+      sending.request = await this.#signed(nonce, payload);
     } catch (error) {
       // The visitor is told that it was not sent, so no later visit may send it.
       sending.nonce = null;

@@ -14,22 +14,13 @@ Object.assign(globalThis, { IDBKeyRange: { bound } });
 
 const { cases } = JSON.parse(readFileSync('../crates/client/vectors/outbox.json', 'utf8')) as { cases: Case[] };
 
-async function keep(outbox: Outbox): Promise<number | null> {
-  const nonce = await outbox.reserve(0);
-  if (nonce !== null) {
-    const bytes = Uint8Array.of(1);
-    await outbox.keep({ nonce, reservedAtMs: 0, bytes, digest: bytes, payload: bytes });
-  }
-  return nonce;
-}
-
 for (const { name, next, steps } of cases) {
   test(`the outbox: ${name}`, async () => {
     let outbox = new Outbox(name);
     await outbox.advance(next);
     for (const step of steps) {
       for (const nonce of step.keep ?? []) {
-        assert.equal(await keep(outbox), nonce);
+        assert.equal(await outbox.reserve(0, Uint8Array.of(1)), nonce);
       }
       if (step.executed !== undefined) {
         await outbox.advance(step.executed + 1);

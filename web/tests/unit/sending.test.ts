@@ -189,6 +189,27 @@ test('what is sent after a tab was closed while it signed does not wait for that
   assert.deepEqual(sent(unmoved), numbered('b', 'c'));
 });
 
+test('a tab that closes while a second key signs does not block later requests', async () => {
+  const { tab, sent } = await browser(40);
+  let finishSigning: (() => void) | undefined;
+  const link = keyOf(41);
+  const sign = async (bytes: Uint8Array) => {
+    await (finishSigning === undefined ? new Promise<void>((resolve) => (finishSigning = resolve)) : undefined);
+    return link.sign(bytes);
+  };
+  const [stalled, open] = [tab(unmoved), tab(unmoved)];
+  await Promise.all([stalled.resume(), open.resume()]);
+  const redeeming = stalled.send(says('b'), null, { ...link, sign });
+  await until(() => finishSigning !== undefined);
+  open.send(says('c'));
+  await until(() => sent(unmoved).length === 1);
+  assert.deepEqual(sent(unmoved), numbered('c'));
+  // If the tab was only slow, it signs again with the next nonce.
+  finishSigning?.();
+  await until(() => sent(unmoved).length === 2);
+  assert.equal(redeeming.request?.nonce, 3n);
+});
+
 test('what a tab signs while another takes it along is sent once', async () => {
   const { key, tab, sent } = await browser(32);
   let signed: (() => void) | undefined;
