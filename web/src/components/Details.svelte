@@ -103,7 +103,8 @@
         </div>
         {#if notices.permission === 'granted'}
           <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />With a sound, in all rooms</label>
-        {:else if notices.level(info) !== 'never'}
+        {/if}
+        {#if notices.level(info) !== 'never'}
           <p class="t13 dim help"><NoticesHelp /></p>
         {/if}
       </fieldset>

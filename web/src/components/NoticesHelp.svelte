@@ -1,17 +1,22 @@
 <script lang="ts">
+  import { isTouched } from '../lib/fields.ts';
   import { notices } from '../state/notices.svelte.ts';
 
-  /** Why no notification comes, and what the visitor can do about it. */
+  /** Explains when notifications arrive, or why they do not and how to fix that. */
 </script>
 
 {#if notices.permission === 'default'}
   Notifications are off in this browser. <button class="link" onclick={() => notices.allow()}>Turn them on</button>
+{:else if notices.permission === 'granted' && isTouched}
+  Notifications stop about a minute after you switch apps or lock the screen, because phones and tablets pause the page. You will
+  see new messages when you return.
 {:else if notices.permission === 'granted'}
-  Notifications come while this page is open, also in the background.
+  Notifications arrive only while this page is open in a tab. They stop if the browser puts the tab to sleep.
 {:else if !isSecureContext}
-  No notifications can come from this address.
+  Notifications need an HTTPS address, and this address is plain HTTP.
 {:else if notices.permission === 'denied'}
-  Your browser blocks notifications from this page. Press the sign to the left of its address, and allow them there.
+  Your browser blocks notifications from this page. Press the icon to the left of its address, and allow them there.
 {:else}
-  This browser shows no notifications. On an iPhone they come once the page stands on the home screen.
+  This browser does not show notifications. On an iPhone, add the page to the home screen first. Even then, they stop soon after
+  you switch apps or lock the screen.
 {/if}
