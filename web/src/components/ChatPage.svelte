@@ -69,6 +69,15 @@
     void chat.notifier.follow();
   }
 
+  function focusMoved({ target }: FocusEvent) {
+    view.isTyping &&= target instanceof Element && target.closest('.composer') !== null;
+  }
+
+  function navigated() {
+    view.isTyping = false;
+    chat.follow();
+  }
+
   function keyed(event: KeyboardEvent) {
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k' && chat.name !== null) {
       event.preventDefault();
@@ -79,7 +88,9 @@
 
 <svelte:head><title>{news > 0 ? `(${news}) ` : ''}Outvote</title></svelte:head>
 <svelte:window
-  onhashchange={() => chat.follow()}
+  onhashchange={navigated}
+  onclickcapture={() => (view.isTyping = false)}
+  onfocusin={focusMoved}
   onpopstate={() => view.follow()}
   onstorage={stored}
   onfocus={focused}
@@ -121,7 +132,10 @@
   {#if later.parts !== null}
     <later.parts.Dialogs />
   {:else if later.hasFailed && isWaiting}
-    <Dialog title="This part of the page has not come" onclose={() => (view.close(), (view.isAskingMachines = false))}>
+    <Dialog
+      title="This part of the page has not come"
+      onclose={() => (view.close(), ([view.isAskingMachines, view.dialog] = [false, null]))}
+    >
       <p>Load the page anew once you are online. What you wrote is kept.</p>
     </Dialog>
   {/if}

@@ -17,7 +17,7 @@
 
   const chat = getChat();
 
-  let { room, title, onsend }: { room: Room; title: string; onsend: () => void } = $props();
+  let { room, title, canSend, onsend }: { room: Room; title: string; canSend: boolean; onsend: () => void } = $props();
   let { writing } = $derived(room);
   const MOST_BYTES = 16 * 1024;
   const MOST_NAMES = 6;
@@ -31,7 +31,7 @@
   /** They go with the draft, and never with an edit. */
   let attached = $derived(writing.editing === null ? writing.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
-  let isReady = $derived((writing.text.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
+  let isReady = $derived(canSend && (writing.text.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
   let reply = $derived(writing.reply === null ? undefined : room.lines.item(writing.reply));
   /** What stands behind an `@` before the caret, while a name may be meant. */
   let asked = $derived(begunName(writing.text.slice(0, caret)));
@@ -175,6 +175,11 @@
     if (chosen == null || chosen.length === 0 || chat.version === 1) {
       return false;
     }
+    // A file that is not taken must not be opened by the browser in place of the chat either.
+    if (!canSend) {
+      return true;
+    }
+    view.isTyping = true;
     writing.attached = [...writing.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
     // Enter sends it.
     leadTo(field);
@@ -277,7 +282,7 @@
     bind:value={writing.text}
     onkeydown={keyed}
     onkeyup={() => (caret = field?.selectionStart ?? 0)}
-    oninput={() => ([caret, chosen] = [field?.selectionStart ?? 0, 0])}
+    oninput={() => ([caret, chosen, view.isTyping] = [field?.selectionStart ?? 0, 0, true])}
     onpaste={pasted}></textarea>
   <button
     type="button"

@@ -1,5 +1,4 @@
 <script lang="ts">
-  import { untrack } from 'svelte';
   import { until } from '../lib/chat/moderation.ts';
   import { isChipShown } from '../lib/trust.ts';
   import { plural } from '../lib/words.ts';
@@ -38,34 +37,19 @@
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
-  let isSealed = $derived(chat.sealed.mustBeSealed(room.name) && chat.version > 1);
-  let host = $derived(isSealed ? chat.sealed.hosts.outsiderServing(room.name) : null);
+  let isEncrypted = $derived(chat.sealed.mustBeSealed(room.name) && chat.version > 1);
   let about = $derived(
     info === undefined
       ? ''
       : info.direct !== null
-        ? isSealed
-          ? 'Only you two'
-          : 'Only the two of you, and whoever runs the machines, can read this'
+        ? 'Only the two of you, and whoever runs the machines, can read this'
         : info.access === 'public'
           ? 'Everybody here can read and write'
           : `${plural(info.members, 'person', 'people')}, by invitation`,
   );
-
-  // Whoever was put out is told beside the other rooms, unless it is told here, or a text is left
-  // to be copied.
-  $effect(() => {
-    if (!room.isClosed || !room.isLost || silenced !== null || chat.sender.waiting.some((one) => one.room === room.name)) {
-      return;
-    }
-    untrack(() => {
-      const lost = title;
-      chat.rooms.forget(room.name);
-      chat.rooms.lost = lost;
-      view.go(location.pathname + location.search);
-      chat.follow();
-    });
-  });
+  let canSend = $derived(silenced === null && !room.isClosed);
+  /** A user who loses access keeps the field, with its focus and draft, but cannot send. */
+  let hasComposer = $derived(canSend || room.writing.text !== '');
 
   function back() {
     if (view.panel === null) {
@@ -90,10 +74,7 @@
         </button>
       </h1>
       <p class="cut">
-        {#if host === null}{about}{:else}
-          <span class="desk">{about}. But {host} could read along: their machine shows you this page.</span>
-          <span class="phone">{host} could read along</span>
-        {/if}
+        {#if isEncrypted}<Icon name="lock" />End-to-end encrypted{:else}{about}{/if}
       </p>
     </div>
     {#if view.panel !== 'details' && !room.isClosed && !info?.direct}<button
@@ -119,12 +100,26 @@
   {#key room}
     <Messages bind:this={messages} {room} {title} onleave={() => composer?.focus()} />
     <StatusLine {room} />
+    {#if view.offeredRoom !== null && view.offeredRoom !== room.name}
+      {@const offered = view.offeredRoom}
+      <p class="silenced" role="status">
+        “<bdi>{titleByName(chat, offered)}</bdi>” is ready.
+        <button class="link" onclick={() => chat.open(offered)}>Open it</button>
+      </p>
+    {/if}
     {#if silenced !== null}
-      <p class="silenced">
+      <p class="silenced" role="status">
         {silenced.change === 5 ? 'You were put out of this room' : 'You were stopped from writing here'}{until(silenced.untilUs)}.
       </p>
-    {:else if chat.sealed.known(room.name)?.isHalted}{#if later.parts !== null}<later.parts.Halt room={room.name} />{/if}
-    {:else if !room.isClosed}<Composer bind:this={composer} {room} {title} onsend={() => messages?.toEnd()} />{/if}
+    {:else if room.isClosed && (room.isLost || hasComposer)}
+      <p class="silenced" role="status">
+        {#if room.isLost}You are no longer in “<bdi>{title}</bdi>”.{/if}
+        {#if hasComposer}Your draft was not sent. You can still copy it.{/if}
+      </p>
+    {/if}
+    {#if silenced === null && chat.sealed.known(room.name)?.isHalted}
+      {#if later.parts !== null}<later.parts.Halt room={room.name} />{/if}
+    {:else if hasComposer}<Composer bind:this={composer} {room} {title} {canSend} onsend={() => messages?.toEnd()} />{/if}
   {/key}
   {#if view.isAskingMachines && later.parts !== null}<later.parts.Machines />{/if}
 </main>

@@ -11,6 +11,9 @@
    * Whether a press began outside: one that began inside, as when text is marked, closes nothing.
    */
   let isOutside = false;
+  const owner = view.dialog;
+  /** A dialog that interrupts typing focuses no button: the next space or Enter would press it. */
+  const interruptsTyping = owner === null && view.isTyping;
 
   $effect(() => {
     void step;
@@ -18,11 +21,11 @@
       dialog.showModal();
     }
     // The browser would begin with the first button, which closes it.
-    (dialog?.querySelector<HTMLElement>('[data-first]') ?? dialog)?.focus();
+    ((interruptsTyping ? null : dialog?.querySelector<HTMLElement>('[data-first]')) ?? dialog)?.focus();
   });
 
-  function closed(event: Event) {
-    view.closed(event);
+  function closed() {
+    view.closed(owner);
     onclose?.();
   }
 </script>

@@ -13,6 +13,7 @@
   import Icon from './Icon.svelte';
 
   const chat = getChat();
+  const owner = view.dialog;
 
   /** An opened picture. Two fingers or a double press enlarge it, and one pull down closes it. */
   let { room, index: first }: { room: Room; index: number } = $props();
@@ -173,7 +174,7 @@
   aria-labelledby="photo-title"
   tabindex="-1"
   bind:this={dialog}
-  onclose={(event) => view.closed(event)}
+  onclose={() => view.closed(owner)}
   onkeydown={keyed}
 >
   {#if item !== undefined}

@@ -87,7 +87,6 @@
   <button class="find" onclick={() => (view.dialog = { kind: 'search' })}>
     <Icon name="find" small />Search or jump to<kbd class="desk">Ctrl K</kbd>
   </button>
-  {#if rooms.lost !== ''}<p class="t13 lost" role="status">You are no longer in “<bdi>{rooms.lost}</bdi>”.</p>{/if}
   <!-- Arrows are a help on top of links that work by themselves. -->
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
   <nav aria-label="Rooms, latest first" onkeydown={move}>
@@ -107,7 +106,11 @@
               kind={room.direct === null ? 'room' : 'person'}
               look={rooms.looks.of(room.name)}
             />
-            <b class="cut"><bdi>{shownTitle(chat, room)}</bdi></b>
+            <b class="cut">
+              {#if chat.sealed.mustBeSealed(room.name)}<span title="End-to-end encrypted"><Icon name="lock" /></span>{/if}<bdi>
+                {shownTitle(chat, room)}
+              </bdi>
+            </b>
             {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>
             {:else}

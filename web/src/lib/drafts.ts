@@ -33,6 +33,16 @@ export function keepEdit(room: string, edit: Edit | null, store: Drafts): void {
   keep(editPlace(room), edit === null ? '' : `${edit.index} ${edit.isOpen ? 'open' : 'aside'} ${edit.text}`, store);
 }
 
+/** The room that this tab had open last. `account` identifies the cluster and the user. */
+export function readOpenRoom(account: string, store: Drafts): string | null {
+  return store.getItem(`outvote.open-room.${account}`);
+}
+
+/** An empty name clears the stored room. */
+export function keepOpenRoom(account: string, room: string, store: Drafts): void {
+  keep(`outvote.open-room.${account}`, room, store);
+}
+
 function keep(place: string, value: string, store: Drafts): void {
   try {
     if (value === '') {

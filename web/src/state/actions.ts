@@ -159,19 +159,17 @@ export async function report(chat: Chat, room: Room, item: MessageItem, why: str
   return told;
 }
 
-/** Leaves a room, after making `heir` an owner, and leads to the list. Says why not; else `''`. */
+/** Makes `heir` an owner and leaves the room. Returns an error message, or `''` on success. */
 export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
+  const { dialog } = view;
   const person = heir === undefined ? null : fromHex(heir);
   const trouble =
     (person === null ? '' : await act(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
     (await act(chat, { kind: 'leave', room }));
-  if (trouble === '') {
+  // A user who has closed the dialog may be typing by now, so the room stays open then.
+  if (trouble === '' && view.dialog === dialog) {
     view.dismiss();
-    view.panel = null;
-    chat.rooms.forget(room);
-    chat.rooms.lost = '';
-    view.go(location.pathname + location.search);
-    chat.follow();
+    chat.closeRoom(room);
   }
   return trouble;
 }

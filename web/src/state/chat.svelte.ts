@@ -7,6 +7,7 @@ import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
+import { keepOpenRoom, readOpenRoom } from '../lib/drafts.ts';
 import { home, isLocal } from '../lib/home.ts';
 import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
@@ -246,8 +247,15 @@ export class Chat {
     return this.sender.send(operation, null, author).end;
   }
 
-  /** Leads to a room. The address names it, so that Back leads to the one before. */
+  /**
+   * Opens a room and names it in the address, so that Back returns to the previous room. If the
+   * user has started typing since asking for it, as during a slow invitation, it is only offered.
+   */
   open(name: string): void {
+    view.offeredRoom = view.isTyping && name !== this.rooms.current?.name ? name : null;
+    if (view.offeredRoom !== null) {
+      return;
+    }
     if (namedRoom() !== name) {
       view.go(`#${encodeURIComponent(name)}`);
       this.follow();
@@ -257,8 +265,9 @@ export class Chat {
     }
   }
 
-  /** Leads to a message, however far back it stands. */
+  /** Opens a room at a message of any age. The user has clicked a link or a notification. */
   goTo(room: string, index: number): void {
+    view.isTyping = false;
     this.open(room);
     view.target = { room, index };
   }
@@ -275,14 +284,39 @@ export class Chat {
     }
   }
 
-  /** Opens a room. Where none is named, the list is seen, and beside it the latest room. */
+  /**
+   * Opens the room that the address names. If it names none, the list is shown beside the room that
+   * this tab had open, so that a reload does not put the cursor into a different room.
+   */
   #lead(name: string | null): void {
     const { rooms } = this;
-    view.isAtList = name === null;
-    if (name !== null) rooms.lost = '';
-    const wanted = name ?? (rooms.current ?? rooms.list[0])?.name;
-    if (wanted !== undefined && wanted !== rooms.current?.name) {
-      void rooms.open(wanted);
+    view.isAtList = name === null && !view.isTyping;
+    const previous = rooms.current;
+    const wanted = name ?? previous?.name ?? readOpenRoom(this.#openRoomKey, sessionStorage) ?? rooms.list[0]?.name;
+    if (wanted === undefined || wanted === previous?.name) {
+      return;
+    }
+    // A room from which the user was removed stays listed while it holds unsent text.
+    if (previous?.isLost && previous.writing.text === '' && !this.sender.waiting.some(({ room }) => room === previous.name)) {
+      rooms.forget(previous.name);
+    }
+    keepOpenRoom(this.#openRoomKey, wanted, sessionStorage);
+    void rooms.open(wanted);
+  }
+
+  get #openRoomKey(): string {
+    return `${toHex(this.committee.cluster)}.${this.me}`;
+  }
+
+  /** Drops a room that the user has left, and returns to the list if that room was open. */
+  closeRoom(name: string): void {
+    const wasOpen = this.rooms.current?.name === name;
+    this.rooms.forget(name);
+    if (wasOpen) {
+      keepOpenRoom(this.#openRoomKey, '', sessionStorage);
+      [view.panel, view.isTyping] = [null, false];
+      view.go(location.pathname + location.search);
+      this.follow();
     }
   }
 

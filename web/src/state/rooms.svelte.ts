@@ -34,8 +34,6 @@ const withoutLatest = (room: RoomInfo): RoomInfo => ({
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);
   current = $state.raw<Room | null>(null);
-  /** The title of the room that the visitor was put out of just now. */
-  lost = $state('');
   /** The list shows all that happened up to this block. */
   block = -1;
   /** Whether no replica gave a current list when it was last asked for. */

@@ -39,6 +39,13 @@ export class View {
   target = $state.raw<LineAddress | null>(null);
   /** On a phone: whether the list of rooms is seen, and not a room. */
   isAtList = $state(true);
+  /**
+   * True from a keystroke in the composer until the user clicks, moves the focus or navigates.
+   * Nothing may open another room meanwhile: the rest of the sentence would be sent there.
+   */
+  isTyping = false;
+  /** A room that became ready while the user was typing. It is offered instead of being opened. */
+  offeredRoom = $state<string | null>(null);
   /** Whether the page itself has asked for the step back that is to come. */
   #isClosing = false;
 
@@ -71,9 +78,12 @@ export class View {
     this.dialog = null;
   }
 
-  /** The browser tells a frame later that a dialog was closed. The next may be there by then. */
-  closed({ target }: Event): void {
-    if ((target as Element).isConnected) {
+  /**
+   * Handles a dialog's `close` event, which arrives a frame late. `owner` is the dialog that was
+   * current when the element was created; a dialog that was opened since then stays open.
+   */
+  closed(owner: Dialog | null): void {
+    if (this.dialog === owner) {
       this.dialog = null;
     }
   }

@@ -35,9 +35,9 @@ test('the page names who could read a room of before, and who could change the p
   await look('seal');
   await noor.getByRole('button', { name: 'Seal it' }).click();
   await expect(lines(noor, 'Noor sealed this room.')).toBeVisible();
-  await expect(noor.locator('.title p')).toContainText('But Mira could read along: their machine shows you this page.');
+  await expect(noor.locator('.title p')).toHaveText('End-to-end encrypted');
   await post(noor, 'a cake for Mira');
   await title(noor).click();
-  await expect(noor.locator('.readers')).toContainText('A machine of your own has no such gap');
+  await expect(noor.locator('.readers')).toContainText('That server belongs to Mira, who is not in this room.');
   await look('served');
 });

@@ -111,7 +111,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await expect(dialog).toContainText('All invitation links to this room end, too');
   await host.getByRole('button', { name: 'Put Kim out', exact: true }).click();
   await expect(kim.getByText(`You are no longer in “${ROOM}”.`)).toBeVisible();
-  await expect(title(kim)).toHaveText('Lobby');
+  await expect(title(kim)).toHaveText(ROOM);
 });
 
 /** The same link in the name of somebody else, which nothing in it forbids. */

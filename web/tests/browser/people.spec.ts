@@ -164,6 +164,60 @@ test('a guest on a phone reads who invites, and the room’s new name, pulls to 
   await expect(dialog(guest).locator('[data-replica]')).toHaveCount(4);
 });
 
+test('a sentence stays in its room through an invitation, a reload and a removal', async ({ person }) => {
+  const [host, guest] = [await person(0, 'Ruth'), await person(1, 'Ben')];
+  await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await createRoom(host, 'Family', 'invite-only');
+  await copyBy(host.getByRole('button', { name: 'Copy the invitation' }));
+  const { hash } = new URL(await host.evaluate(() => navigator.clipboard.readText()));
+  const openLink = () => guest.evaluate((link) => void (location.hash = link), hash);
+
+  // Ctrl+K comes before the browser reports that the invitation was declined.
+  await openLink();
+  await guest.getByRole('dialog', { name: 'Join Family?' }).evaluate(async (element: HTMLDialogElement) => {
+    const reported = new Promise((resolve) => element.addEventListener('close', resolve));
+    element.close();
+    document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true, bubbles: true }));
+    await reported;
+  });
+  await expect(dialog(guest).getByRole('combobox')).toBeFocused();
+  await guest.keyboard.press('Escape');
+
+  let release = () => undefined as void;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await guest.route(/submit/, (route) => released.then(() => route.continue()));
+  await openLink();
+  await press(guest, 'Join');
+  await press(guest, 'Not now');
+  await composer(guest).pressSequentially('good ');
+  release();
+  await expect(guest.getByText('“Family” is ready.')).toBeVisible();
+  await guest.keyboard.type('morning');
+  await expect(title(guest)).toHaveText('Lobby');
+  await expect(composer(guest)).toHaveValue('good morning');
+
+  // The address names no room, and Family is the first in the list.
+  await post(host, 'welcome');
+  await expect(guest.locator('.room-row').first()).toContainText('welcome');
+  await guest.reload();
+  await expect(composer(guest)).toHaveValue('good morning');
+
+  await guest.locator('.room-row', { hasText: 'Family' }).click();
+  await expect(guest.locator('.title p')).toHaveText('End-to-end encrypted');
+  await guest.keyboard.type('Between us: ');
+  await title(host).click();
+  await host.locator('.people').getByRole('button', { name: 'Ben' }).click();
+  await press(host, /^(Put|Remove) Ben/);
+  await press(host, /^(Put|Remove) Ben/);
+  await expect(guest.locator('.silenced')).toContainText('You are no longer in “Family”.');
+  await guest.keyboard.type('it is serious\n');
+  await expect(title(guest)).toHaveText('Family');
+  await expect(composer(guest)).toHaveValue('Between us: it is serious');
+  await expect(guest.getByRole('button', { name: 'Send' })).toBeDisabled();
+  await guest.reload();
+  await expect(composer(guest)).toHaveValue('Between us: it is serious');
+});
+
 /** A page beside the window in which its owner works, in a browser that is like a phone's. */
 async function beside(browser: Browser, url: string): Promise<Page> {
   const page = await (await browser.newContext()).newPage();

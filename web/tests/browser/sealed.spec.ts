@@ -106,7 +106,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   // A direct message is counted and shown in the list, also a long one.
   await noor.locator('.by').getByRole('button', { name: 'Mira' }).first().click();
   await press(noor, 'Write to Mira');
-  await expect(noor.locator('.title p')).toHaveText('Only you two');
+  await expect(noor.locator('.title p')).toHaveText('End-to-end encrypted');
   // Mira's page lists the room while it is empty, and hears of the message afterwards.
   await expect(row(mira, 'Noor')).toBeVisible();
   await post(noor, `a surprise for Ola ${'and more '.repeat(150)}`);
@@ -228,7 +228,7 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   await expect(composer(kim)).toHaveValue('chapter eleven');
   await composer(kim).press('Enter');
   await expect(row(ola, 'Book club').first()).toContainText('Kim: chapter eleven');
-  await expect(kim.locator('.title p')).toHaveText('2 people, by invitation');
+  await expect(kim.locator('.title p')).toHaveText('End-to-end encrypted');
   expect(foundIn(demo, ['chapter nine', 'chapter ten', 'chapter eleven'])).toEqual(['chapter nine']);
 });
 

@@ -32,10 +32,12 @@
 </script>
 
 <div class="readers t13 dim">
-  {#if host !== null}
+  {#if chat.sealed.mustBeSealed(room)}
+    <p>Messages and files are end-to-end encrypted. The machines store them but cannot read them.</p>
     <p>
-      But {host} could read along: their machine shows you this page, and could change it. A machine of your own has no such gap, nor
-      has <code>outvote chat</code> in a terminal.
+      As with any web app, you must trust the server that delivers this page, because a modified page could read your messages.
+      {#if host !== null}That server belongs to {host}, who is not in this room.{/if}
+      To avoid this, open the chat from your own machine or use <code>outvote chat</code> in a terminal.
     </p>
   {/if}
   {#if digits !== ''}
