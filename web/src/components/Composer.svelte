@@ -3,17 +3,15 @@
   import { utf8 } from '../lib/bytes.ts';
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, begunName } from '../lib/chat/mentions.ts';
-  import { escapeName } from '../lib/escape.ts';
   import { isTouched, leadTo } from '../lib/fields.ts';
-  import { isPicture, isTextMeant, sizeOf } from '../lib/files.ts';
+  import { isTextMeant, sizeOf } from '../lib/files.ts';
   import { say, show } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
-  import EmojiPicker from './EmojiPicker.svelte';
   import Icon from './Icon.svelte';
-  import UploadTrouble from './UploadTrouble.svelte';
 
   const chat = getChat();
 
@@ -130,7 +128,7 @@
   }
 
   function editLatest() {
-    const item = room.items.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
+    const item = room.lines.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
     if (item?.kind === 'message' && chat.version > 1) {
       writing.change(item.index, item.text);
     }
@@ -231,35 +229,11 @@
     </div>
   {/if}
   {#each attached as upload (upload)}
-    {@const { ready, sent } = upload}
-    <div class="tray">
-      {#if ready !== null && isPicture(ready.media)}<span class="pic">
-          {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
-        </span>{/if}
-      <div class="grow">
-        {#if !upload.isStuck}<div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>{/if}
-        {#if upload.isStuck}
-          <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadTrouble {upload} /></div>
-        {:else if ready === null}
-          <div class="t12 dim">Getting ready</div>
-        {:else if sent >= ready.size}
-          <div class="t12 dim">{sizeOf(ready.size)}, ready to be sent</div>
-        {:else}
-          <div class="t12 dim">{sizeOf(sent)} of {sizeOf(ready.size)}</div>
-          <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
-        {/if}
-      </div>
-      <button
-        type="button"
-        class="icon"
-        aria-label="Do not send {escapeName(upload.name)}"
-        onclick={() => writing.detach(upload)}
-      >
-        <Icon name="x" />
-      </button>
-    </div>
+    {#if later.parts !== null}<later.parts.AttachedFile {room} {upload} />{/if}
   {/each}
-  {#if isChoosing}<div class="tray" role="none" onkeydown={leave}><EmojiPicker onpick={insert} /></div>{/if}
+  {#if isChoosing && later.parts !== null}<div class="tray" role="none" onkeydown={leave}>
+      <later.parts.EmojiPicker onpick={insert} />
+    </div>{/if}
   {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
       {sizeOf(bytes)} are too many for one message: send it in parts.
     </div>{/if}

@@ -32,7 +32,7 @@
   );
   /** Until when the visitor may not write here, and whether they were put out. */
   let silenced = $derived.by(() => {
-    const latest = room.items.findLast(
+    const latest = room.lines.recent.findLast(
       (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === chat.me,
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;

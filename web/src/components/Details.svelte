@@ -16,6 +16,7 @@
   import Choice from './Choice.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
+  import JumpTo from './JumpTo.svelte';
   import NoticesHelp from './NoticesHelp.svelte';
   import Readers from './sealed/Readers.svelte';
 
@@ -141,6 +142,7 @@
     </div>
     {#if info?.access === 'invite-only'}<Readers room={room.name} />{/if}
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <JumpTo room={room.name} onjump={() => isAlone && view.close()} />
     <ul class="rows">
       <Choice icon="save" words={saving || 'Save the room as a folder'} disabled={saving !== ''} onclick={save} />
       {#if isGroup && own !== undefined}

@@ -3,7 +3,7 @@
   import { heirsOf } from '../lib/chat/moderation.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { leave } from '../state/actions.ts';
+  import { leave } from '../state/moderation.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Members } from '../state/members.svelte.ts';

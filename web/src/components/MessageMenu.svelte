@@ -2,7 +2,8 @@
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { copy } from '../lib/copy.ts';
   import { FAVOURITES } from '../lib/emoji.ts';
-  import { react, remove, reportGoesTo } from '../state/actions.ts';
+  import { react } from '../state/actions.ts';
+  import { remove, reportGoesTo } from '../state/moderation.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';

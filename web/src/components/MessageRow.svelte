@@ -7,13 +7,13 @@
   import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
-  import MessageActions from './MessageActions.svelte';
   import MessageText from './MessageText.svelte';
   import Reactions from './Reactions.svelte';
 
@@ -51,15 +51,15 @@
   let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
   let shown = $derived(chat.people.shown(item.key, item.author) || 'Somebody');
 
-  function belongs(earlier: Item | undefined, later: Item | undefined): boolean {
+  function belongs(earlier: Item | undefined, next: Item | undefined): boolean {
     const isSameAuthor =
-      earlier?.kind === 'message' && later?.kind === 'message' && earlier.key === later.key && earlier.nick === later.nick;
-    const [from, to] = [earlier, later].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [
+      earlier?.kind === 'message' && next?.kind === 'message' && earlier.key === next.key && earlier.nick === next.nick;
+    const [from, to] = [earlier, next].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [
       number,
       number,
     ];
     // Right above a picture, "Deleted by" would be read as its caption.
-    const isMisread = isSameAuthor && earlier.isDeleted && later.file !== null;
+    const isMisread = isSameAuthor && earlier.isDeleted && next.file !== null;
     return isSameAuthor && !isMisread && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
@@ -144,13 +144,16 @@
         message,
       )}{/if}
   {/snippet}
+  {#snippet actions(message: MessageItem)}
+    {#if later.parts !== null}<later.parts.MessageActions {room} item={message} />{/if}
+  {/snippet}
   {#snippet marks(message: MessageItem)}
     {#if message.reactions.length > 0}<Reactions {room} item={message} isStop={isActive} />{/if}
   {/snippet}
   <div class={['m', { mine: isOwn, on: place.isJoined, more: place.hasMore, active: isActive }]} data-check="checked">
     {#if isOwn}
       <div class="bubble">
-        <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}<MessageActions {room} {item} />{/if}
+        <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}{@render actions(item)}{/if}
       </div>
       {@render marks(item)}
       {#if isLatestOwn && !item.isDeleted}
@@ -181,6 +184,6 @@
         {@render body(item)}{@render marks(item)}
       </div>
     {/if}
-    {#if isActive && !isOwn}<MessageActions {room} {item} />{/if}
+    {#if isActive && !isOwn}{@render actions(item)}{/if}
   </div>
 {/if}

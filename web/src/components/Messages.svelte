@@ -1,12 +1,13 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { notShownYet } from '../lib/chat/echoes.ts';
-  import type { MessageItem } from '../lib/chat/timeline.ts';
+  import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { placeOf } from '../lib/rows.ts';
   import { plural } from '../lib/words.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Finger } from '../state/finger.svelte.ts';
+  import { later } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
@@ -15,7 +16,6 @@
   import Icon from './Icon.svelte';
   import MessageRow from './MessageRow.svelte';
   import PendingRow from './PendingRow.svelte';
-  import UploadRow from './UploadRow.svelte';
 
   const chat = getChat();
 
@@ -38,25 +38,30 @@
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
   const visibleRows = new VisibleRows(chat.people);
+  let recent = $derived(room.lines.recent);
   let own = $derived(
-    items
+    recent
       .filter(({ key }) => key === chat.me)
       .map(({ index }) => ({ index, content: room.lines.at(index)?.entry.content ?? '' })),
   );
   let pending = $derived(
     notShownYet(
-      chat.sender.waiting.filter((one) => one.room === room.name && !one.isHidden),
+      chat.sender.waiting.filter((one) => one.room === room.name && !one.isHidden && !room.hasLater),
       own,
     ),
   );
-  let latestOwn = $derived(items.findLast((item) => item.kind === 'message' && item.key === chat.me)?.index);
-  /** Nobody knows which one it is while earlier ones are missing. */
-  let firstNew = $derived(
-    room.firstNew === null || (room.hasEarlier && room.firstNew < room.lines.first)
-      ? undefined
-      : items[placeOf(items, room.firstNew)]?.index,
-  );
-  let news = $derived(chat.rooms.reading.newIn(room.name, room.lines.newest + 1));
+  let latestOwn = $derived(recent.findLast((item) => item.kind === 'message' && item.key === chat.me)?.index);
+  /** Notes, deleted messages and the user's own messages are never unread. */
+  const unreadFrom = (rows: readonly Item[], index: number) =>
+    rows.slice(placeOf(rows, index)).filter((item) => item.kind === 'message' && !item.isDeleted && item.key !== chat.me);
+  /** Whether the unread messages begin before the loaded ones. */
+  let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.lines.start);
+  let firstNew = $derived(room.firstNew === null || isNewEarlier ? undefined : unreadFrom(items, room.firstNew)[0]?.index);
+  let news = $derived.by(() => {
+    const [next, info] = [chat.rooms.reading.next(room.name), chat.rooms.info(room.name)];
+    const loaded = unreadFrom(recent, next).length;
+    return next < room.lines.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
+  });
 
   let resting: ReturnType<typeof setTimeout> | undefined;
   let lookedAtMs = 0;
@@ -67,7 +72,7 @@
       return;
     }
     const { scrollTop, scrollHeight, clientHeight } = scroller;
-    viewport.scrolled(scrollTop, scrollHeight - scrollTop - clientHeight < NEAR);
+    viewport.scrolled(scrollTop, !room.hasLater && scrollHeight - scrollTop - clientHeight < NEAR);
     room.isFollowed = viewport.isAtEnd;
     loadMore();
     if (Date.now() - lookedAtMs > LOOK_MS) {
@@ -81,7 +86,7 @@
     resting = undefined;
     if (scroller !== null && viewport.height > 0) {
       // A list that fits into its window is at its end.
-      viewport.isAtEnd ||= scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < NEAR;
+      viewport.isAtEnd ||= !room.hasLater && scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < NEAR;
     }
     viewport.isMoving = false;
     room.isFollowed = viewport.isAtEnd;
@@ -96,34 +101,57 @@
     lookedAtMs = Date.now();
     visibleRows.look(viewport.shown, viewport.isMoving);
     if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
-      chat.rooms.reading.saw(room.name, (viewport.isAtEnd ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1);
+      chat.rooms.reading.saw(
+        room.name,
+        (viewport.isAtEnd && !room.hasLater ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1,
+      );
     }
   }
 
   function loadMore() {
-    if (room.hasEarlier && !room.isLoading && viewport.edge < 2 * viewport.height) {
-      void room.loadEarlier();
+    if (room.isLoading) {
+      return;
+    }
+    if (room.hasEarlier && viewport.edge < 2 * viewport.height) {
+      void room.loadPage('earlier');
+    } else if (room.hasLater && viewport.below < 2 * viewport.height) {
+      void room.loadPage('later');
     }
   }
 
   export async function toEnd() {
     wanted = undefined;
+    room.closeWindow();
     viewport.follow();
     await tick();
     place();
   }
 
-  /** Where somebody is led to, marked until they go on. They may choose anew before it is there. */
+  /** The target of a jump. It stays highlighted until the user moves on, which also cancels it. */
   let wanted = $state<number>();
+  let jump = $state.raw<{ index: number; hasFailed: boolean } | null>(null);
 
-  /** Leads to a message, however far back it stands. */
+  /** Jumps to the first row at or after an index, however old it is. */
   export async function go(index: number) {
-    wanted = index;
-    if ((await room.reach(index)) && index === wanted) {
-      viewport.keep(index, BELOW);
-      room.isFollowed = false;
-      await tick();
-      focusRow(index);
+    [wanted, jump] = [index, { index, hasFailed: false }];
+    const hasFailed = await room
+      .jumpTo(index, () => wanted === index)
+      .then(
+        () => false,
+        () => true,
+      );
+    const row = items[placeOf(items, index)] ?? items.at(-1);
+    if (wanted === index) {
+      jump = hasFailed ? { index, hasFailed } : null;
+      if (!hasFailed && row !== undefined) {
+        wanted = row.index;
+        viewport.keep(row.index, BELOW);
+        await tick();
+        // The user may have started typing while the messages were loading.
+        if (!view.isTyping) {
+          focusRow(row.index);
+        }
+      }
     }
   }
 
@@ -144,7 +172,7 @@
 
   $effect(() => {
     void [items, pending, room.writing.leaving, width, viewport.height];
-    untrack(() => viewport.isAtEnd && viewport.follow());
+    untrack(() => viewport.isAtEnd && !room.hasLater && viewport.follow());
   });
   $effect(() => {
     // Also once a page has come: it may have brought nothing that is seen.
@@ -190,11 +218,13 @@
     const { target } = view;
     if (target?.room === room.name && room.isLoaded) {
       view.target = null;
-      void go(target.index);
+      void untrack(() => go(target.index));
     }
   });
   $effect(() => () => {
     clearTimeout(resting);
+    wanted = undefined;
+    room.closeWindow();
     room.isFollowed = true;
   });
 
@@ -224,8 +254,8 @@
     const actions: Record<string, () => unknown> = {
       ArrowUp: () => step(at - 1),
       ArrowDown: () => step(at + 1),
-      Home: () => step(0),
-      End: () => step(items.length - 1),
+      Home: () => (room.hasEarlier ? go(0) : step(0)),
+      End: () => (room.closeWindow(), step(items.length - 1)),
       Escape: onleave,
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
@@ -313,19 +343,33 @@
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
       {#each pending as one (one)}<PendingRow {room} {one} />{/each}
-      {#each room.writing.leaving as one (one)}<UploadRow {room} {one} />{/each}
+      {#each room.hasLater ? [] : room.writing.leaving as one (one)}{#if later.parts !== null}<later.parts.UploadRow
+            {room}
+            {one}
+          />{/if}{/each}
     </ol>
   {/if}
 </div>
 <!-- What is read aloud as it comes. The list itself changes with each scroll. -->
 <div class="sr" role="log" aria-label="Newest messages">
-  {#each items.slice(-3) as item (item.index)}
+  {#each recent.slice(-3) as item (item.index)}
     {#if item.kind === 'message' && !item.isDeleted && !blocked.has(item.key)}<p>
         {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300) || (item.file === null ? '' : 'an attachment')}
       </p>{/if}
   {/each}
 </div>
-{#if room.firstNew !== null && room.isLoaded && firstNew === undefined && items.length > 0}
+{#if jump !== null && jump.index === wanted}
+  {@const { index } = jump}
+  <div class="jump up" role="status">
+    {#if jump.hasFailed}
+      <button class="btn small" onclick={() => go(index)}>The message could not be loaded. Try again</button>
+    {:else}<span class="btn small">Loading the message …</span>{/if}
+  </div>
+{:else if room.hasLater && room.history?.progress != null}
+  <div class="jump up">
+    <span class="btn small">Checking for edits and reactions: {Math.floor(100 * room.history.progress)}%</span>
+  </div>
+{:else if isNewEarlier && room.isLoaded}
   <div class="jump up"><button class="btn small" onclick={() => go(room.firstNew ?? 0)}>To the first new one</button></div>
 {/if}
 {#if !viewport.isAtEnd && items.length > 0}

@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { list } from '../lib/words.ts';
-  import { report, reportGoesTo } from '../state/actions.ts';
+  import { report, reportGoesTo } from '../state/moderation.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';

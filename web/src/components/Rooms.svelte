@@ -107,7 +107,7 @@
               look={rooms.looks.of(room.name)}
             />
             <b class="cut">
-              {#if chat.sealed.mustBeSealed(room.name)}<span title="End-to-end encrypted"><Icon name="lock" /></span>{/if}<bdi>
+              {#if chat.sealed.mustBeSealed(room.name)}<Icon name="lock" />{/if}<bdi>
                 {shownTitle(chat, room)}
               </bdi>
             </b>

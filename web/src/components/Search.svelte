@@ -16,6 +16,7 @@
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
+  import JumpTo from './JumpTo.svelte';
 
   const chat = getChat();
 
@@ -33,6 +34,7 @@
 
   let wanted = $state('');
   let chosen = $state(0);
+  let field = $state<HTMLElement | null>(null);
   let list = $state<HTMLElement | null>(null);
   let sought = $derived(wanted.trim().toLocaleLowerCase());
   const fits = (text: string) => text.toLocaleLowerCase().includes(sought);
@@ -71,34 +73,28 @@
             go: () => write(key),
           })),
   );
-  const searching = new Searching(chat.rooms);
+  const searching = new Searching(chat.rooms, chat.source);
   let isSearching = $derived(sought.length >= 2);
-  let hasBegun = false;
-  let read = $derived(
-    searching.messages.map(({ room, item }) => ({ ...item, room, text: [item.file?.name, item.text].filter(Boolean).join(' ') })),
-  );
+  let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
+  let shownMatches = $state(MOST_MESSAGES);
   let messages = $derived(
     !isSearching
       ? []
-      : read
-          .filter(({ key, text }) => fits(text) && !blocked.has(key))
-          .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index)
-          .slice(0, MOST_MESSAGES)
-          .map(({ room, index, key, author, timeUs, saidUs, text }): Hit => {
-            const name = chat.people.shown(key, author);
-            const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
-            const about = `${name} in ${title}, ${saidUs === null ? fullTime(timeUs) : saidTime(saidUs)}`;
-            const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
-            return {
-              id: `message ${room} ${index}`,
-              group: 'Messages',
-              name,
-              kind: 'person',
-              text: words,
-              about,
-              go: () => chat.goTo(room, index),
-            };
-          }),
+      : matches.slice(0, shownMatches).map(({ room, index, key, author, timeUs, saidUs, text }): Hit => {
+          const name = chat.people.shown(key, author);
+          const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
+          const about = `${name} in ${title}, ${saidUs === null ? fullTime(timeUs) : saidTime(saidUs)}`;
+          const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
+          return {
+            id: `message ${room} ${index}`,
+            group: 'Messages',
+            name,
+            kind: 'person',
+            text: words,
+            about,
+            go: () => chat.goTo(room, index),
+          };
+        }),
   );
   /**
    * A link that was pasted is followed. Of very many rooms not all are listed: the others are
@@ -140,25 +136,37 @@
   });
 
   $effect(() => {
-    if (isSearching && !hasBegun) {
-      hasBegun = true;
-      void untrack(() => searching.step());
-    }
+    const query = isSearching ? sought : '';
+    void untrack(() => searching.setQuery(query));
   });
-  $effect(() => searching.follow(chat.rooms.list));
+  $effect(() => {
+    void chat.rooms.list;
+    void untrack(() => searching.refresh());
+  });
   $effect(() => () => searching.end());
 
-  /** How far the search has looked, where that is not everywhere. */
+  let unfinished = $derived(isSearching ? searching.unfinished : []);
+  let locked = $derived(isSearching ? searching.locked : 0);
+  /** Says how far the search got, if it has not covered everything. */
   let reached = $derived.by(() => {
-    const [first, ...more] = isSearching ? searching.unfinished : [];
+    const [first, ...more] = unfinished;
     if (first === undefined) {
       return '';
     }
     const title = shownTitle(chat, first.room);
-    const here =
-      first.sinceUs === undefined ? `${title} could not be read.` : `${title} was searched back to ${fullDate(first.sinceUs)}.`;
-    return more.length === 0 ? here : `${here} Older messages wait in ${plural(more.length, 'other room')}.`;
+    const here = first.hasFailed
+      ? `${title} could not be read. Check your connection.`
+      : first.sinceUs === undefined
+        ? `${title} has not been searched yet.`
+        : `${title} was searched back to ${fullDate(first.sinceUs)}.`;
+    return more.length === 0 ? here : `${here} Messages in ${plural(more.length, 'other room')} remain to be searched.`;
   });
+
+  /** Returns the focus to the field, because the pressed button is about to disappear. */
+  function press(action: () => unknown) {
+    action();
+    field?.focus();
+  }
 
   async function write(key: string) {
     const direct = await directWith(chat, key);
@@ -194,6 +202,10 @@
   }
 </script>
 
+{#snippet searchAll()}
+  <button class="link" onclick={() => press(() => searching.searchAll())}>Search all messages</button>
+{/snippet}
+
 <Dialog title="Search or jump to" kind="quick">
   <div class="top">
     <Icon name="find" />
@@ -206,7 +218,8 @@
       placeholder="Search or jump to"
       autocomplete="off"
       bind:value={wanted}
-      oninput={() => (chosen = 0)}
+      bind:this={field}
+      oninput={() => ([chosen, shownMatches] = [0, MOST_MESSAGES])}
       onkeydown={keyed}
       data-first
     />
@@ -228,14 +241,55 @@
       </div>
     {/each}
   </div>
-  {#if isSearching && searching.isBusy}
-    <p class="none" role="status">Searching earlier messages …</p>
-  {:else if sought !== '' && (hits.length === 0 || reached !== '')}
+  {#if isSearching && matches.length > shownMatches}
+    <p class="note t13">
+      <button class="link" onclick={() => press(() => (shownMatches += 5 * MOST_MESSAGES))}>Show more results</button>
+    </p>
+  {/if}
+  {#if sought === '' && chat.rooms.current !== null}
+    <div class="note"><JumpTo room={chat.rooms.current.name} onjump={() => view.dismiss()} /></div>
+  {:else if isSearching && searching.isBusy}
+    <div class="none busy">
+      <span role="status">Searching {searching.isExhaustive ? 'all' : 'recent'} messages …</span>
+      <button class="link" onclick={() => press(() => searching.stop())}>Stop</button>
+      {#if searching.hasOlder}{@render searchAll()}{/if}
+      <progress value={searching.progress} aria-label="Search progress"></progress>
+    </div>
+  {:else if sought !== '' && (hits.length === 0 || reached !== '' || locked > 0)}
     <p class="none" role="status">
-      {hits.length === 0 ? 'Nothing with these words.' : ''}
+      {#if hits.length === 0}
+        {!isSearching
+          ? 'Type at least two characters to search messages.'
+          : reached === '' && locked === 0
+            ? 'Nothing with these words.'
+            : 'No results yet.'}
+      {/if}
+      {#if locked > 0}
+        {plural(locked, 'encrypted message')} cannot be searched until this device receives the keys. They arrive when another member
+        of the room is online.
+      {/if}
       {reached}
-      {#if reached !== ''}<button class="link" onclick={() => searching.step()}>Search further back</button>{/if}
+      {#if reached !== ''}{@render searchAll()}{/if}
     </p>
   {/if}
   <footer><span>↑ ↓ choose</span><span>Enter open</span><span>Esc close</span></footer>
 </Dialog>
+
+<style>
+  /* The results scroll, so that the progress and the Stop button stay in view. */
+  #hits {
+    max-height: max(120px, calc(100dvh - 340px));
+    overflow: auto;
+  }
+  .note {
+    padding: var(--s3) var(--s4) 0;
+  }
+  .busy {
+    display: flex;
+    flex-wrap: wrap;
+    gap: var(--s2) var(--s4);
+  }
+  .busy progress {
+    width: 100%;
+  }
+</style>

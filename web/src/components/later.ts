@@ -1,16 +1,21 @@
 /** What no first screen shows. It is one file, fetched once the page has nothing else to do. */
 
 export { default as Alarm } from './Alarm.svelte';
+export { default as AttachedFile } from './AttachedFile.svelte';
 export { default as Details } from './Details.svelte';
 export { default as Dialogs } from './Dialogs.svelte';
+export { default as EmojiPicker } from './EmojiPicker.svelte';
 export { default as Entrance } from './devices/Entrance.svelte';
 export { default as Copied } from './sealed/Copied.svelte';
 export { default as Halt } from './sealed/Halt.svelte';
 export { default as Offer } from './sealed/Offer.svelte';
 export { Links } from '../state/links.svelte.ts';
 export { default as Machines } from './Machines.svelte';
+export { default as MessageActions } from './MessageActions.svelte';
+export { default as UploadRow } from './UploadRow.svelte';
 export { supplyCode } from '../state/devices/changes.ts';
 export { finishJoining } from '../state/devices/joining.svelte.ts';
+export { RoomHistory } from '../state/room-history.svelte.ts';
 export { Notebook } from '../state/devices/notebook.ts';
 export { default as Asked } from './machines/Asked.svelte';
 export { default as Waiting } from './machines/Waiting.svelte';

@@ -4,7 +4,6 @@ import { fromHex, wellFormed } from '../lib/bytes.ts';
 import { encodeContent } from '../lib/chat/content.ts';
 import { mentionsIn } from '../lib/chat/markup.ts';
 import { AT } from '../lib/chat/mentions.ts';
-import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { Operation, Role } from '../lib/chat/operations.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
@@ -16,7 +15,6 @@ import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 import type { Upload } from './upload.svelte.ts';
-import { view } from './view.svelte.ts';
 
 const MOST_MENTIONS = 16;
 
@@ -93,20 +91,6 @@ export function react(chat: Chat, room: Room, { index, reactions }: MessageItem,
   write(chat, room, { kind: 'reaction', index, symbol, isOn });
 }
 
-/** Takes a message away, and the file that it shows. */
-export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem): Promise<unknown> {
-  const bytes = (hex: string) => fromHex(hex) ?? new Uint8Array();
-  const hidden = chat.sender.send({ kind: 'hide-message', room: room.name, index });
-  // Replicas cannot tell which sealed lines are its edits.
-  for (const edit of room.lines.editsOf(index).filter((at) => room.lines.at(at)?.entry.secret !== undefined)) {
-    chat.sender.send({ kind: 'hide-message', room: room.name, index: edit });
-  }
-  if (file !== null) {
-    chat.sender.send({ kind: 'drop-file', room: room.name, author: bytes(key), file: bytes(file.file) });
-  }
-  return hidden.end;
-}
-
 /**
  * The room in which the two write to each other alone, made if there is none; `null` if that
  * failed.
@@ -123,55 +107,6 @@ export async function directWith(chat: Chat, person: string): Promise<string | n
 /** Replicas of before know one owner, whom the room names. */
 export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Person): Role {
   return chat.version === 1 && key === room?.owner ? 'owner' : role;
-}
-
-/** Who hears of it if the visitor reports this message. */
-export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): string[] {
-  const info = chat.rooms.info(room.name);
-  return info === undefined ? [] : recipientsOf(info, chat.me, key);
-}
-
-const MOST_QUOTED = 200;
-
-/** Writes to each moderator, in the words that the terminal uses. Says who has it. */
-export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
-  const { index, key, text, author } = item;
-  const name = chat.people.nameOf(key) || author;
-  const secret = room.lines.at(index)?.entry.secret;
-  const where = (chat.sealed.isSealed(room.name) && chat.rooms.looks.of(room.name)?.title) || room.name;
-  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
-  const reported = { room: room.name, index };
-  const content = encodeContent({
-    kind: 'text',
-    text: wellFormed([said, why.trim()].filter(Boolean).join('\n')),
-    reply: null,
-    saidUs: null,
-    reported,
-    ...(secret !== undefined && { secret }),
-  });
-  const told: string[] = [];
-  for (const moderator of reportGoesTo(chat, room, item)) {
-    const direct = await directWith(chat, moderator);
-    if (direct !== null && (await act(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
-      told.push(moderator);
-    }
-  }
-  return told;
-}
-
-/** Makes `heir` an owner and leaves the room. Returns an error message, or `''` on success. */
-export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
-  const { dialog } = view;
-  const person = heir === undefined ? null : fromHex(heir);
-  const trouble =
-    (person === null ? '' : await act(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
-    (await act(chat, { kind: 'leave', room }));
-  // A user who has closed the dialog may be typing by now, so the room stays open then.
-  if (trouble === '' && view.dialog === dialog) {
-    view.dismiss();
-    chat.closeRoom(room);
-  }
-  return trouble;
 }
 
 /** Where replicas speak to people at a terminal, or say more than is needed here. */

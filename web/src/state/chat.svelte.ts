@@ -7,7 +7,6 @@ import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
-import { keepOpenRoom, readOpenRoom } from '../lib/drafts.ts';
 import { home, isLocal } from '../lib/home.ts';
 import { count, type Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
@@ -29,12 +28,12 @@ import { CheckedLists } from './devices/lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
 import { Following } from './following.svelte.ts';
 import { Live } from './live.ts';
+import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
 import { Sealed } from './sealed/sealed.svelte.ts';
-import { dropKeptTexts } from './searching.svelte.ts';
 import { Sender } from './sender.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
@@ -247,22 +246,9 @@ export class Chat {
     return this.sender.send(operation, null, author).end;
   }
 
-  /**
-   * Opens a room and names it in the address, so that Back returns to the previous room. If the
-   * user has started typing since asking for it, as during a slow invitation, it is only offered.
-   */
+  /** Opens a room, unless the user has started typing since asking for it. */
   open(name: string): void {
-    view.offeredRoom = view.isTyping && name !== this.rooms.current?.name ? name : null;
-    if (view.offeredRoom !== null) {
-      return;
-    }
-    if (namedRoom() !== name) {
-      view.go(`#${encodeURIComponent(name)}`);
-      this.follow();
-    } else {
-      view.isAtList = false;
-      void this.rooms.open(name);
-    }
+    openRoom(this, name);
   }
 
   /** Opens a room at a message of any age. The user has clicked a link or a notification. */
@@ -280,43 +266,7 @@ export class Chat {
     if (this.arrival.read(this.committee.cluster)) {
       void this.#arrive();
     } else if (!this.isOutside) {
-      this.#lead(namedRoom());
-    }
-  }
-
-  /**
-   * Opens the room that the address names. If it names none, the list is shown beside the room that
-   * this tab had open, so that a reload does not put the cursor into a different room.
-   */
-  #lead(name: string | null): void {
-    const { rooms } = this;
-    view.isAtList = name === null && !view.isTyping;
-    const previous = rooms.current;
-    const wanted = name ?? previous?.name ?? readOpenRoom(this.#openRoomKey, sessionStorage) ?? rooms.list[0]?.name;
-    if (wanted === undefined || wanted === previous?.name) {
-      return;
-    }
-    // A room from which the user was removed stays listed while it holds unsent text.
-    if (previous?.isLost && previous.writing.text === '' && !this.sender.waiting.some(({ room }) => room === previous.name)) {
-      rooms.forget(previous.name);
-    }
-    keepOpenRoom(this.#openRoomKey, wanted, sessionStorage);
-    void rooms.open(wanted);
-  }
-
-  get #openRoomKey(): string {
-    return `${toHex(this.committee.cluster)}.${this.me}`;
-  }
-
-  /** Drops a room that the user has left, and returns to the list if that room was open. */
-  closeRoom(name: string): void {
-    const wasOpen = this.rooms.current?.name === name;
-    this.rooms.forget(name);
-    if (wasOpen) {
-      keepOpenRoom(this.#openRoomKey, '', sessionStorage);
-      [view.panel, view.isTyping] = [null, false];
-      view.go(location.pathname + location.search);
-      this.follow();
+      showRoom(this, namedRoom());
     }
   }
 
@@ -330,7 +280,7 @@ export class Chat {
     } else if (arrival.invitation !== invitation) {
       return; // Another link was opened meanwhile, and has its own question.
     } else if (arrival.isAsking) {
-      this.#lead(null);
+      showRoom(this, null);
     } else {
       await this.join();
     }
@@ -432,10 +382,11 @@ export class Chat {
   }
 }
 
-function namedRoom(): string | null {
+/** Earlier versions stored the messages that they had shown, and missed later deletions. */
+function dropKeptTexts(): void {
   try {
-    return decodeURIComponent(location.hash.slice(1)) || null;
+    indexedDB.deleteDatabase('outvote-read');
   } catch {
-    return null; // Not a room's name.
+    // The browser has no storage, as in some private windows.
   }
 }

@@ -40,7 +40,9 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
     ...item,
     file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
   });
-  const json = { messages: messages.map((item) => messageJson(name, asSaved(item), room.lines.at(item.index)?.entry)) };
+  // `outvote chat import` creates an encrypted room unless the export says that it was public.
+  const access = chat.rooms.info(name)?.access === 'public' && !chat.sealed.isSealed(name) ? 'public' : 'invite-only';
+  const json = { access, messages: messages.map((item) => messageJson(name, asSaved(item), room.lines.at(item.index)?.entry)) };
   const entries = [
     { name: 'messages.txt', content: transcript(items) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
@@ -50,7 +52,7 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
   const locked = messages.filter(({ index }) => room.lines.at(index)?.entry.locked !== undefined).map(() => null);
   const missing = [...leftOut(locked, 'message'), ...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
-  return missing.length === 0 ? '' : `Saved without ${list(missing)}, which no machine has now.`;
+  return missing.length === 0 ? '' : `Saved without ${list(missing)}, which could not be loaded or decrypted yet.`;
 }
 
 function leftOut(entries: readonly (ZipEntry | null)[], what: string): string[] {

@@ -2,6 +2,7 @@
 
 import type { Entry } from '../lib/chat/entries.ts';
 import { type Item, Timeline } from '../lib/chat/timeline.ts';
+import { placeOf } from '../lib/rows.ts';
 import type { Checked } from '../lib/receipts.ts';
 
 export class Line {
@@ -15,8 +16,17 @@ export class Line {
 }
 
 export class Lines {
-  /** Messages and notes, by index. */
+  /** The messages and notes to display: those of the window if one is open, otherwise `recent`. */
   items = $state.raw<readonly Item[]>([]);
+  /** The newest messages and notes, from `first` on. */
+  recent = $state.raw<readonly Item[]>([]);
+  /**
+   * A second range of loaded entries, far before `first`. It is `null` unless the user has jumped
+   * there, and again once paging has closed the gap.
+   */
+  window: { from: number; end: number } | null = null;
+  /** Whether `items` shows the window. Unlike `window`, this is reactive. */
+  isInWindow = $state(false);
   /**
    * All entries from `first` to `newest` are here. Above them stand only the visitor's own, whose
    * receipts came before the entries in between.
@@ -28,13 +38,18 @@ export class Lines {
   /** K10: a sealed line that stands twice counts once. By its secret, its lowest index. */
   readonly #bySecret = new Map<string, number>();
 
+  /** The first index of the displayed range. */
+  get start(): number {
+    return this.window?.from ?? this.first;
+  }
+
   at(index: number): Line | undefined {
     return this.#byIndex.get(index);
   }
 
   /** The row here. Whoever shows it sees it change. */
   item(index: number): Item | undefined {
-    void this.items;
+    void [this.items, this.recent];
     return this.#timeline.item(index);
   }
 
@@ -54,7 +69,13 @@ export class Lines {
     this.#byIndex.clear();
     this.#bySecret.clear();
     this.#timeline = new Timeline();
-    [this.first, this.newest] = [index, index - 1];
+    [this.first, this.newest, this.window] = [index, index - 1, null];
+  }
+
+  /** Replaces any earlier window with an empty one, which grows as adjacent entries are added. */
+  openWindow(index: number): void {
+    this.#forgetBelow(this.first);
+    this.window = { from: index, end: index };
   }
 
   /** Takes entries, each once; one may come with its receipt. Rows change with the next `show`. */
@@ -85,19 +106,41 @@ export class Lines {
     while (this.#byIndex.has(this.newest + 1)) {
       this.newest += 1;
     }
+    const { window } = this;
+    if (window === null || this.first <= window.from) {
+      this.window = null;
+      return;
+    }
+    while (this.#byIndex.has(window.from - 1)) {
+      window.from -= 1;
+    }
+    while (this.#byIndex.has(window.end)) {
+      window.end += 1;
+    }
   }
 
-  /** Forgets the entries below this index. What was done to later ones stays, however much. */
+  /** Forgets the entries below this index. Edits of and reactions to later messages all stay. */
   trim(index: number): void {
-    for (; this.first < Math.min(index, this.newest); this.first += 1) {
-      this.#bySecret.delete(this.#byIndex.get(this.first)?.entry.secret ?? '');
-      this.#byIndex.delete(this.first);
-      this.#timeline.drop(this.first);
-    }
+    this.first = Math.max(this.first, Math.min(index, this.newest));
+    this.#forgetBelow(this.first);
     this.show();
   }
 
+  #forgetBelow(end: number): void {
+    for (const [index, { entry }] of this.#byIndex) {
+      if (index < end) {
+        this.#bySecret.delete(entry.secret ?? '');
+        this.#byIndex.delete(index);
+        this.#timeline.drop(index);
+      }
+    }
+  }
+
   show(): void {
-    this.items = this.#timeline.items();
+    const [all, { window }] = [this.#timeline.items(), this];
+    const first = placeOf(all, this.first);
+    this.recent = first === 0 ? all : all.slice(first);
+    this.items = window === null ? this.recent : all.slice(placeOf(all, window.from), placeOf(all, window.end));
+    this.isInWindow = window !== null;
   }
 }

@@ -7,6 +7,7 @@ import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/receipts.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { Lines } from './lines.svelte.ts';
+import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';
 import { Writing } from './writing.svelte.ts';
 
@@ -33,7 +34,7 @@ export class Room {
   readonly lines = new Lines();
   /** Nothing that happened here up to this block is missing. */
   block = -1;
-  /** Whether earlier entries are on their way. */
+  /** Whether another page is being loaded at either end of the displayed messages. */
   isLoading = $state(false);
   hasEarlier = $state(false);
   error = $state('');
@@ -45,6 +46,8 @@ export class Room {
   isLoaded = $state(false);
   /** Where the line "New" stands: the first entry that was not read when the room was opened. */
   firstNew = $state<number | null>(null);
+  /** Exists once the user has jumped to a message that was not loaded. */
+  history = $state.raw<RoomHistory | null>(null);
   readonly writing: Writing;
   readonly #services: RoomServices;
   #hasPage = false;
@@ -54,7 +57,7 @@ export class Room {
   #takenAside: number | null = null;
   /** How many wait to be led to an earlier entry: none is forgotten then. */
   #reaching = 0;
-  #earlier: Promise<void> | null = null;
+  #paging: Promise<void> | null = null;
 
   constructor(name: string, services: RoomServices) {
     this.name = name;
@@ -66,6 +69,11 @@ export class Room {
     return this.lines.items;
   }
 
+  /** Whether the displayed messages end before the newest ones. */
+  get hasLater(): boolean {
+    return this.lines.isInWindow;
+  }
+
   /**
    * Whether the newest messages are in sight, or none: somebody who reads further up keeps what is
    * there.
@@ -74,7 +82,8 @@ export class Room {
     return this.#takenAside === null;
   }
 
-  set isFollowed(isFollowed: boolean) {
+  set isFollowed(isAtEnd: boolean) {
+    const isFollowed = isAtEnd && this.lines.window === null;
     if (isFollowed && this.#isFull) {
       void this.refresh();
     }
@@ -100,7 +109,7 @@ export class Room {
       }
       // Much may have been done to messages since the latest one.
       while (!this.isLoaded && this.items.length === 0 && this.hasEarlier && this.error === '') {
-        await this.loadEarlier();
+        await this.loadPage('earlier');
       }
       this.isLoaded ||= this.items.length > 0 || !this.hasEarlier;
       this.block = this.#isFull || !this.isLoaded ? this.block : Math.max(this.block, mark);
@@ -138,7 +147,7 @@ export class Room {
     lines.show();
     if (this.#takenAside !== null) {
       this.#takenAside += lines.newest - before;
-    } else if (this.#reaching === 0 && this.items.length > MOST_KEPT) {
+    } else if (this.#reaching === 0 && lines.window === null && this.items.length > MOST_KEPT) {
       lines.trim(this.items.at(-MOST_KEPT / 2)?.index ?? 0);
       this.hasEarlier = true;
     }
@@ -153,10 +162,11 @@ export class Room {
       const asked = { entries: locked.slice(at, at + MOST), nextIndex: lines.newest + 1 };
       const { entries, floor = 0 } = await this.#services.source.opener.open(this.name, asked);
       this.#floor = Math.min(this.#floor, floor);
-      this.hasEarlier = lines.first > this.#floor;
+      this.hasEarlier = lines.start > this.#floor;
       lines.add(entries.filter(({ index }) => lines.at(index) !== undefined));
       lines.show();
     }
+    void this.history?.scan();
   });
 
   /** Proven entries that came over the stream, as the room stood after this block. */
@@ -175,34 +185,25 @@ export class Room {
     this.isLost = this.isLoaded && isLostFor(error);
   }
 
-  /** The page before what is known. */
-  loadEarlier(): Promise<void> {
-    // Whoever asks while it comes waits for the same page, and whoever sees that none is on its way
-    // gets the next one.
-    this.#earlier ??= this.#loadEarlier().finally(() => {
-      this.#earlier = null;
+  /** Loads the page before or after the displayed messages. Concurrent calls share one request. */
+  loadPage(direction: 'earlier' | 'later'): Promise<void> {
+    this.#paging ??= this.#loadPage(direction).finally(() => {
+      this.#paging = null;
       this.isLoading = false;
     });
-    return this.#earlier;
+    return this.#paging;
   }
 
-  async #loadEarlier(): Promise<void> {
-    const { first } = this.lines;
-    this.hasEarlier = first > this.#floor;
-    if (!this.hasEarlier) {
+  async #loadPage(direction: 'earlier' | 'later'): Promise<void> {
+    const { lines } = this;
+    this.hasEarlier = lines.start > this.#floor;
+    if (!(direction === 'later' ? this.hasLater : this.hasEarlier)) {
       return;
     }
     this.isLoading = true;
     try {
-      // Small pages are taken without a halt while somebody scrolls.
-      const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MOST : PAGE;
-      const { entries } = await this.#services.source.entries(this.name, { before: first, limit });
-      // Entries may have been forgotten meanwhile, and these would stand before a gap.
-      if (this.lines.first === first) {
-        this.lines.add(entries);
-        this.lines.show();
-      }
-      this.hasEarlier = this.lines.first > this.#floor;
+      await (lines.window === null ? this.#extendRecent() : this.history?.extend(direction));
+      this.hasEarlier = lines.start > this.#floor;
       [this.error, this.isClosed] = ['', false];
     } catch (error) {
       this.#failed(error);
@@ -210,11 +211,53 @@ export class Room {
     }
   }
 
-  /** Loads until this entry is there. Says whether there is anything. */
+  async #extendRecent(): Promise<void> {
+    const { first } = this.lines;
+    // Small pages keep scrolling smooth.
+    const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MOST : PAGE;
+    const { entries } = await this.#services.source.entries(this.name, { before: first, limit });
+    // If entries were forgotten meanwhile, this page would be separated from the rest by a gap.
+    if (this.lines.first === first) {
+      this.lines.add(entries);
+      this.lines.show();
+    }
+  }
+
+  /**
+   * Displays the messages around an index, at a cost that does not depend on its age. Nothing
+   * changes unless the jump `isWanted` when they arrive. Throws if they cannot be loaded.
+   */
+  async jumpTo(index: number, isWanted = () => true): Promise<void> {
+    const { lines } = this;
+    const target = Math.max(index, this.#floor);
+    if (target >= lines.first) {
+      this.closeWindow();
+    } else if (target < lines.start || target >= (lines.window?.end ?? 0)) {
+      const { RoomHistory } = await import('./room-history.svelte.ts');
+      this.history ??= new RoomHistory(this.#services.source, this.name, lines);
+      try {
+        await this.history.open(target, this.#floor, isWanted);
+      } finally {
+        this.hasEarlier = lines.start > this.#floor;
+      }
+    }
+    this.isFollowed &&= !isWanted();
+  }
+
+  /** Displays the newest messages again after a jump. */
+  closeWindow(): void {
+    if (this.lines.window !== null) {
+      this.lines.window = null;
+      this.lines.show();
+      this.hasEarlier = this.lines.first > this.#floor;
+    }
+  }
+
+  /** Loads everything back to this entry, and returns whether that succeeded. */
   async reach(index: number): Promise<boolean> {
     this.#reaching += 1;
     for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MOST_FAILURES;) {
-      await this.loadEarlier();
+      await this.loadPage('earlier');
       failures = this.error === '' ? 0 : failures + 1;
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));
     }

@@ -5,7 +5,7 @@ import type { EntryPage } from '../lib/chat/answers.ts';
 import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
-import { MOST_SEEN, type Source } from '../lib/chat/source.ts';
+import type { Source } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { Looks } from './looks.svelte.ts';
@@ -46,8 +46,9 @@ export class Rooms {
   readonly #rooms = new Map<string, Room>();
   /** As they were last amended. The list cannot tell: the stream may have left out an edit. */
   readonly #amended = new Map<string, RoomInfo>();
-  /** Rooms whose unread messages were counted from their floor, though none was read yet. */
-  #counted: ReadonlySet<string> = new Set();
+  /** Unread counts of public rooms that the user has not joined, with the counted range. */
+  readonly #counted = new Map<string, Pick<RoomInfo, 'unread' | 'mentions'> & { range: string }>();
+  readonly #keyArrivals = new Map<string, number>();
   /** What somebody else said, as soon as it is heard of. */
   readonly #onNews: (room: RoomInfo, entry: Entry) => void;
 
@@ -80,15 +81,34 @@ export class Rooms {
     return Object.assign(new Room(name, this.#services), { isFollowed: false });
   }
 
-  /** How many messages of a room the visitor has not seen. */
-  unread({ name, nextIndex, unread, floor = 0 }: RoomInfo): number {
-    const news = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
-    // A replica counts only from where it was told that the visitor has read.
-    return news === 0 || unread === null || !(this.reading.knows(name) || this.#counted.has(name)) ? news : unread;
+  /** The number of unread messages by other people. Reactions and notes do not count. */
+  unread({ name, nextIndex, unread, mentions, latest, floor = 0 }: RoomInfo): number {
+    const entries = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
+    if (this.#source.version === 1) {
+      return entries; // Under the first rules every entry is a message.
+    }
+    // The replicas' count may date from before the newest message was read.
+    const isRead = latest !== null && latest.index < this.reading.next(name) && mentions === 0;
+    return isRead ? 0 : Math.min(entries, unread ?? 0);
   }
 
-  /** Keys of a sealed room have come. */
+  /** Another device has read up to this index, so the "New" line moves there or disappears. */
+  readElsewhere(name: string, next: number): void {
+    const room = this.#rooms.get(name);
+    this.reading.saw(name, next);
+    if (room?.firstNew != null && room.firstNew < next) {
+      room.firstNew = next > (this.info(name)?.latest?.index ?? Infinity) ? null : next;
+    }
+  }
+
+  /** Increases whenever keys of this room arrive. */
+  keyArrivals(name: string): number {
+    return this.#keyArrivals.get(name) ?? 0;
+  }
+
+  /** Keys of an encrypted room have arrived. */
   reopen(name: string): void {
+    this.#keyArrivals.set(name, this.keyArrivals(name) + 1);
     // Whoever opens the room next asks again.
     void this.#rooms
       .get(name)
@@ -98,36 +118,49 @@ export class Rooms {
     this.block = -1;
   }
 
-  /** Not each entry of a sealed room is a message, so a new one is counted by replicas at once. */
+  /** The position from which the replicas count a room's unread messages. */
+  #readMark({ name, floor = 0 }: RoomInfo): readonly [string, number] {
+    return [name, Math.max(floor, this.reading.next(name))];
+  }
+
+  /** Replicas count only from read marks that they are given, so a new room is listed twice. */
   async #list(): Promise<RoomInfo[]> {
-    const place = ({ name, floor = 0 }: RoomInfo) => [name, Math.max(floor, this.reading.next(name))] as const;
-    // A direct room is sealed by its first message, which may come over the stream.
-    const isNew = ({ name, floor, direct }: RoomInfo) => (floor !== undefined || direct !== null) && !this.reading.knows(name);
-    const listed = await this.#source.rooms(this.list.length === 0 ? this.reading.places : this.list.map(place));
-    if (!listed.some((room) => isNew(room) && this.#isShown(room) && this.info(room.name) === undefined)) {
-      this.#counted = new Set(
-        this.list
-          .slice(0, MOST_SEEN)
-          .filter(isNew)
-          .map(({ name }) => name),
-      );
-      return listed;
-    }
-    const sorted = latestFirst(listed);
-    this.#counted = new Set(
-      sorted
-        .slice(0, MOST_SEEN)
-        .filter(isNew)
-        .map(({ name }) => name),
+    const marks = this.list.length === 0 ? this.reading.places : this.#readMarks(this.list);
+    const listed = await this.#source.rooms(marks);
+    const isUncounted = (room: RoomInfo) =>
+      room.role !== null && this.#isShown(room) && this.info(room.name) === undefined && !this.reading.knows(room.name);
+    return listed.some(isUncounted) ? this.#source.rooms(this.#readMarks(latestFirst(listed))) : listed;
+  }
+
+  #readMarks(rooms: readonly RoomInfo[]): (readonly [string, number])[] {
+    return rooms.filter(({ role }) => role !== null).map((room) => this.#readMark(room));
+  }
+
+  /** The list has no unread counts for public rooms that the user has not joined, so this asks. */
+  async #count(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
+    const rangeOf = (room: RoomInfo) => `${this.#readMark(room)[1]} ${room.nextIndex}`;
+    const isUncounted = (room: RoomInfo) => room.unread === null && this.reading.newIn(room.name, room.nextIndex) > 0;
+    const due = listed.filter((room) => isUncounted(room) && this.#counted.get(room.name)?.range !== rangeOf(room));
+    await Promise.allSettled(
+      due.slice(0, MOST_PREVIEWS).map(async (room) => {
+        const range = rangeOf(room);
+        const { unread, mentions } = await this.#source.room(...this.#readMark(room));
+        this.#counted.set(room.name, { unread, mentions, range });
+      }),
     );
-    return this.#source.rooms(sorted.map(place));
+    return listed.map((room) => {
+      const { unread = 0, mentions = 0 } = (isUncounted(room) && this.#counted.get(room.name)) || {};
+      return room.unread === null ? { ...room, unread, mentions } : room;
+    });
   }
 
   readonly refresh = coalesced(async () => {
     const { mark } = this.#source;
     try {
       const listed = await this.#list();
-      const whole = this.#source.version > 1 ? this.#amend(listed) : this.#preview(listed);
+      // On the first visit this marks everything as read, so that nothing needs to be counted.
+      this.reading.take(listed);
+      const whole = this.#source.version > 1 ? this.#count(listed).then((all) => this.#amend(all)) : this.#preview(listed);
       await this.looks.follow(listed);
       this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
@@ -143,7 +176,6 @@ export class Rooms {
   }
 
   #take(listed: readonly RoomInfo[]): void {
-    this.reading.take(listed);
     const before = new Map(this.list.map((room) => [room.name, room]));
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {
@@ -226,7 +258,9 @@ export class Rooms {
     if (known === undefined || news.length === 0) {
       return;
     }
-    const now = news.reduce((room, entry) => this.#after(room, entry), known);
+    // A count from before the room was read must not come back with the next reaction.
+    const current = this.unread(known) === 0 ? { ...known, unread: 0, mentions: 0 } : known;
+    const now = news.reduce((room, entry) => this.#after(room, entry), current);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
     void this.looks.follow([now]);
     const said = news.filter((entry) => this.#isTold(entry));
@@ -304,7 +338,7 @@ export class Rooms {
   /** Details of a room that the list does not show, or that changed. */
   async learn(name: string): Promise<void> {
     try {
-      const info = await this.#source.room(name, this.reading.next(name));
+      const info = await this.#source.room(name, Math.max(this.info(name)?.floor ?? 0, this.reading.next(name)));
       await this.looks.follow([info]);
       if (info.name === name) {
         // Newer replicas name none where all messages were deleted.

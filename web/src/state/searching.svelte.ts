@@ -1,91 +1,181 @@
 /**
- * The messages that a search looks through. They are read from the replicas and are gone with the
- * search, so that this browser keeps no text that was deleted meanwhile.
+ * A search through the user's rooms. Replicas cannot search encrypted text, so the messages are
+ * read from them and dropped with the search: the browser stores no text that may be deleted later.
  */
 
+import { type Budget, type Found, isMatch, RoomSearch, searchable } from '../lib/chat/room-search.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import type { MessageItem } from '../lib/chat/timeline.ts';
-import type { Room } from './room.svelte.ts';
+import { isClosedFor, type Source } from '../lib/chat/source.ts';
+import { coalesced } from '../lib/tasks.ts';
 import type { Rooms } from './rooms.svelte.ts';
 
-/** Entries that one step reads back: of the open room, and of each other one. */
-const [STEP_HERE, STEP_ELSEWHERE] = [10_000, 1_000];
+/** Entries searched before the user asks for all: in the open room, and in each other room. */
+const [RECENT_HERE, RECENT_ELSEWHERE] = [10_000, 1_000];
+/** Holds about 100,000 short messages. */
+const CACHE_BYTES = 24 * 1024 * 1024;
+/** A long search survives this many failed requests in a row. */
+const [MAX_FAILURES, PAUSE_MS] = [5, 500];
+
+type Task = { search: RoomSearch; failures: number; isClosed: boolean; keyArrivals: number };
 
 export class Searching {
   isBusy = $state(false);
+  /** Whether the user has asked to search all messages. */
+  isExhaustive = $state(false);
   readonly #rooms: Rooms;
-  #copies = $state.raw<ReadonlyMap<string, Room>>(new Map());
+  readonly #source: Source;
+  readonly #budget: Budget;
+  readonly #tasks = new Map<string, Task>();
+  /** Replaced whenever a task changes, so that the getters are reactive. */
+  #revision = $state.raw({});
+  #query = '';
+  #isStopped = false;
   #isOver = false;
 
-  constructor(rooms: Rooms) {
-    this.#rooms = rooms;
+  constructor(rooms: Rooms, source: Source, cacheBytes = CACHE_BYTES) {
+    [this.#rooms, this.#source, this.#budget] = [rooms, source, { bytes: cacheBytes }];
   }
 
-  /** The open room first, then those that the visitor is in or has looked into. */
+  /** The open room first, then the rooms that the user has joined or looked into. */
   get #wanted(): RoomInfo[] {
+    void this.#revision;
     const { list, current, reading } = this.#rooms;
     const isOwn = ({ name, role }: RoomInfo) => name !== current?.name && (role !== null || reading.next(name) > 0);
-    return [...list.filter(({ name }) => name === current?.name), ...list.filter(isOwn)];
-  }
-
-  /** Until a room was read for the search, and offline, it is what the page shows of it. */
-  get messages(): { room: string; item: MessageItem }[] {
-    const shown = this.#rooms.opened.filter(({ name }) => !this.#copies.has(name));
-    return [...this.#copies.values(), ...shown].flatMap(({ name, items }) =>
-      items.flatMap((item) => (item.kind === 'message' && !item.isDeleted ? [{ room: name, item }] : [])),
+    return [...list.filter(({ name }) => name === current?.name), ...list.filter(isOwn)].filter(
+      ({ name }) => this.#tasks.get(name)?.isClosed !== true,
     );
   }
 
-  /** The rooms that were not read to their beginning, each with the time of its oldest row. */
-  get unfinished(): { room: RoomInfo; sinceUs: number | undefined }[] {
+  /** Newest first. Until a room has been read, as when offline, its loaded messages count. */
+  get matches(): Found[] {
+    void this.#revision;
+    if (this.#query === '') {
+      return [];
+    }
+    const searches = [...this.#tasks.values()].map(({ search }) => search);
+    const loaded = this.#rooms.opened
+      .filter(({ name }) => !searches.some(({ room, from, end }) => room === name && from < end))
+      .flatMap(({ name, items }) => items.flatMap((item) => (item.kind === 'message' ? searchable(name, item) : [])))
+      .filter((message) => isMatch(message, this.#query));
+    return loaded
+      .concat(...searches.map(({ matches }) => [...matches.values()]))
+      .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index);
+  }
+
+  /** The rooms that have not been searched to their beginning, and how far back the search got. */
+  get unfinished(): { room: RoomInfo; sinceUs: number | undefined; hasFailed: boolean }[] {
     return this.#wanted.flatMap((room) => {
-      const copy = this.#copies.get(room.name);
-      const oldest = copy?.items[0];
-      const sinceUs = (oldest?.kind === 'message' ? oldest.saidUs : null) ?? oldest?.timeUs;
-      return room.nextIndex === 0 || copy?.isClosed || (copy?.isLoaded && !copy.hasEarlier) ? [] : [{ room, sinceUs }];
+      const { search, failures = 0 } = this.#tasks.get(room.name) ?? {};
+      const isDone = (search?.from ?? room.nextIndex) <= (room.floor ?? 0) && failures === 0;
+      return isDone ? [] : { room, sinceUs: search?.sinceUs, hasFailed: failures > 0 };
     });
   }
 
-  /** Reads one step further back in each room. */
-  async step(): Promise<void> {
-    this.isBusy = true;
-    for (const { room } of this.unfinished) {
-      if (this.#isOver) {
-        break;
-      }
-      const copy = this.#copies.get(room.name) ?? this.#rooms.copyOf(room.name);
-      const from = copy.isLoaded ? copy.lines.first : room.nextIndex;
-      await copy.refresh();
-      if (copy.error === '') {
-        await copy.reach(Math.max(0, from - (room.name === this.#rooms.current?.name ? STEP_HERE : STEP_ELSEWHERE)));
-      }
-      if (copy.isLoaded || copy.isClosed) {
-        this.#copies = new Map(this.#copies).set(room.name, copy);
-      }
-    }
-    this.isBusy = false;
+  /** The number of messages that could not be searched because their keys have not arrived. */
+  get locked(): number {
+    return this.#wanted.reduce((sum, { name }) => sum + (this.#tasks.get(name)?.search.locked ?? 0), 0);
   }
 
-  /** What is written or deleted during the search counts, too. */
-  follow(list: readonly RoomInfo[]): void {
-    for (const { name, nextIndex } of list) {
-      const copy = this.#copies.get(name);
-      if (copy?.isLoaded && nextIndex > copy.lines.newest + 1) {
-        void copy.refresh();
-      }
+  /** The share of the requested entries that has been searched, from 0 to 1. */
+  get progress(): number {
+    let [done, total] = [0, 0];
+    for (const room of this.#wanted) {
+      const { start = room.nextIndex, from = start } = this.#tasks.get(room.name)?.search ?? {};
+      [done, total] = [done + start - from, total + start - Math.min(from, this.#limit(room, start))];
     }
+    return total === 0 ? 1 : done / total;
+  }
+
+  /** Whether some room has messages that only "Search all messages" reaches. */
+  get hasOlder(): boolean {
+    return this.#wanted.some(
+      (room) => this.#limit(room, this.#tasks.get(room.name)?.search.start ?? room.nextIndex) > (room.floor ?? 0),
+    );
+  }
+
+  #limit({ name, floor = 0 }: RoomInfo, start: number): number {
+    const recent = name === this.#rooms.current?.name ? RECENT_HERE : RECENT_ELSEWHERE;
+    return this.isExhaustive ? floor : Math.max(floor, start - recent);
+  }
+
+  /** `query` must be in lower case. An empty query pauses the search. */
+  setQuery(query: string): Promise<void> {
+    this.#query = query;
+    if (query !== '') {
+      this.#tasks.forEach(({ search }) => search.setQuery(query));
+    }
+    this.#revision = {};
+    return this.refresh();
+  }
+
+  searchAll(): Promise<void> {
+    [this.isExhaustive, this.#isStopped] = [true, false];
+    return this.refresh();
+  }
+
+  /** The results so far stay, and `searchAll` continues from here. */
+  stop(): void {
+    [this.#isStopped, this.isBusy] = [true, false];
   }
 
   end(): void {
     this.#isOver = true;
   }
-}
 
-/** Earlier versions of the page kept what they had shown, and never learned of later deletions. */
-export function dropKeptTexts(): void {
-  try {
-    indexedDB.deleteDatabase('outvote-read');
-  } catch {
-    // A window that keeps nothing.
+  /** Retries failed rooms, and takes in new messages, edits, deletions and keys. */
+  refresh(): Promise<void> {
+    this.#tasks.forEach((task) => (task.failures = Math.min(task.failures, 1)));
+    this.isBusy = this.#query !== '' && this.#wanted.some((room) => this.#hasOlderWork(room));
+    return this.#run();
+  }
+
+  readonly #run = coalesced(async () => {
+    while (!this.#isOver && this.#query !== '') {
+      const rooms = this.#wanted.filter((room) => this.#taskOf(room).failures < MAX_FAILURES);
+      const changed = rooms.find((room) => room.nextIndex > this.#taskOf(room).search.end);
+      const unread = rooms.find((room) => this.#hasOlderWork(room));
+      const room = changed ?? unread;
+      this.isBusy = unread !== undefined;
+      if (room === undefined) {
+        break;
+      }
+      await this.#step(room, room === changed);
+      this.#revision = {};
+    }
+    [this.isBusy, this.#revision] = [false, {}];
+  });
+
+  #hasOlderWork(room: RoomInfo): boolean {
+    const { search } = this.#taskOf(room);
+    return !this.#isStopped && search.from > this.#limit(room, search.start);
+  }
+
+  async #step(room: RoomInfo, isNewer: boolean): Promise<void> {
+    const task = this.#taskOf(room);
+    const { search } = task;
+    try {
+      await (isNewer ? search.readNewer(room.nextIndex) : search.readOlder(this.#limit(room, search.start)));
+      task.failures = 0;
+    } catch (error) {
+      task.isClosed = isClosedFor(error);
+      // If not even the first page arrives, the user is told at once.
+      task.failures = task.isClosed || search.from === search.end ? MAX_FAILURES : task.failures + 1;
+      if (task.failures < MAX_FAILURES) {
+        await new Promise((resolve) => setTimeout(resolve, task.failures * PAUSE_MS));
+      }
+    }
+  }
+
+  /** A room in which something could not be decrypted is searched again when keys arrive. */
+  #taskOf({ name, nextIndex }: RoomInfo): Task {
+    const [known, keyArrivals] = [this.#tasks.get(name), this.#rooms.keyArrivals(name)];
+    if (known !== undefined && (known.keyArrivals === keyArrivals || !known.search.hasSkipped)) {
+      return known;
+    }
+    known?.search.release();
+    const search = new RoomSearch(this.#source, name, nextIndex, this.#query, this.#budget);
+    const task = { search, failures: 0, isClosed: false, keyArrivals };
+    this.#tasks.set(name, task);
+    return task;
   }
 }

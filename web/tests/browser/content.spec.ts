@@ -4,6 +4,7 @@
  */
 
 import { type Browser, expect, type Page, test } from '@playwright/test';
+import { toHex } from '../../src/lib/bytes.ts';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { Gateways } from '../support/gateway.ts';
@@ -312,4 +313,41 @@ test('a room is saved as a folder, with its files and a receipt for each message
   ]) {
     expect(bytes).toContain(part);
   }
+});
+
+test('an old quote, a date and the beginning open directly, with later edits and reactions', async ({ page }) => {
+  const [count, key] = [6_000, 'ab'.repeat(32)];
+  const contents = new Map([
+    [2_000, encodeContent({ kind: 'edit', index: 1_000, text: 'the aardvark sleeps' })],
+    [4_000, encodeContent({ kind: 'reaction', index: 1_000, symbol: '👍', isOn: true })],
+    [count - 1, encodeContent({ kind: 'text', text: 'remember this?', reply: 1_000, saidUs: null })],
+  ]);
+  await page.goto('about:blank');
+  await other.close();
+  for (let index = 0; index < count; index += 1) {
+    const [content, timeUs] = [contents.get(index), 1_000n * BigInt(new Date(2020, 0, index < 3_000 ? 1 : 3).getTime())];
+    const message = { index, sequence: index + 1, room: 'lobby', author: 'eve', key, text: `line ${index}`, receipt: '', timeUs };
+    gateways.chat.messages.push({ ...message, ...(content && { content: toHex(content) }) });
+  }
+  await page.goto(`${gateways.url(0)}/#lobby`);
+  await lines(page, 'remember this?').getByRole('button', { name: 'An earlier message' }).click();
+  const found = page.locator('li.found');
+  await expect(found).toContainText('the aardvark sleeps');
+  await expect(found.getByRole('button', { name: 'Thumbs up, 1' })).toBeInViewport();
+  // Scrolling on loads the next pages, and does not skip to the newest messages.
+  const lastShown = async () => {
+    await page.locator('.log').evaluate((log) => log.scrollBy(0, 1_000));
+    return Number(await lines(page).last().getAttribute('data-index'));
+  };
+  await expect.poll(lastShown, { intervals: [50] }).toBeGreaterThan(1_200);
+  expect(await lastShown()).toBeLessThan(2_000);
+
+  await page.keyboard.press('Control+k');
+  await page.getByLabel('Go to a date').fill('2020-01-02');
+  await page.getByRole('button', { name: 'Go', exact: true }).click();
+  await expect(lines(page, 'line 3000')).toBeFocused();
+  await page.keyboard.press('Home');
+  await expect(lines(page, 'line 0')).toBeInViewport();
+  await post(page, 'back again');
+  await expect(lines(page, 'back again')).toBeInViewport();
 });

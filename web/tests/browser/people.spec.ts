@@ -183,13 +183,14 @@ test('a sentence stays in its room through an invitation, a reload and a removal
   await expect(dialog(guest).getByRole('combobox')).toBeFocused();
   await guest.keyboard.press('Escape');
 
-  let release = () => undefined as void;
+  let release: () => void = () => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   await guest.route(/submit/, (route) => released.then(() => route.continue()));
   await openLink();
   await press(guest, 'Join');
   await press(guest, 'Not now');
-  await composer(guest).pressSequentially('good ');
+  await composer(guest).click();
+  await guest.keyboard.type('good ');
   release();
   await expect(guest.getByText('“Family” is ready.')).toBeVisible();
   await guest.keyboard.type('morning');

@@ -126,7 +126,6 @@ test('a hundred thousand messages are read without a click, and only what is in 
     };
   });
   await findOnReturn(page, messages);
-  // The first new one is far away, and the button that leads there would load all in between.
   await expect(page.getByRole('button', { name: 'To the first new one' })).toBeVisible();
   await expect(lines(page, `line ${count - 1}`)).toBeVisible();
   let top = count;

@@ -8,8 +8,6 @@ import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { Range } from '../../src/lib/chat/questions.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { MOST_KEPT, Room } from '../../src/state/room.svelte.ts';
-import type { Rooms } from '../../src/state/rooms.svelte.ts';
-import { Searching } from '../../src/state/searching.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -41,11 +39,10 @@ function opened(stored: Entry[]) {
     [asked.count, asked.entries] = [asked.count + 1, asked.entries + given.length];
     return Promise.resolve({ entries: given, nextIndex: stored.length });
   };
-  const make = () => new Room('lobby', { source: { entries: page, mark: 1 } } as unknown as RoomServices);
-  const room = make();
+  const room = new Room('lobby', { source: { entries: page, mark: 1 } } as unknown as RoomServices);
   /** These are written, and the stream tells of them. */
   const write = (news: Entry[]) => room.hear({ entries: news, nextIndex: stored.push(...news) }, 2);
-  return { room, copy: () => Object.assign(make(), { isFollowed: false }), asked, write };
+  return { room, asked, write };
 }
 
 test('who is led far back gets there, whoever is led elsewhere meanwhile', async () => {
@@ -115,15 +112,4 @@ test('a room of which the newest entries are no messages is read back to the lat
   const { room, asked } = opened([...entries(0, 300), ...entries(300, 1_300, () => reaction)]);
   await room.refresh();
   assert.deepEqual([room.isLoaded, room.items.at(-1)?.index, asked.count], [true, 299, 1 + 2]);
-});
-
-test('a search reads far back, says how far, and goes on from there', async () => {
-  const { room, copy } = opened(entries(0, 12_000));
-  const list = [{ name: 'lobby', nextIndex: 12_000 }];
-  const searching = new Searching({ list, current: room, opened: [room], copyOf: copy } as unknown as Rooms);
-  const has = (text: string) => searching.messages.some(({ item }) => item.text === text);
-  await searching.step();
-  assert.deepEqual([has('line 2000'), has('line 0'), searching.unfinished.length], [true, false, 1]);
-  await searching.step();
-  assert.deepEqual([has('line 0'), searching.messages.length, searching.unfinished.length], [true, 12_000, 0]);
 });

@@ -5,7 +5,7 @@ import test from 'node:test';
 import { toHex } from '../../src/lib/bytes.ts';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
-import type { Reading } from '../../src/state/reading.svelte.ts';
+import { Reading } from '../../src/state/reading.svelte.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { Rooms } from '../../src/state/rooms.svelte.ts';
 
@@ -35,7 +35,7 @@ async function page() {
     titles: () => Promise.resolve(new Map()),
     entries: () => (world.isAnswering ? Promise.resolve({ entries: ENTRIES, nextIndex: 3 }) : Promise.reject(new Error('away'))),
   };
-  const reading = { places: [], next: () => 0, take: plain } as unknown as Reading;
+  const reading = { places: [], next: () => 0, knows: () => true, newIn: () => 1, take: plain } as unknown as Reading;
   const rooms = new Rooms({ source } as unknown as RoomServices, reading, 'bb', plain);
   await rooms.refresh();
   world.nextIndex = 3;
@@ -63,4 +63,56 @@ test('an edit that could not be had is asked for again, and one that was had is 
     world.isAnswering = isAnswering;
     assert.equal(await preview(), text);
   }
+});
+
+/** A public room whose first message was read, and in which the user has this role. */
+async function readRoom(role: 'member' | null, isRead = true) {
+  const stored = new Map([['outvote.seen.c', isRead ? '[["lobby",1]]' : '[]']]);
+  Object.assign(globalThis, { localStorage: { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) } });
+  const entries = [...ENTRIES];
+  const summary = (next = Infinity) => ({
+    ...{ name: 'lobby', direct: null, role, nextIndex: entries.length, latest: null, mentions: 0 },
+    unread: entries.filter(({ index, content }) => index >= next && decodeContent(content).kind === 'text').length,
+  });
+  const source = {
+    version: 4,
+    rooms: (marks: [string, number][]) =>
+      Promise.resolve([role === null ? { ...summary(), unread: null } : summary(marks[0]?.[1])]),
+    room: (_: string, next: number) => Promise.resolve(summary(next)),
+    titles: () => Promise.resolve(new Map()),
+  };
+  const rooms = new Rooms({ source } as unknown as RoomServices, new Reading('c'), 'bb', plain);
+  await rooms.refresh();
+  const append = (like: number) => {
+    entries.push({ ...(ENTRIES[like] ?? assert.fail()), index: entries.length });
+    rooms.hear('lobby', { entries: entries.slice(-1), nextIndex: entries.length }, 1);
+  };
+  return { rooms, append, unread: () => rooms.unread(rooms.list[0] ?? assert.fail()) };
+}
+
+for (const role of ['member', null] as const) {
+  test(`only messages count as unread in a room that the user has ${role === null ? 'not ' : ''}joined`, async () => {
+    assert.equal((await readRoom(role, false)).unread(), 1);
+    const { rooms, append, unread } = await readRoom(role);
+    assert.equal(unread(), 0);
+    append(0);
+    append(2);
+    assert.equal(unread(), 1);
+    await rooms.refresh();
+    assert.equal(unread(), 1);
+    rooms.reading.saw('lobby', 5);
+    append(2);
+    assert.equal(unread(), 0);
+  });
+}
+
+test('the "New" line follows what another device has read', async () => {
+  Object.assign(globalThis, { sessionStorage: { getItem: () => null } });
+  const { rooms, append } = await readRoom('member', false);
+  append(0);
+  const room = Object.assign(rooms.room('lobby'), { firstNew: 0 });
+  rooms.readElsewhere('lobby', 1);
+  assert.equal(room.firstNew, 1);
+  rooms.readElsewhere('lobby', 4);
+  assert.equal(room.firstNew, null);
 });

@@ -158,6 +158,11 @@ export class Source {
   }
 
   async entries(room: string, range: Range): Promise<answers.EntryPage> {
+    return this.opener.open(room, await this.storedEntries(room, range));
+  }
+
+  /** Entries as the replicas store them. They must pass through `opener` before they are used. */
+  async storedEntries(room: string, range: Range): Promise<answers.EntryPage> {
     const question: Question = (await this.#hasFirstRules())
       ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
       : { kind: 'entries', room, ...range };
@@ -177,14 +182,14 @@ export class Source {
     const vouched = typeof asked === 'string' ? fromHex(asked) : null;
     const whole = vouched !== null && isVouched(vouched, question) ? vouched : question;
     const proven = await this.#asker.take(json, whole, from).catch(() => null);
-    return proven && { ...(await this.#page(proven.answer, room)), room, block: proven.block };
+    return proven && { ...(await this.opener.open(room, this.#page(proven.answer, room))), room, block: proven.block };
   }
 
-  #page(answer: Uint8Array, room: string): Promise<answers.EntryPage> {
+  #page(answer: Uint8Array, room: string): answers.EntryPage {
     const page = answers.readEntries(answer, room);
     // Replicas judge by the chat's time how old a signature is.
     this.#newestUs = Math.max(this.#newestUs, page.entries.at(-1)?.timeUs ?? 0);
-    return this.opener.open(room, page);
+    return page;
   }
 
   /** What a receipt's address ends with, to show that the reader may see this entry. */

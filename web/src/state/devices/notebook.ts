@@ -101,6 +101,9 @@ export class Notebook {
       const { kind, room } = note;
       if (kind === 'wish' && wishIn(room) === valueOf(told, kind, room)) {
         notices.keepWish(room, LEVELS[note.level]);
+      } else if (kind === 'read' && note.next > valueOf(told, kind, room)) {
+        // This device's own notes are already in `told`, and must not remove its "New" line.
+        rooms.readElsewhere(room, note.next);
       } else if (kind === 'read') {
         rooms.reading.saw(room, note.next);
       }

@@ -1,0 +1,42 @@
+<script lang="ts">
+  import { escapeName } from '../lib/escape.ts';
+  import { isPicture, sizeOf } from '../lib/files.ts';
+  import { getChat } from '../state/context.ts';
+  import type { Room } from '../state/room.svelte.ts';
+  import type { Upload } from '../state/upload.svelte.ts';
+  import Icon from './Icon.svelte';
+  import UploadTrouble from './UploadTrouble.svelte';
+
+  const chat = getChat();
+
+  /** A file in the composer, which will be sent with the draft. */
+  let { room, upload }: { room: Room; upload: Upload } = $props();
+  let { ready, sent } = $derived(upload);
+</script>
+
+<div class="tray">
+  {#if ready !== null && isPicture(ready.media)}<span class="pic">
+      {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
+    </span>{/if}
+  <div class="grow">
+    {#if !upload.isStuck}<div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>{/if}
+    {#if upload.isStuck}
+      <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadTrouble {upload} /></div>
+    {:else if ready === null}
+      <div class="t12 dim">Getting ready</div>
+    {:else if sent >= ready.size}
+      <div class="t12 dim">{sizeOf(ready.size)}, ready to be sent</div>
+    {:else}
+      <div class="t12 dim">{sizeOf(sent)} of {sizeOf(ready.size)}</div>
+      <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
+    {/if}
+  </div>
+  <button
+    type="button"
+    class="icon"
+    aria-label="Do not send {escapeName(upload.name)}"
+    onclick={() => room.writing.detach(upload)}
+  >
+    <Icon name="x" />
+  </button>
+</div>

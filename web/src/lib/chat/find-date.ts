@@ -1,0 +1,40 @@
+/** Finds the first message of a day without reading the room. */
+
+import { readSpan, type Span } from './change-log.ts';
+import { decodeContent } from './content.ts';
+import type { Entry } from './entries.ts';
+import type { Source } from './source.ts';
+
+/** Positions sampled in parallel per round, and entries read at each, as not all are messages. */
+const [SAMPLES, SAMPLE_ENTRIES] = [6, 4];
+/** A span of this many entries is read completely. */
+const LAST_SPAN = 100;
+
+function messageOf(entry: Entry): { index: number; timeUs: number; saidUs: number | null }[] {
+  const content = entry.isHidden ? null : decodeContent(entry.content);
+  return content !== null && 'saidUs' in content ? [{ ...entry, saidUs: content.saidUs }] : [];
+}
+
+/**
+ * Returns the index that follows the last message written before `day` (`YYYY-MM-DD`). An imported
+ * message counts with its original time, which has no time zone and is stored as UTC.
+ */
+export async function findDate(source: Source, room: string, within: Span, day: string): Promise<number> {
+  const [localUs, importedUs] = [1_000 * Date.parse(`${day}T00:00`), 1_000 * Date.parse(`${day}T00:00Z`)];
+  const isEarlier = ({ timeUs, saidUs = null }: { timeUs: number; saidUs?: number | null }) =>
+    saidUs === null ? timeUs < localUs : saidUs < importedUs;
+  const isEarlierAt = async (index: number) => {
+    const { entries } = await source.entries(room, { after: index - 1, limit: SAMPLE_ENTRIES });
+    const sample = entries.flatMap(messageOf)[0] ?? entries[0];
+    return sample !== undefined && isEarlier(sample);
+  };
+  let { from, end } = within;
+  while (end - from > LAST_SPAN) {
+    const step = (end - from) / (SAMPLES + 1);
+    const positions = Array.from({ length: SAMPLES }, (_, at) => from + Math.floor((at + 1) * step));
+    const last = (await Promise.all(positions.map(isEarlierAt))).lastIndexOf(true);
+    [from, end] = [positions[last] ?? from, positions[last + 1] ?? end];
+  }
+  const earlier = (await readSpan(source, room, { from, end })).flatMap(messageOf).findLast(isEarlier);
+  return earlier === undefined ? from : earlier.index + 1;
+}

@@ -1,0 +1,90 @@
+/** Deleting and reporting messages, and leaving rooms. Only dialogs need this, so it loads late. */
+
+import { bytesOf, fromHex, wellFormed } from '../lib/bytes.ts';
+import { changeLogOf } from '../lib/chat/change-log.ts';
+import { decodeContent, encodeContent } from '../lib/chat/content.ts';
+import { recipientsOf } from '../lib/chat/moderation.ts';
+import type { MessageItem } from '../lib/chat/timeline.ts';
+import { act, directWith } from './actions.ts';
+import type { Chat } from './chat.svelte.ts';
+import { closeRoom } from './navigation.ts';
+import type { Room } from './room.svelte.ts';
+import { view } from './view.svelte.ts';
+
+/** Deletes a message, its edits and its file. */
+export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem): Promise<unknown> {
+  const hide = (at: number) => chat.sender.send({ kind: 'hide-message', room: room.name, index: at });
+  const hidden = hide(index);
+  // Replicas cannot tell which encrypted entries are its edits.
+  const edits = room.lines.editsOf(index).filter((at) => room.lines.at(at)?.entry.secret !== undefined);
+  edits.forEach(hide);
+  if (file !== null) {
+    chat.sender.send({ kind: 'drop-file', room: room.name, author: bytesOf(key), file: bytesOf(file.file) });
+  }
+  if (index < room.lines.first && chat.sealed.isSealed(room.name)) {
+    void unloadedEdits(chat, room, index).then((all) => all.filter((at) => !edits.includes(at)).forEach(hide));
+  }
+  return hidden.end;
+}
+
+/** Finds the encrypted edits of an old message in the part of the room that a jump has skipped. */
+async function unloadedEdits({ source }: Chat, room: Room, index: number): Promise<number[]> {
+  const [log, end] = [changeLogOf(source, room.name), room.lines.first];
+  for (let gap = log.firstGap({ from: index + 1, end }); gap !== null;) {
+    const scanned = await log.scan(gap).catch(() => ({ end }));
+    gap = log.firstGap({ from: scanned.end, end });
+  }
+  const edits = log
+    .changesOf(index)
+    .filter(({ content, secret }) => secret !== undefined && decodeContent(content).kind === 'edit');
+  return edits.map((edit) => edit.index);
+}
+
+/** The people who receive a report about this message. */
+export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): string[] {
+  const info = chat.rooms.info(room.name);
+  return info === undefined ? [] : recipientsOf(info, chat.me, key);
+}
+
+const MOST_QUOTED = 200;
+
+/** Sends each moderator the same report as the command-line client. Returns who received it. */
+export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
+  const { index, key, text, author } = item;
+  const name = chat.people.nameOf(key) || author;
+  const secret = room.lines.at(index)?.entry.secret;
+  const where = (chat.sealed.isSealed(room.name) && chat.rooms.looks.of(room.name)?.title) || room.name;
+  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
+  const reported = { room: room.name, index };
+  const content = encodeContent({
+    kind: 'text',
+    text: wellFormed([said, why.trim()].filter(Boolean).join('\n')),
+    reply: null,
+    saidUs: null,
+    reported,
+    ...(secret !== undefined && { secret }),
+  });
+  const told: string[] = [];
+  for (const moderator of reportGoesTo(chat, room, item)) {
+    const direct = await directWith(chat, moderator);
+    if (direct !== null && (await act(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
+      told.push(moderator);
+    }
+  }
+  return told;
+}
+
+/** Makes `heir` an owner and leaves the room. Returns an error message, or `''` on success. */
+export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
+  const { dialog } = view;
+  const person = heir === undefined ? null : fromHex(heir);
+  const trouble =
+    (person === null ? '' : await act(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
+    (await act(chat, { kind: 'leave', room }));
+  // A user who has closed the dialog may be typing by now, so the room stays open then.
+  if (trouble === '' && view.dialog === dialog) {
+    view.dismiss();
+    closeRoom(chat, room);
+  }
+  return trouble;
+}

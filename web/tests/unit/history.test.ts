@@ -1,0 +1,233 @@
+/** Jumping to old messages and searching long rooms. */
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { Writer } from '../../src/lib/borsh.ts';
+import { toHex } from '../../src/lib/bytes.ts';
+import type { EntryPage } from '../../src/lib/chat/answers.ts';
+import { encodeContent, FIRST_NOTE } from '../../src/lib/chat/content.ts';
+import type { Entry } from '../../src/lib/chat/entries.ts';
+import { findDate } from '../../src/lib/chat/find-date.ts';
+import type { Range } from '../../src/lib/chat/questions.ts';
+import type { Source } from '../../src/lib/chat/source.ts';
+import type { MessageItem } from '../../src/lib/chat/timeline.ts';
+import type { Chat } from '../../src/state/chat.svelte.ts';
+import type { RoomServices } from '../../src/state/room-services.ts';
+import { Room } from '../../src/state/room.svelte.ts';
+import type { Rooms } from '../../src/state/rooms.svelte.ts';
+import { Searching } from '../../src/state/searching.svelte.ts';
+
+// Outside a browser these values need no reactivity.
+const plain = (value: unknown) => value;
+Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), sessionStorage: { getItem: () => null } });
+
+const HOUR_US = 3_600e6;
+const text = (words: string, saidUs: number | null = null) => encodeContent({ kind: 'text', text: words, reply: null, saidUs });
+const edit = (index: number, words: string) => encodeContent({ kind: 'edit', index, text: words });
+const reaction = (index: number) => encodeContent({ kind: 'reaction', index, symbol: 'x', isOn: true });
+
+/** A room on a replica. "Encryption" prepends the outer kind, which the opener removes again. */
+function encryptedRoom(count: number, contentAt = (index: number) => text(`line ${index}`), pageLimit = 500) {
+  const stored: Entry[] = [];
+  const world = { requests: 0, decrypted: 0, keysFrom: 0, keyArrivals: 0, isOffline: false };
+  const put = (index: number, content: Uint8Array) => {
+    const outer = content[0] === FIRST_NOTE ? '' : content[0] === 0 ? '04' : '05';
+    const place = { room: 'r', index, sequence: index, position: 0, timeUs: index };
+    stored[index] = { ...place, author: 'ada', key: 'aa', notify: [], content: outer + toHex(content), isHidden: false };
+  };
+  const hide = (index: number) => {
+    const entry = stored[index] ?? assert.fail();
+    stored[index] = { ...entry, content: entry.content.slice(0, 2), isHidden: true };
+    put(stored.length, new Writer().u8(FIRST_NOTE).u64(BigInt(index)).bytes());
+  };
+  Array.from({ length: count }, (_, index) => put(index, contentAt(index)));
+  const decrypt = (entry: Entry): Entry => {
+    if (entry.isHidden || !entry.content.startsWith('0')) {
+      return entry;
+    }
+    world.decrypted += 1;
+    return entry.index < world.keysFrom
+      ? { ...entry, locked: entry.content }
+      : { ...entry, content: entry.content.slice(2), secret: `${entry.index}` };
+  };
+  const open = (_: string, page: EntryPage) => Promise.resolve({ ...page, entries: page.entries.map(decrypt) });
+  const storedEntries = async (_: string, { before, after, limit }: Range) => {
+    world.requests += 1;
+    await new Promise(setImmediate);
+    assert.ok(!world.isOffline);
+    const [found, most] = [stored.slice((after ?? -1) + 1, before), Math.min(limit, pageLimit)];
+    return { entries: after === undefined ? found.slice(-most) : found.slice(0, most), nextIndex: stored.length };
+  };
+  const entries = async (name: string, range: Range) => open(name, await storedEntries(name, range));
+  const source = { mark: 1, opener: { open }, storedEntries, entries } as unknown as Source;
+  const room = new Room('r', { source } as RoomServices);
+  const rooms = {
+    get list() {
+      return [{ name: 'r', nextIndex: stored.length }];
+    },
+    current: room,
+    opened: [room],
+    keyArrivals: () => world.keyArrivals,
+  } as unknown as Rooms;
+  const message = (index: number) => room.items.find((item) => item.index === index) as MessageItem;
+  const append = (content: Uint8Array) => put(stored.length, content);
+  return { room, rooms, source, world, put, append, hide, message };
+}
+
+const found = (searching: Searching) => searching.matches.map((match) => match.text);
+
+test('a jump decrypts only the messages around its target, and later changes still apply', async () => {
+  const { room, world, put, append, hide, message } = encryptedRoom(20_000);
+  put(3_000, edit(1_000, 'edited'));
+  put(9_000, reaction(1_000));
+  put(9_001, reaction(900));
+  put(9_002, edit(1_002, 'withdrawn'));
+  hide(9_002);
+  hide(1_001);
+  await room.refresh();
+  world.decrypted = 0;
+  await room.jumpTo(1_000);
+  assert.deepEqual([message(1_000).text, message(1_001).isDeleted, room.hasLater], ['line 1000', true, true]);
+  await room.history?.scan();
+  assert.deepEqual([message(1_000).text, message(1_000).reactions.length, message(1_002).text], ['edited', 1, 'line 1002']);
+  assert.ok(world.decrypted < 110, `${world.decrypted} decrypted`);
+
+  await room.loadPage('earlier');
+  assert.equal(message(900).reactions.length, 1);
+  append(reaction(999));
+  hide(998);
+  await room.refresh();
+  assert.deepEqual([message(999).reactions.length, message(998).isDeleted], [1, true]);
+
+  // A second jump into the scanned part needs no second scan.
+  world.requests = 0;
+  await room.jumpTo(5_000);
+  await room.history?.scan();
+  assert.deepEqual([world.requests, message(1_000)], [1, undefined]);
+  room.closeWindow();
+  assert.deepEqual([room.items.at(-1)?.index, room.hasLater], [19_999, false]);
+});
+
+test('paging from a jump reaches both ends without a gap, even with short pages', async () => {
+  const { room } = encryptedRoom(600, undefined, 7);
+  await room.refresh();
+  await room.jumpTo(300);
+  while (room.hasLater) {
+    await room.loadPage('later');
+  }
+  while (room.hasEarlier) {
+    await room.loadPage('earlier');
+  }
+  assert.deepEqual(
+    room.items.map(({ index }) => index),
+    Array.from({ length: 600 }, (_, index) => index),
+  );
+});
+
+test('a cancelled or failed jump leaves the newest messages on screen', async () => {
+  const { room, world } = encryptedRoom(1_000);
+  await room.refresh();
+  await room.jumpTo(5, () => false);
+  world.isOffline = true;
+  await assert.rejects(room.jumpTo(5));
+  assert.deepEqual([room.items.at(-1)?.index, room.hasLater, room.isFollowed], [999, false, true]);
+});
+
+test('a reaction whose key arrives after the scan is applied then', async () => {
+  const { room, world, put, message } = encryptedRoom(3_000);
+  put(1_500, reaction(10));
+  world.keysFrom = 2_000;
+  await room.refresh();
+  await room.jumpTo(10);
+  await room.history?.scan();
+  world.keysFrom = 0;
+  await room.reopen();
+  await room.history?.scan();
+  assert.deepEqual([message(10).text, message(10).reactions.length], ['line 10', 1]);
+});
+
+test('deleting an old message also deletes the edits that were not loaded', async () => {
+  const { remove } = await import('../../src/state/moderation.ts');
+  const { room, source, put, message } = encryptedRoom(3_000);
+  put(2_000, edit(10, 'edited'));
+  await room.refresh();
+  await room.jumpTo(10);
+  const hidden: number[] = [];
+  await new Promise<void>((resolve) => {
+    const send = ({ index }: { index: number }) => ({ end: hidden.push(index) === 2 && resolve() });
+    void remove({ source, sender: { send }, sealed: { isSealed: () => true } } as unknown as Chat, room, message(10));
+    room.closeWindow();
+  });
+  assert.deepEqual(hidden, [10, 2_000]);
+});
+
+test('a date is found with a few requests, by the original time of imported messages', async () => {
+  const firstUs = 1_000 * Date.UTC(2020, 0, 1);
+  const { source, world } = encryptedRoom(20_000, (index) =>
+    index % 3 === 1 ? reaction(0) : text('x', firstUs + index * HOUR_US),
+  );
+  const find = (day: string) => findDate(source, 'r', { from: 0, end: 20_000 }, day);
+  assert.equal(await find('2021-01-01'), 366 * 24);
+  assert.ok(world.requests < 30, `${world.requests} requests`);
+  assert.deepEqual([await find('2019-05-05'), await find('2020-01-01'), await find('2030-01-01')], [0, 0, 19_999]);
+});
+
+test('one request searches the whole room, which can be stopped and needs no second reading', async () => {
+  const { room, rooms, source, world, put } = encryptedRoom(25_000);
+  put(20_000, edit(3, 'an aardvark'));
+  put(24_000, text('another aardvark'));
+  const searching = new Searching(rooms, source);
+  await searching.setQuery('aardvark');
+  assert.deepEqual([found(searching), searching.unfinished.length], [['another aardvark'], 1]);
+  const stopped = searching.searchAll();
+  await new Promise(setImmediate);
+  searching.stop();
+  await stopped;
+  assert.ok(searching.progress > 0.4 && searching.progress < 0.5, `${searching.progress}`);
+  await searching.searchAll();
+  assert.deepEqual([found(searching), searching.unfinished, searching.progress], [['another aardvark', 'an aardvark'], [], 1]);
+
+  await room.refresh();
+  world.requests = 0;
+  await searching.setQuery('line 1234');
+  assert.deepEqual([searching.matches.length, world.requests], [11, 0]);
+  await room.jumpTo(3);
+  assert.deepEqual([(room.items[3] as MessageItem).text, world.requests], ['an aardvark', 1]);
+});
+
+test('a search whose cache is full still finds old messages, and keeps a limited number', async () => {
+  const { rooms, source } = encryptedRoom(6_000);
+  const searching = new Searching(rooms, source, 10_000);
+  await searching.setQuery('line');
+  assert.equal(searching.matches.length, 2_000);
+  await searching.setQuery('line 7');
+  assert.deepEqual([found(searching).length, found(searching).at(-1)], [111, 'line 7']);
+});
+
+test('a search follows new messages, edits and deletions', async () => {
+  const { rooms, source, append, hide } = encryptedRoom(3);
+  const searching = new Searching(rooms, source);
+  await searching.setQuery('line');
+  append(text('line 3'));
+  append(edit(1, 'changed'));
+  hide(0);
+  await searching.refresh();
+  assert.deepEqual(found(searching), ['line 3', 'line 2']);
+  hide(4);
+  await searching.refresh();
+  assert.deepEqual(found(searching), ['line 3', 'line 2', 'line 1']);
+});
+
+test('a search reports missing keys and failures, and catches up afterwards', async () => {
+  const { rooms, source, world } = encryptedRoom(5);
+  const searching = new Searching(rooms, source);
+  [world.isOffline, world.keysFrom] = [true, 3];
+  await searching.setQuery('line 1');
+  assert.equal(searching.unfinished[0]?.hasFailed, true);
+  world.isOffline = false;
+  await searching.refresh();
+  assert.deepEqual([found(searching), searching.locked, searching.unfinished], [[], 3, []]);
+  [world.keysFrom, world.keyArrivals] = [0, 1];
+  await searching.refresh();
+  assert.deepEqual([found(searching), searching.locked], [['line 1'], 0]);
+});
