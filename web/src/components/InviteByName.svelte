@@ -1,8 +1,7 @@
 <script lang="ts">
-  import { toHex } from '../lib/bytes.ts';
   import { escapeName } from '../lib/escape.ts';
   import { getChat } from '../state/context.ts';
-  import { letIn } from '../state/sealed/inviting.ts';
+  import { findInvitee, letIn } from '../state/sealed/inviting.ts';
 
   const chat = getChat();
 
@@ -12,23 +11,15 @@
 
   async function invite(event: SubmitEvent) {
     event.preventDefault();
-    const wanted = who.trim();
     [trouble, done] = ['', ''];
-    const exact = await chat.memberKey(wanted);
-    // "klaus" finds Klaus, if nobody else could be meant.
-    const alike = exact === null ? await chat.findAlike(wanted) : [];
-    const [name = wanted] = alike;
-    const member = exact ?? (alike.length === 1 ? await chat.memberKey(name) : null);
-    if (member === null) {
-      trouble =
-        alike.length > 1
-          ? `Who is meant: ${alike.join(' or ')}?`
-          : `Nobody here is called “${escapeName(wanted)}”. They pick a name first, at the link.`;
+    const found = await findInvitee(chat, who.trim());
+    if (typeof found === 'string') {
+      trouble = found;
       return;
     }
-    trouble = await letIn(chat, room, [toHex(member)], hasHistory);
+    trouble = await letIn(chat, room, [found.key], hasHistory);
     if (trouble === '') {
-      [done, who] = [`${name} can read and write here now.`, ''];
+      [done, who] = [`${found.name} can read and write here now.`, ''];
     }
   }
 </script>

@@ -12,11 +12,20 @@ import { coalesced } from '../lib/tasks.ts';
 import { digest } from '../lib/verify/digest.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 
-/** K4: for so long after its question was signed, a look at a room counts as fresh. */
-export const FRESH_MS = 5_000;
+/** K4: a response about a room's key is fresh for this long after its query was signed. */
+const FRESH_MS = 5_000;
 const AGAIN_MS = 2_000;
 /** Refusals after which a letter is sealed anew. */
 const OVERTAKEN = ['key-outdated', 'text-not-sealed', 'nonce-reused'];
+
+/**
+ * Returns a function that is true until `FRESH_MS` have passed by either clock. The monotonic clock
+ * stops while the device sleeps, and the wall clock can be set back.
+ */
+export function freshness(): () => boolean {
+  const [wall, monotonic] = [Date.now(), performance.now()];
+  return () => [Date.now() - wall, performance.now() - monotonic].every((ageMs) => ageMs >= 0 && ageMs < FRESH_MS);
+}
 
 /** Waiting would not help. Any other error of a sealer means: later. */
 export class Unsendable extends Error {}
@@ -26,8 +35,8 @@ export type Sealer = {
   mayBeSealed(room: string): boolean;
   /** Whether this goes before all that waits. */
   isUrgent(written: Written): boolean;
-  /** The content as it may leave now, and when the look at the room was taken. */
-  seal(written: Written): Promise<{ content: Uint8Array; lookedMs: number }>;
+  /** Returns the content as it may be sent, for as long as `isFresh` is true. */
+  seal(written: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }>;
   /** Whether content that was sealed earlier may still leave. */
   isCurrent(written: Written): Promise<boolean>;
 };
@@ -49,8 +58,8 @@ export class Letters {
   readonly #rounds = new Map<string, () => Promise<void>>();
   /** Rooms whose letters wait for the replicas. */
   readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
-  /** When the look was taken for payloads that were not handed in yet, by their digests. */
-  readonly #looks = new Map<string, number>();
+  /** The freshness of each payload that was not submitted yet, by its digest. */
+  readonly #looks = new Map<string, () => boolean>();
   /** What this tab shows and what the outbox holds change in turns. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -121,9 +130,8 @@ export class Letters {
    */
   async submit(payload: Uint8Array, handIn: () => Promise<Report>, instead: (payload: Uint8Array) => Promise<Report>) {
     const [written, name] = [decodeWritten(payload), toHex(digest(payload))];
-    const ageMs = Date.now() - (this.#looks.get(name) ?? 0);
+    const isFresh = written === null || this.#looks.get(name)?.() === true;
     this.#looks.delete(name);
-    const isFresh = written === null || (ageMs >= 0 && ageMs < FRESH_MS);
     const isCurrent = isFresh || (await this.#sealer?.isCurrent(written).catch(() => undefined));
     if (isCurrent === undefined) {
       return { outcome: { kind: 'pending', why: 'no replica answered in time' }, liars: [] } satisfies Report;
@@ -184,10 +192,10 @@ export class Letters {
       return false;
     }
     try {
-      const { content, lookedMs } = await this.#sealer.seal(written);
+      const { content, isFresh } = await this.#sealer.seal(written);
       const payload = encodeOperation({ kind: 'post-content', ...written, content });
       if ((await this.#outbox.claim(letter, payload, Date.now())) !== null) {
-        this.#looks.set(toHex(digest(payload)), lookedMs);
+        this.#looks.set(toHex(digest(payload)), isFresh);
       }
     } catch (error) {
       if (!(error instanceof Unsendable)) {

@@ -6,7 +6,7 @@ import { roleIn } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 
 /** In a sealed room also those who can read, and whom replicas do not list. */
-async function peopleOf({ source, sealed }: Chat, room: string): Promise<Person[]> {
+async function peopleOf({ people, source, sealed }: Chat, room: string): Promise<Person[]> {
   const listed = await source.people(room);
   const seats =
     (await sealed
@@ -16,7 +16,12 @@ async function peopleOf({ source, sealed }: Chat, room: string): Promise<Person[
   const unlisted = seats.filter(({ person }) => listed.every(({ key, bannedUntilUs }) => key !== person || bannedUntilUs > 0));
   const plain = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
   const others = listed.filter(({ key }) => unlisted.every(({ person }) => person !== key));
-  return [...others, ...unlisted.map(({ person, name }) => ({ ...plain, key: person, name }))];
+  const all = [...others, ...unlisted.map(({ person, name }) => ({ ...plain, key: person, name }))];
+  const encrypted = sealed.known(room);
+  if (encrypted !== undefined && all.some(({ key, name }) => people.contradicts(key, name))) {
+    encrypted.lie ||= 'name';
+  }
+  return all.map((one) => ({ ...one, name: people.corrected(one.key, one.name) }));
 }
 
 export class Members {

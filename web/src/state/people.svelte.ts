@@ -1,14 +1,25 @@
-/** What people are called. Each name came in a proven answer, and names never change. */
+/**
+ * People's names. K13: names from verified rosters come first, and the replicas are believed only
+ * about other people. A name never changes and belongs to one person.
+ */
 
 import { lookOf, looksTagged, tagged } from '../lib/alike.ts';
 import type { Source } from '../lib/chat/source.ts';
 import { escapeName } from '../lib/escape.ts';
+import { keep, readKept } from '../lib/kept.ts';
+
+/** Shown for a person to whom the replicas have given somebody else's verified name. */
+const UNVERIFIED = '(unverified)';
 
 /** What there is to a name alone. */
 type Look = { escaped: string; look: string; isTagged: boolean };
 
 export class People {
   readonly #names = new Map<string, string>();
+  /** The keys of the verified names. */
+  readonly #verified = new Map<string, string>();
+  /** The prefix under which verified names are stored, one item per key. */
+  #prefix = '';
   readonly #asked = new Set<string>();
   /** Whose names look alike, by that look. */
   readonly #alike = new Map<string, readonly string[]>();
@@ -24,6 +35,57 @@ export class People {
     this.#source = source;
   }
 
+  /** Loads the names that earlier visits have verified in this cluster. */
+  recall(cluster: string): void {
+    this.#prefix = `outvote.names.${cluster}.`;
+    for (const place of Object.keys(localStorage).filter((one) => one.startsWith(this.#prefix))) {
+      this.verify(place.slice(this.#prefix.length), String(readKept(place)));
+    }
+  }
+
+  #verifiedName(key: string): string | undefined {
+    const name = this.#names.get(key);
+    return name !== undefined && this.#verified.get(name) === key ? name : undefined;
+  }
+
+  /** Returns true if the person has another verified name, or the name is another person's. */
+  contradicts(key: string, name: string): boolean {
+    return name !== '' && this.corrected(key, name) !== name;
+  }
+
+  /** Like `contradicts`, but also true if the replicas have called this person something else. */
+  isDisputed(key: string, name: string): boolean {
+    return this.contradicts(key, name) || (this.#names.get(key) ?? name).normalize() !== name.normalize();
+  }
+
+  /** Returns the name to show for a person whom the replicas call `name`. */
+  corrected(key: string, name: string): string {
+    return this.#verifiedName(key) ?? (this.#verified.has(name) ? UNVERIFIED : name);
+  }
+
+  /** Binds a name to a key permanently, unless that contradicts an earlier binding. */
+  verify(key: string, name: string): void {
+    if (this.#verified.has(name) || this.#verifiedName(key) !== undefined) {
+      return;
+    }
+    const impostors = (this.#alike.get(this.#look(name).look) ?? []).filter((other) => this.#names.get(other) === name);
+    impostors.forEach((other) => this.#set(other, UNVERIFIED));
+    this.#set(key, name);
+    this.#verified.set(name, key);
+    // Another tab's binding is older, so it stays.
+    if (readKept(this.#prefix + key) === null) {
+      keep(this.#prefix + key, name);
+    }
+  }
+
+  #set(key: string, name: string): void {
+    const others = (look: string) => (this.#alike.get(look) ?? []).filter((other) => other !== key);
+    const [before, { look }] = [this.#look(this.#names.get(key) ?? name).look, this.#look(name)];
+    this.#alike.set(before, others(before)).set(look, [...others(look), key]);
+    this.#names.set(key, name);
+    this.#news = {};
+  }
+
   /** The name of a key, as far as it is known. */
   nameOf(key: string): string {
     void this.#news;
@@ -35,7 +97,7 @@ export class People {
    * be taken for somebody else is told apart by the beginning of the key.
    */
   shown(key: string, said = ''): string {
-    const name = this.nameOf(key) || said;
+    const name = this.nameOf(key) || this.corrected(key, said);
     if (name === '') {
       return '';
     }
@@ -56,18 +118,22 @@ export class People {
       return;
     }
     if (name !== '') {
-      const { look } = this.#look(name);
-      this.#names.set(key, name);
-      this.#alike.set(look, [...(this.#alike.get(look) ?? []), key]);
-      this.#news = {};
+      this.#set(key, this.corrected(key, name));
     } else if (!this.#asked.has(key)) {
       this.#asked.add(key);
       void this.#source.nameOf(key).then((known) => (known === null ? this.#asked.delete(key) : this.hear(key, known)));
     }
   }
 
-  keyOf(name: string): Promise<string | null> {
-    return this.#source.keyOf(name);
+  /** Returns the key of a name. A response that contradicts a verified name is ignored. */
+  async keyOf(name: string): Promise<string | null> {
+    const key = this.#verified.get(name) ?? this.#verified.get(name.normalize()) ?? (await this.#source.keyOf(name));
+    return key === null || (this.#verifiedName(key) ?? name).normalize() === name.normalize() ? key : null;
+  }
+
+  /** Returns the verified names that are this name or look like it. */
+  verifiedLike(name: string): string[] {
+    return (this.#alike.get(lookOf(name)) ?? []).flatMap((key) => this.#verifiedName(key) ?? []);
   }
 
   /** Everybody who was heard of. */

@@ -221,7 +221,7 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   });
   await old.act({ kind: 'leave', room: 'Book club' });
   await write(kim, 'chapter eleven');
-  await expect(kim.getByRole('alert')).toContainText('The machines try to let somebody in whom none of you invited.');
+  await expect(kim.getByRole('alert')).toContainText('The machines are trying to add somebody whom none of you invited.');
   await expect(composer(kim)).toHaveCount(0);
   await expectFine(kim, 'reader');
   await press(kim, 'Go on in a new room');

@@ -9,7 +9,7 @@ import { areEqual, bytesOf } from '../../src/lib/bytes.ts';
 import { readAnswer } from '../../src/lib/verify/answer.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Demo } from './demo.ts';
-import { allReplicas } from './sealed.ts';
+import { allReplicas, operationIn } from './sealed.ts';
 import { signAnswer } from './signed.ts';
 
 /** The numbers of the chat's queries, as in `ChatQuestion`. */
@@ -36,8 +36,8 @@ const MOST_BYTES = 1 << 20;
 
 /** A query without its signature. `bytes` starts with `kind`. */
 export type Query = { kind: number; bytes: Buffer };
-/** Returns the encoded `ChatAnswer` that replaces the true one, or `undefined` to tell the truth. */
-export type Lie = (query: Query, response: Buffer) => Uint8Array | undefined;
+/** Returns the encoded `ChatAnswer` that replaces the true one, or `undefined` for the truth. */
+export type Lie = (query: Query, response: Buffer) => Uint8Array | undefined | Promise<Uint8Array | undefined>;
 
 function unsigned(query: Uint8Array): Query {
   const bytes = Buffer.from(query[0] === SIGNED ? new Reader(query.subarray(1 + 32 + 8)).blob(MOST_BYTES) : query);
@@ -52,6 +52,8 @@ export function replaced(bytes: Uint8Array, from: Uint8Array, to: Uint8Array): B
 
 export class LyingReplicas {
   readonly #cluster: TestCluster;
+  /** The encoded operations that the browser has submitted, repetitions included. */
+  readonly operations: Buffer[] = [];
   /** Every query, response and submitted request that has passed. */
   readonly #traffic: Buffer[] = [];
   #lie: Lie | null = null;
@@ -67,8 +69,10 @@ export class LyingReplicas {
     // The browser may close while a response is on its way.
     await page.context().route('**/api/v1/answers?*', (route) => replicas.#answer(route).catch(() => undefined));
     page.context().on('request', (request) => {
-      if (request.url().endsWith('/api/v1/submit') && request.method() === 'POST') {
-        replicas.#traffic.push(Buffer.from((request.postDataJSON() as { request: string }).request, 'hex'));
+      const operation = operationIn(request);
+      if (operation !== null) {
+        replicas.operations.push(Buffer.from(operation));
+        replicas.#traffic.push(Buffer.from(operation));
       }
     });
     return replicas;
@@ -77,6 +81,11 @@ export class LyingReplicas {
   /** From now on every replica changes its responses in this way. It replaces the previous lie. */
   lie(lie: Lie): void {
     [this.#lie, this.#altered] = [lie, 0];
+  }
+
+  /** How many responses the present lie has changed. */
+  get altered(): number {
+    return this.#altered;
   }
 
   /** Ends the lie, and checks that it changed at least one response. */
@@ -99,7 +108,7 @@ export class LyingReplicas {
     const json = (await response.json()) as { answer: string; signatures: { sequence: number }[] };
     const truth = readAnswer(bytesOf(json.answer));
     this.#traffic.push(Buffer.from(query), Buffer.from(json.answer, 'hex'));
-    const done = 'done' in truth ? this.#lie?.(unsigned(query), Buffer.from(truth.done)) : undefined;
+    const done = 'done' in truth ? await this.#lie?.(unsigned(query), Buffer.from(truth.done)) : undefined;
     if (done === undefined || ('done' in truth && areEqual(done, truth.done))) {
       return route.fulfill({ response });
     }

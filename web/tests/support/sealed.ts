@@ -6,6 +6,7 @@ import type { Page, Request } from '@playwright/test';
 import { Reader } from '../../src/lib/borsh.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
+import { type Pair, pairOf } from '../../src/lib/sealed/hpke.ts';
 import { committeeAt } from './client.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Demo } from './demo.ts';
@@ -43,8 +44,8 @@ export async function allReplicas(demo: Demo): Promise<TestCluster> {
   };
 }
 
-/** The content of the line that a page hands in, in hexadecimal; `null` for anything else. */
-export function lineIn(request: Request): string | null {
+/** Returns the operation that a page submits, or `null` for any other HTTP request. */
+export function operationIn(request: Request): Uint8Array | null {
   if (!request.url().endsWith('/api/v1/submit') || request.method() !== 'POST') {
     return null;
   }
@@ -52,18 +53,42 @@ export function lineIn(request: Request): string | null {
   reader.fixed(32 + 8 + 4);
   reader.option(() => reader.fixed(96));
   reader.bool();
-  const written = decodeWritten(reader.blob(1 << 20));
+  return reader.blob(1 << 20);
+}
+
+/** Returns the content of the message that a page submits, in hexadecimal, or `null`. */
+export function lineIn(request: Request): string | null {
+  const operation = operationIn(request);
+  const written = operation && decodeWritten(operation);
   return written && toHex(written.content);
 }
 
-/** The ids of all room keys that this browser has. */
-export function keyIds(page: Page): Promise<string[]> {
+/** Returns the room keys that this browser has, as pairs of rotation id and key. */
+export function roomKeys(page: Page): Promise<[string, number[]][]> {
   return page.evaluate(async () => {
     const asked = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
     const database = await asked(indexedDB.open('outvote'));
     const range = IDBKeyRange.bound('room-keys/', 'room-keys0');
     const rooms = await asked<Map<string, Uint8Array>[]>(database.transaction('keys').objectStore('keys').getAll(range));
     database.close();
-    return rooms.flatMap((keys) => [...keys.keys()]);
+    return rooms.flatMap((keys) => [...keys].map(([id, key]): [string, number[]] => [id, [...key]]));
   });
+}
+
+/** Returns the ids of all room keys that this browser has. */
+export async function keyIds(page: Page): Promise<string[]> {
+  return (await roomKeys(page)).map(([id]) => id);
+}
+
+/** Returns this browser's encryption key with its secret. */
+export async function encryptionPair(page: Page): Promise<Pair> {
+  const secret = await page.evaluate(async () => {
+    const asked = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const database = await asked(indexedDB.open('outvote'));
+    const range = IDBKeyRange.bound('encryption/', 'encryption0');
+    const all = await asked<{ secret: Uint8Array }[][]>(database.transaction('keys').objectStore('keys').getAll(range));
+    database.close();
+    return [...(all.flat().at(-1)?.secret ?? [])];
+  });
+  return pairOf(Uint8Array.from(secret));
 }

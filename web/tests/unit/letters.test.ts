@@ -51,7 +51,7 @@ test('a letter leaves the page whenever another tab clears it away', async (cont
       await other.drop(1);
       return other.waiting();
     });
-    return { content, lookedMs: Date.now() };
+    return { content, isFresh: () => true };
   });
   const sending = tab.send(LETTER);
   await until(() => tab.waiting.length === 0);
@@ -62,7 +62,7 @@ test('a closed tab’s letter that comes back is sealed anew by a tab that never
   const sealed: string[] = [];
   const { tab, other } = await tabs(32, ({ room, content }) => {
     sealed.push(room);
-    return Promise.resolve({ content, lookedMs: Date.now() });
+    return Promise.resolve({ content, isFresh: () => true });
   });
   const payload = encodeOperation(LETTER);
   const id = await other.addLetter(LETTER.room, payload, false, 0);

@@ -11,20 +11,26 @@ import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { Source } from '../../src/lib/chat/source.ts';
 import type { Seal } from '../../src/lib/sealed/answers.ts';
 import { directRoom, NO_ID } from '../../src/lib/sealed/digests.ts';
+import { Keyring } from '../../src/lib/sealed/keyring.ts';
 import { seal } from '../../src/lib/sealed/message.ts';
 import { unsealed } from '../../src/lib/sealed/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
+import { freshness } from '../../src/state/letters.ts';
+import { People } from '../../src/state/people.svelte.ts';
 import type { SealedRoom } from '../../src/state/sealed/room.svelte.ts';
 import { Sealed } from '../../src/state/sealed/sealed.svelte.ts';
 
 // Outside of a page nothing follows these values, and the storage is in memory.
 const plain = (value: unknown) => value;
-const kept = new Map<string, string>();
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), addEventListener: () => undefined });
-Object.defineProperty(globalThis, 'localStorage', {
-  value: { getItem: (place: string) => kept.get(place), setItem: (place: string, value: string) => kept.set(place, value) },
+test.beforeEach(() => {
+  // As in a browser, the stored items are the object's own properties.
+  const kept = Object.create({
+    getItem: (place: string) => kept[place],
+    setItem: (place: string, value: string) => (kept[place] = value),
+  }) as Record<string, string>;
+  Object.defineProperty(globalThis, 'localStorage', { value: kept, configurable: true });
 });
-test.beforeEach(() => kept.clear());
 
 const secret = new Uint8Array(32).fill(2);
 const signer = {
@@ -39,6 +45,7 @@ function visit(more = {}): Sealed {
   const chat = {
     ...{ me: alice, device: alice, name: null, committee: { cluster: new Uint8Array(32), demo: true } },
     ...{ source: { version: 5, ask: none, askFresh: none }, rooms: { info: () => ({ access: 'public' }) } },
+    people: new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) }),
   };
   const sealed = new Sealed(Object.assign(chat, more) as unknown as Chat);
   return Object.assign(chat, { sealed }).sealed;
@@ -100,4 +107,51 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
   const room = { checked, number: 1, look: () => told, checkOrigin: () => undefined } as unknown as SealedRoom;
   assert.ok(sealing.isOutdated(room, (await sealing.look(room)) ?? assert.fail()));
+});
+
+test('K13: a verified name outlasts the visit, and no response overrides it in either direction', async () => {
+  const load = () => {
+    const people = new People({ nameOf: () => Promise.resolve('Eve'), keyOf: () => Promise.resolve(bob) });
+    people.recall('cluster');
+    return people;
+  };
+  const first = load();
+  first.hear(mallory, 'Bob');
+  first.hear(bob, 'Eve');
+  assert.ok(first.isDisputed(bob, 'Bob'));
+  first.verify(bob, 'Bob');
+  for (const people of [first, load()]) {
+    people.hear(mallory, 'Bob');
+    people.verify(alice, 'Bob');
+    assert.deepEqual([people.shown(bob, 'Eve'), people.nameOf(mallory), people.nameOf(alice)], ['Bob', '(unverified)', '']);
+    assert.deepEqual([await people.keyOf('Bob'), await people.keyOf('Eve')], [bob, null]);
+    // A look-alike gets a tag even though Bob has written nothing.
+    assert.equal(people.shown(alice, 'B\u043eb'), 'B\u043eb · 0101');
+  }
+});
+
+test('a slower tab overwrites neither newer rotations nor a newer title', async () => {
+  const chain = (...ids: string[]) => ({
+    ...unsealed('plans'),
+    rotations: ids.map((id) => ({ id, person: bob, commitment: '', index: 0, timeUs: 0 })),
+  });
+  const [fast, slow] = [new Keyring('cluster', alice, 'plans'), new Keyring('cluster', alice, 'plans')];
+  const accepted = await Promise.all([fast.keep(chain('a', 'b')), slow.keep(chain('a')), slow.keep(chain('a', 'x', 'y'))]);
+  assert.deepEqual([accepted, await slow.checked()], [[true, true, false], chain('a', 'b')]);
+
+  const title = (number: number) => ({ title: `title ${number}`, sign: '', hue: null, number, index: 0, rotation: 0 });
+  const [one, other] = [visit().marks, visit().marks];
+  other.set('plans');
+  one.set('plans', { title: title(2), since: 3 });
+  other.set('plans', { title: title(1), since: 7 });
+  assert.deepEqual(visit().marks.of('plans'), { title: title(2), since: 3 });
+});
+
+test('K4: a response is stale once five seconds have passed by either clock', (context) => {
+  const clocks = { wall: 0, monotonic: 0 };
+  context.mock.method(Date, 'now', () => clocks.wall);
+  context.mock.method(performance, 'now', () => clocks.monotonic);
+  const isFresh = freshness();
+  const after = (wall: number, monotonic: number) => (Object.assign(clocks, { wall, monotonic }), isFresh());
+  assert.deepEqual([after(4_000, 4_000), after(60_000, 10), after(10, 60_000), after(-10, 10)], [true, false, false, false]);
 });

@@ -12,6 +12,7 @@ import { readRotations, readSeals } from '../../src/lib/sealed/answers.ts';
 import { roomDigits } from '../../src/lib/sealed/digests.ts';
 import { Lie, listIn, newestId, take, unsealed } from '../../src/lib/sealed/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
+import { People } from '../../src/state/people.svelte.ts';
 import { Devices } from '../../src/state/sealed/devices.ts';
 import { Behind, SealedRoom } from '../../src/state/sealed/room.svelte.ts';
 import { Sealing } from '../../src/state/sealed/sealing.ts';
@@ -51,7 +52,14 @@ async function outcomeOf(one: Loose): Promise<string> {
   const origin = one['link'] && { link: one['link'], inviter: one['inviter'] };
   const source = { ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
   const sealed = { devices, marks: { of: () => ({ origin }), set: plain } };
-  const chat = { committee: { cluster: new Uint8Array() }, device: one['name'], source, sealed } as unknown as Chat;
+  const names = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
+  const chat = {
+    committee: { cluster: new Uint8Array() },
+    device: one['name'],
+    people: names,
+    source,
+    sealed,
+  } as unknown as Chat;
   const room = new SealedRoom(chat, name, () => undefined);
   room.checked = await checkedAfter(one['taken'], name);
   try {

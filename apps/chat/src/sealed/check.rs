@@ -94,6 +94,12 @@ impl Checked {
         self.keys.iter().rposition(|key| key.id == *id).map(|at| at as u64 + 1)
     }
 
+    /// Returns true if one of the two chains of rotations continues the other.
+    #[must_use]
+    pub fn agrees_with(&self, other: &Self) -> bool {
+        self.keys.iter().zip(&other.keys).next_back().is_none_or(|(own, other)| own.id == other.id)
+    }
+
     /// K12: what members compare. They are equal for all who were told the same.
     #[must_use]
     pub fn digits(&self) -> String {
@@ -204,6 +210,15 @@ impl Plan {
         let keys = seats.flat_map(|seat| seat.keys.iter().map(|key| (*key, seat.first_key)));
         let readers = keys.zip(&self.readers).filter(|(_, reader)| **reader != [0; 32]);
         readers.map(|((key, first_key), reader)| (key, first_key, reader))
+    }
+
+    /// Returns the devices and recovery codes of one person that have an encryption key, each with
+    /// that key. Two people can list the same device, so a device alone does not identify a reader.
+    pub fn readers_of(&self, person: PublicKey) -> impl Iterator<Item = (PublicKey, &[u8; 32])> {
+        let seats = self.roster().seats.iter();
+        let keys = seats.flat_map(|seat| seat.keys.iter().map(|key| (seat.person, *key)));
+        let readers = keys.zip(&self.readers).filter(|(_, reader)| **reader != [0; 32]);
+        readers.filter(move |((owner, _), _)| *owner == person).map(|((_, key), reader)| (key, reader))
     }
 
     /// K3: the person whom a link names made it for this room. They signed the id of a rotation,

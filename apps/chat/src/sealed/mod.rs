@@ -10,6 +10,7 @@ mod file;
 mod keys;
 mod lines;
 mod message;
+mod names;
 mod refusal;
 mod roster;
 mod step;
@@ -20,6 +21,7 @@ pub use file::{FileKey, MAX_SEALED_FILE_BYTES};
 pub use keys::{DecryptionKey, MAX_SHARED_KEYS, RoomKey, WRAPPED_BYTES, share};
 pub use lines::{Note, TITLE_WITHIN, TitleLine};
 pub use message::{MAX_SEALED_CONTENT_BYTES, Opened, Sealed, Secret};
+pub use names::{UNVERIFIED_NAME, VerifiedNames};
 pub use refusal::SealRefusal;
 pub use roster::{
     Admission, FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES, Roster, RotationHeader, SEALED_NOTE, Seat, Step,

@@ -46,7 +46,7 @@ pub enum Lie {
     UsedUp,
     /// Somebody has a seat whom nobody let in.
     Uninvited,
-    /// A name changed, or is there twice.
+    /// A name changed, appears twice, or contradicts a verified name.
     Name,
     /// A seat has other keys than its list.
     Keys,
@@ -87,9 +87,10 @@ impl Lie {
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {
-            Self::Fork => "The machines tell another past of this room than they did before.",
-            Self::Inviter => "The machines show another room than the one you were let into.",
-            _ => "The machines want to add a reader whom no member invited.",
+            Self::Fork => "The replicas show a different history of this room's keys than before.",
+            Self::Inviter => "The replicas show another room than the one you were invited to.",
+            Self::Name => "The replicas give somebody a name that contradicts a verified member list.",
+            _ => "The replicas are trying to add a reader whom no member invited.",
         }
     }
 }

@@ -1,9 +1,11 @@
 //! Who is in a room, and who puts them out.
 
 use crate::answers::{ask, misfit};
+use crate::sealing::Device;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
+use outvote_chat::sealed::Seat;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
 use outvote_chat::{
@@ -46,8 +48,15 @@ pub(super) struct PersonArgs {
 impl Members {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
-        let (people, banned) = people(speaker, &room).await?;
-        let mut known = People::default();
+        let readers = roster(speaker, &room).await?;
+        let (mut people, banned) = people(speaker, &room).await?;
+        // The replicas could leave out somebody who can read the room.
+        for Seat { person: key, name, .. } in readers {
+            if people.iter().all(|one| one.key != key) {
+                people.push(without_role(MemberView { key, name, since_us: 0 }));
+            }
+        }
+        let mut known = speaker.reader().await?.known_people();
         people.iter().for_each(|one| known.note(one.key, &one.name));
         banned.iter().for_each(|one| known.note(one.key, &one.name));
         let mut lines: Vec<String> = people.iter().map(|one| line(one, &known)).collect();
@@ -59,6 +68,14 @@ impl Members {
             format!("{}, banned for {left} more  {}", known.shown(&one.key, &one.name), one.key.to_hex())
         }));
         Ok(Told::new(json!({"members": people, "banned": banned}), lines.join("\n")))
+    }
+}
+
+/// Returns the verified members of an encrypted room, and nobody for any other room.
+async fn roster(speaker: &Speaker, room: &str) -> Result<Vec<Seat>, Failure> {
+    match Device::of(&speaker.reader().await?) {
+        Some(device) if !device.keyring().is_public(room) => device.verified_members(room).await,
+        _ => Ok(Vec::new()),
     }
 }
 
@@ -120,7 +137,7 @@ fn without_role(MemberView { key, name, since_us }: MemberView) -> PersonInRoom 
 impl Remove {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let PersonArgs { room, person } = self.somebody;
-        let (member, room) = (speaker.key_of(&person).await?, speaker.room(&room).await?);
+        let (member, room) = (speaker.find_person(&person).await?, speaker.room(&room).await?);
         let words = format!("{} is out of {}", escape_name(&person), escape_name(&room));
         speaker.tell(&ChatOperation::Remove { room, member }, words).await
     }

@@ -42,7 +42,7 @@ fn member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
 
 async fn exactly_at(speaker: &Speaker, rest: &str) -> Option<Named> {
     for name in names_at(rest) {
-        match speaker.key_of(name).await {
+        match speaker.find_person(name).await {
             Err(nobody) if nobody.is_rejection() => {}
             found => return Some((name.chars().count(), found.ok())),
         }

@@ -114,7 +114,7 @@ impl Reader {
             let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,
-                _ => return Ok((parse(&answer)?, sequence)),
+                _ => return Ok((self.with_verified_names(parse(&answer)?), sequence)),
             };
             match code.as_str() {
                 "ask-again" => tokio::time::sleep(PAUSE).await,
@@ -124,7 +124,7 @@ impl Reader {
                 "bad-operation" if self.rules().await? == 1 => return ask(&self.client, question).await,
                 "bad-operation" => return Err(not_yet()),
                 INVITATION_NEEDED => return Err(not_invited()),
-                _ => return Ok((parse(&answer)?, sequence)),
+                _ => return Ok((self.with_verified_names(parse(&answer)?), sequence)),
             }
         }
         // Replicas that never stand at the same block order the question, where it is for all.

@@ -80,9 +80,12 @@ impl Report {
 /// takes no key of its room.
 pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
     let (about, secret) = (Reported::read(&report.content)?, Secret::in_report(&report.content)?);
-    let stored =
+    let mut stored =
         shown::stored_entry(reader, &about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
-    Some(match Device::of(reader)?.open_by_secret(&stored, &secret).await.ok()? {
+    let device = Device::of(reader)?;
+    device.look_at_all().await.ok()?;
+    reader.verified_names().correct_entry(&mut stored);
+    Some(match device.open_by_secret(&stored, &secret).await.ok()? {
         Some(content) => {
             format!(
                 "proven: {} wrote \"{}\"",
@@ -101,5 +104,12 @@ async fn staff(speaker: &Speaker, room: &str) -> Result<Vec<PersonName>, Failure
     let (ChatAnswer::Summary { summary }, _) = reader.ask(&ChatQuestion::Summary { mark }).await? else {
         return Err(misfit());
     };
-    Ok(summary.moderators.into_iter().chain(summary.owners).filter(|person| person.key != me).collect())
+    let mut staff: Vec<PersonName> = summary.moderators.into_iter().chain(summary.owners).collect();
+    staff.retain(|person| person.key != me);
+    // A report reveals the message, so the replicas must not be able to name an outsider.
+    if speaker.is_sealed(room) {
+        let members = Device::speaking(speaker).await?.verified_members(room).await?;
+        staff.retain(|person| members.iter().any(|seat| seat.person == person.key));
+    }
+    Ok(staff)
 }

@@ -92,7 +92,7 @@ impl Role {
             Rank::Owner => (outvote_chat::Role::Owner, "an owner"),
         };
         let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
-        let (person, room) = (speaker.key_of(&name).await?, speaker.room(&room).await?);
+        let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
         speaker.tell(&ChatOperation::SetRole { room, person, role }, words).await
     }
 }
@@ -110,7 +110,7 @@ impl Limit {
             (Restriction::Ban, false) => format!("{who} is banned from {shown} for {time}"),
             (Restriction::Ban, true) => format!("{who} may come back to {shown}"),
         };
-        let (person, room) = (speaker.key_of(&name).await?, speaker.room(&room).await?);
+        let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
         speaker.tell(&ChatOperation::Restrict { room, person, what, until: WallTime(until) }, words).await
     }
 }

@@ -11,7 +11,7 @@ use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{People, RoomList};
 use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_MARKS, MAX_PAGE, ReadMark, Refusal,
-    RoomSummary, RoomView, Title, composed, is_name,
+    RoomSummary, RoomView, Title, composed, direct_name, is_name,
 };
 use outvote_command::connection::refused;
 use outvote_command::failure::Failure;
@@ -77,7 +77,7 @@ impl Rooms {
         }
         let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(joined(listed, own));
-        Ok(Told::new(value, in_words(speaker, &rooms.rooms(), &titles)))
+        Ok(Told::new(value, in_words(speaker, &rooms.rooms(), &titles, reader.known_people())))
     }
 }
 
@@ -126,7 +126,14 @@ async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Fa
 async fn counted_from(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
     let seen = BoundedVec::truncated(marks.iter().take(MAX_MARKS).cloned().collect());
     match reader.ask(&ChatQuestion::MyRooms { seen, limit: MAX_PAGE }).await {
-        Ok((ChatAnswer::MyRooms { rooms, .. }, _)) => Ok(rooms),
+        Ok((ChatAnswer::MyRooms { mut rooms, .. }, _)) => {
+            // K3: the name of a direct room proves who is in it.
+            let me = reader.person().await?.unwrap_or_default();
+            rooms.retain(|room| {
+                room.direct.as_ref().is_none_or(|other| direct_name(&me, &other.key) == room.room)
+            });
+            Ok(rooms)
+        }
         Ok(_) => Err(misfit()),
         Err(failure) if failure.is_rejection() => Ok(Vec::new()),
         Err(failure) => Err(failure),
@@ -174,11 +181,15 @@ pub(super) fn title(room: &RoomSummary, people: &People, names: &Names) -> Strin
     }
 }
 
-fn in_words(speaker: &Speaker, rooms: &[&RoomSummary], titles: &BTreeMap<String, Title>) -> String {
+fn in_words(
+    speaker: &Speaker,
+    rooms: &[&RoomSummary],
+    titles: &BTreeMap<String, Title>,
+    mut people: People,
+) -> String {
     if rooms.is_empty() {
         return "no rooms yet: `outvote chat create ROOM` opens one".into();
     }
-    let mut people = People::default();
     rooms.iter().for_each(|room| people.note_room(room));
     let mut lines: Vec<String> =
         rooms.iter().map(|room| line(speaker, room, titles.get(&room.room), &people)).collect();

@@ -120,17 +120,12 @@ impl Digits {
 impl GoOn {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let (old, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
-        // After a lie, the last roster that members signed says who was there.
-        let mut seats = match device.roster_now(&old).await {
-            Ok(Some(roster)) => roster.seats,
-            Err(failure) if !failure.is_rejection() => return Err(failure),
-            _ => device.checked(&old).roster().seats.clone(),
-        };
+        let mut seats = device.verified_members(&old).await?;
         if seats.is_empty() || old.starts_with('@') {
             return Err(not_sealed(&self.room));
         }
         for name in &self.without {
-            let (person, before) = (speaker.key_of(name).await?, seats.len());
+            let (person, before) = (speaker.find_person(name).await?, seats.len());
             seats.retain(|seat| seat.person != person);
             if seats.len() == before {
                 return Err(Failure::usage(format!(

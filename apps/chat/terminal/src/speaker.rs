@@ -54,6 +54,8 @@ pub(super) struct Speaker {
     met: Arc<Mutex<Met>>,
     /// Who was meant by which name: refusals tell keys.
     pub(super) named: Mutex<Vec<(PublicKey, String)>>,
+    /// Set once the rosters of all encrypted rooms have been verified for a name lookup.
+    pub(super) rosters_verified: OnceCell<()>,
     /// What was typed for a room while the replicas did not say which one that is.
     pub(super) unplaced: Mutex<BTreeSet<String>>,
 }
@@ -78,6 +80,7 @@ impl Speaker {
             keyring: OnceLock::new(),
             met: Arc::default(),
             named: Mutex::default(),
+            rosters_verified: OnceCell::new(),
             unplaced: Mutex::default(),
         }
     }

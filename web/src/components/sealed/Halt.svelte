@@ -22,9 +22,11 @@
 <div class="halt" role="alert">
   <b>
     <svg viewBox="0 0 10 10" aria-hidden="true"><path d="M5 .5 10 9.5H0z" /></svg>
-    The machines try to let somebody in whom none of you invited.
+    {chat.sealed.known(room)?.lie === 'name'
+      ? 'The machines are lying about somebody’s name.'
+      : 'The machines are trying to add somebody whom none of you invited.'}
   </b>
-  <p>So nothing is sent here any more. In a new room, only you {count > 1 ? number(count) : ''} can read.</p>
+  <p>Nothing more is sent to this room. In a new room, only you {count > 1 ? number(count) : ''} can read.</p>
   <button class="btn small" disabled={isBusy} onclick={goOn}>Go on in a new room</button>
   {#if trouble !== ''}<p>{escapeName(trouble)}</p>{/if}
 </div>

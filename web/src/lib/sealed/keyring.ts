@@ -4,7 +4,7 @@
  */
 
 import { transact } from '../database.ts';
-import type { Checked } from './roster.ts';
+import { agree, type Checked, unsealed } from './roster.ts';
 
 export type RoomKeys = ReadonlyMap<string, Uint8Array>;
 
@@ -32,7 +32,18 @@ export class Keyring {
     return transact(['keys'], 'readonly', (store, wait) => wait<Checked | undefined>(store('keys').get(this.#checked)));
   }
 
-  async keep(checked: Checked): Promise<void> {
-    await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').put(checked, this.#checked)));
+  /**
+   * Stores verified rotations. Another tab may have stored some meanwhile, so only a longer chain
+   * replaces the stored one. Returns false, and stores nothing, if the two chains diverge.
+   */
+  keep(checked: Checked): Promise<boolean> {
+    return transact(['keys'], 'readwrite', async (store, wait) => {
+      const stored = (await wait<Checked | undefined>(store('keys').get(this.#checked))) ?? unsealed(checked.room);
+      const [isContinued, lead] = [agree(stored, checked), checked.rotations.length - stored.rotations.length];
+      if (isContinued && (lead > 0 || (lead === 0 && stored.names === undefined))) {
+        await wait(store('keys').put(checked, this.#checked));
+      }
+      return isContinued;
+    });
   }
 }

@@ -36,6 +36,8 @@ export type Checked = Roster & {
   rotations: readonly Accepted[];
   /** By person: from which rotation on they sat with which list; `null`: not at all. */
   sat: ReadonlyMap<string, readonly (readonly [number, number | null])[]>;
+  /** The name of everybody who was ever on the roster. Older versions stored none. */
+  names?: ReadonlyMap<string, string>;
 };
 
 type May = Map<string, { firstKey: number; list: number }>;
@@ -51,6 +53,7 @@ export const unsealed = (room: string): Checked => ({
   made: new Map(),
   rotations: [],
   sat: new Map(),
+  names: new Map(),
 });
 export const newestId = ({ rotations }: Checked) => rotations.at(-1)?.id ?? NO_ID;
 
@@ -172,7 +175,14 @@ export async function take(before: Checked, rotation: Rotation, lists: ListOf): 
   const note = (who: string, list: number | null) => sat.set(who, [...(sat.get(who) ?? []), [rotations.length, list]]);
   step.gone.forEach((who) => note(who, null));
   step.seats.forEach((one) => note(one.person, one.list));
-  return { ...roster, room, rotations, sat };
+  const names = new Map([...(before.names ?? []), ...step.seats.map((one) => [one.person, one.name] as const)]);
+  return { ...roster, room, rotations, sat, names };
+}
+
+/** Returns true if one of the two chains of rotations continues the other. */
+export function agree({ rotations: one }: Checked, { rotations: other }: Checked): boolean {
+  const last = Math.min(one.length, other.length) - 1;
+  return one[last]?.id === other[last]?.id;
 }
 
 /** The number of the list with which a person sat in that rotation; `null` if they did not. */

@@ -1,5 +1,6 @@
 /** Making a sealed room, naming it, and letting people in. Each says why not; else `''`. */
 
+import { meant } from '../../lib/alike.ts';
 import { Refused } from '../../lib/asker.ts';
 import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
 import type { Operation } from '../../lib/chat/operations.ts';
@@ -86,6 +87,39 @@ export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: L
       ? act(chat, link)
       : whyNot(await signed(chat, room, { ...link, label: '', previous, firstKey: hasHistory ? room.firstKey : 0 }));
   });
+}
+
+/**
+ * Returns the person whom a typed name means, or a sentence that explains why there is none.
+ * Verified names come first (K13). Any other name is pinned, so that the roster must agree with it.
+ */
+export async function findInvitee(chat: Chat, typed: string): Promise<{ key: string; name: string } | string> {
+  const { people } = chat;
+  const { name: wanted, tag } = meant(typed);
+  if (/^[0-9a-f]{64}$/.test(wanted)) {
+    return { key: wanted, name: people.shown(wanted) || wanted };
+  }
+  // "klaus" means the verified Klaus, even if the replicas offer a "klaus". A tag overrides that.
+  const verified = tag === '' ? people.verifiedLike(wanted) : [];
+  const isExact = verified.length > 0 ? verified.includes(wanted) : (await chat.memberKey(typed)) !== null;
+  const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findAlike(wanted);
+  const [name = wanted] = names;
+  const key = names.length === 1 ? await people.keyOf(name) : null;
+  if (key === null || !key.startsWith(tag)) {
+    return names.length > 1
+      ? `Do you mean ${names.join(' or ')}?`
+      : `Nobody here is called “${typed}”. Send them an invitation link instead.`;
+  }
+  const stranger = isExact ? null : await people.keyOf(wanted);
+  if (stranger !== null && stranger !== key) {
+    people.hear(stranger, wanted);
+    return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(stranger)}”? Type one of these names.`;
+  }
+  // The replicas may store an unnormalised name in either form.
+  if (name === name.normalize()) {
+    people.verify(key, name);
+  }
+  return { key, name };
 }
 
 /** Lets people in by their keys. Each reads the title at once, and history if that is meant. */

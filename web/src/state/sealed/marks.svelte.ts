@@ -16,6 +16,9 @@ export type Mark = {
   origin?: 'own' | { link: string; inviter: string } | undefined;
 };
 
+const isNewer = (title: Said, known?: Said) =>
+  known === undefined || (title.number - known.number || title.index - known.index) > 0;
+
 export class Marks {
   readonly #prefix: string;
   /** Another one whenever a mark changes. */
@@ -41,17 +44,25 @@ export class Marks {
   }
 
   set(room: string, change: Mark = {}): void {
-    const before = this.of(room);
-    if (before === null || Object.keys(change).length > 0) {
-      this.#known.set(room, { ...before, ...change });
-      keep(this.#prefix + room, { ...before, ...change });
+    if (this.of(room) === null || Object.keys(change).length > 0) {
+      // Another tab may have stored something newer that this one has not heard of yet.
+      const [known, stored] = [{ ...this.of(room), ...change }, readKept(this.#prefix + room) as Mark | null];
+      const mark = { ...known, ...stored, ...change };
+      for (const { title, since } of [known, stored ?? {}]) {
+        Object.assign(
+          mark,
+          title && isNewer(title, mark.title) && { title },
+          (since ?? Infinity) < (mark.since ?? Infinity) && { since },
+        );
+      }
+      this.#known.set(room, mark);
+      keep(this.#prefix + room, mark);
       this.#news = {};
     }
   }
 
   hearTitle(room: string, title: Said): void {
-    const known = this.of(room)?.title;
-    if (known === undefined || (title.number - known.number || title.index - known.index) > 0) {
+    if (isNewer(title, this.of(room)?.title)) {
       this.set(room, { title });
     }
   }

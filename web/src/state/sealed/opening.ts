@@ -1,5 +1,6 @@
 /** The one place where what is read in a sealed room is opened. */
 
+import { Writer } from '../../lib/borsh.ts';
 import { bytesOf, toHex } from '../../lib/bytes.ts';
 import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../../lib/chat/content.ts';
 import type { Entry } from '../../lib/chat/entries.ts';
@@ -8,6 +9,7 @@ import { open, readSealed, secretOf } from '../../lib/sealed/message.ts';
 import { listIn } from '../../lib/sealed/roster.ts';
 import { readTitle, shownOf } from '../../lib/sealed/title.ts';
 import { nextTask } from '../../lib/tasks.ts';
+import type { People } from '../people.svelte.ts';
 import type { Sealed } from './sealed.svelte.ts';
 import type { SealedRoom } from './room.svelte.ts';
 
@@ -15,6 +17,8 @@ import type { SealedRoom } from './room.svelte.ts';
 const atOnce = () => (globalThis.crypto.subtle === undefined ? 3 : 40);
 /** The content of what does not count: a note that no page knows, which has no row. */
 const NOTHING = 'ff';
+/** The kind of a replica's note about a person. */
+const CHANGED = FIRST_NOTE + 1;
 
 const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
 const idOf = ({ content }: Entry) => content.slice(2, 66);
@@ -23,6 +27,33 @@ const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden
 
 /** Whether only a sealed room has such an entry. */
 export const tellsOfSeal = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
+
+/** K13: returns the entries with false names replaced. A false name halts an encrypted room. */
+export function withVerifiedNames(people: People, entries: readonly Entry[], room?: SealedRoom): Entry[] {
+  const corrected = (key: string, name: string) => {
+    if (room !== undefined && people.contradicts(key, name)) {
+      room.lie ||= 'name';
+    }
+    return people.corrected(key, name);
+  };
+  return entries.map((entry) => {
+    const [author, note] = [corrected(entry.key, entry.author), kindOf(entry) === CHANGED ? decodeContent(entry.content) : null];
+    if (note?.kind !== 'changed' || !people.contradicts(note.person, note.name)) {
+      return author === entry.author ? entry : { ...entry, author };
+    }
+    const head = new Writer().u8(CHANGED).fixed(bytesOf(note.person), 32).string(corrected(note.person, note.name));
+    return {
+      ...entry,
+      author,
+      content: toHex(
+        head
+          .u8(note.change)
+          .u64(BigInt.asUintN(64, BigInt(note.untilUs)))
+          .bytes(),
+      ),
+    };
+  });
+}
 
 /** The same entries, with what they say in place of what is sealed. */
 export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonly Entry[]): Promise<Entry[]> {
@@ -70,7 +101,8 @@ async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: n
     return (kind === SEALING && entry.index === 0) || entry.index < room.floor ? ignored(entry) : entry;
   }
   if (entry.isHidden || !isSealedLine(entry)) {
-    return entry.index < room.floor ? ignored(entry) : entry;
+    // Nobody signs a deleted message, so only its kind is kept.
+    return entry.index < room.floor ? ignored(entry) : entry.isHidden ? { ...entry, content: entry.content.slice(0, 2) } : entry;
   }
   const line = readSealed(bytesOf(entry.content));
   const list = number === undefined ? null : listIn(room.checked, number, entry.key);

@@ -13,7 +13,7 @@ import {
 import type { Pair } from '../../lib/sealed/hpke.ts';
 import { Keyring, type RoomKeys } from '../../lib/sealed/keyring.ts';
 import { commitmentOf, type Numbered, openShared, unwrap } from '../../lib/sealed/room-keys.ts';
-import { type Checked, Lie, nextRoster, type Roster, take, unsealed } from '../../lib/sealed/roster.ts';
+import { agree, type Checked, Lie, nextRoster, type Roster, take, unsealed } from '../../lib/sealed/roster.ts';
 import { secretsOf } from '../../lib/sealed/secrets.ts';
 import { breathe } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -28,7 +28,7 @@ export class SealedRoom {
   keys: RoomKeys = new Map();
   /** What replicas said last. */
   seal: Seal | null = null;
-  /** K1: how replicas have shown a reader whom no member invited, if they have. */
+  /** The code of the lie that the replicas have told about this room, if any. */
   lie = $state('');
   /** What opens single lines, by their indexes, as reports have told. */
   readonly reported = new Map<number, Uint8Array>();
@@ -108,14 +108,17 @@ export class SealedRoom {
     if (!this.#isRead) {
       [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
       this.#isRead = true;
+      this.#verifyNames(this.checked.names ?? this.checked.seats.map(({ person, name }) => [person, name] as const));
     }
     if (seal === null || seal.number < this.number) {
       return;
     }
     this.#chat.sealed.marks.set(this.name);
     this.seal = seal;
-    while (this.number < seal.number && !this.isHalted) {
-      await this.#takeRotations();
+    // Older versions stored no names of former members, so their rotations are verified again.
+    let checked = this.checked.names === undefined ? unsealed(this.name) : this.checked;
+    while (checked.rotations.length < seal.number && !this.isHalted) {
+      checked = await this.#takeRotations(checked);
     }
     if (this.checked.rotations[seal.number - 1]?.id !== seal.id) {
       throw new Lie('fork');
@@ -138,23 +141,41 @@ export class SealedRoom {
     return rotations;
   }
 
-  async #takeRotations(): Promise<void> {
-    const { device, sealed } = this.#chat;
-    const rotations = await this.#rotations(this.number, device);
+  /** K13: stores the names of a verified roster. One that was heard differently halts the room. */
+  #verifyNames(names: Iterable<readonly [string, string]>): void {
+    const { people } = this.#chat;
+    for (const [person, name] of names) {
+      this.lie ||= people.isDisputed(person, name) ? 'name' : '';
+      people.verify(person, name);
+    }
+  }
+
+  /** Verifies the next page of rotations after `checked`, and stores their keys and names. */
+  async #takeRotations(checked: Checked): Promise<Checked> {
+    const { device, people, sealed } = this.#chat;
+    const rotations = await this.#rotations(checked.rotations.length, device);
     const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
-    let { checked } = this;
     try {
       for (const rotation of rotations) {
-        const next = await take(checked, rotation, sealed.devices.listOf);
+        const [next, { seats }] = [await take(checked, rotation, sealed.devices.listOf), rotation.step];
+        if (!agree(next, this.checked)) {
+          throw new Lie('fork');
+        } else if (seats.some(({ person, name }) => people.contradicts(person, name))) {
+          throw new Lie('name');
+        }
+        this.#verifyNames(seats.map(({ person, name }) => [person, name] as const));
         found.push(...(await unwrapped(next, next.rotations.length, rotation, secrets)));
         checked = next;
         await breathe();
       }
     } finally {
-      // Keys first: no rotation is taken a second time.
+      // The keys are stored first, because a stored rotation is not fetched again.
       await this.#add(found, checked);
-      await this.#keyring.keep(checked);
+      if (!(await this.#keyring.keep(checked))) {
+        this.lie ||= 'fork';
+      }
     }
+    return checked;
   }
 
   async #takeShares(reader: string, secrets: readonly Pair[], from: number): Promise<number> {
@@ -185,7 +206,7 @@ export class SealedRoom {
     const all = await this.#keyring.keys(more);
     const isNews = all.size > this.keys.size || checked !== this.checked;
     this.keys = new Map([...this.keys, ...all]);
-    this.checked = checked.rotations.length > this.number ? checked : this.checked;
+    this.checked = checked.rotations.length >= this.number ? checked : this.checked;
     if (isNews) {
       this.#onKeys();
     }
@@ -213,13 +234,17 @@ export class SealedRoom {
   /** The roster of the next rotation, checked, with the encryption keys that replicas name. */
   next(): Promise<Roster & { before: Checked; readers: Uint8Array[] }> {
     return this.#halting(async () => {
-      const { source, sealed } = this.#chat;
+      const { people, source, sealed } = this.#chat;
       const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
       const before = this.checked;
       if (number !== before.rotations.length) {
         throw new Behind('somebody else was faster');
       }
-      return { ...(await nextRoster(before, step, sealed.devices.listOf)), before, readers };
+      const roster = await nextRoster(before, step, sealed.devices.listOf);
+      if (roster.seats.some(({ person, name }) => people.isDisputed(person, name))) {
+        throw new Lie('name');
+      }
+      return { ...roster, before, readers };
     });
   }
 

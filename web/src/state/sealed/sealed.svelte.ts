@@ -15,7 +15,7 @@ import type { Chat } from '../chat.svelte.ts';
 import { Devices } from './devices.ts';
 import { Hosts } from './hosts.svelte.ts';
 import { Marks } from './marks.svelte.ts';
-import { openAll, tellsOfSeal } from './opening.ts';
+import { openAll, tellsOfSeal, withVerifiedNames } from './opening.ts';
 import { OwnKey } from './own-key.svelte.ts';
 import { SealedRoom } from './room.svelte.ts';
 import { Sealing } from './sealing.ts';
@@ -45,6 +45,7 @@ export class Sealed implements Opener {
 
   constructor(chat: Chat) {
     this.#chat = chat;
+    chat.people.recall(toHex(chat.committee.cluster));
     this.marks = new Marks(toHex(chat.committee.cluster), chat.device);
     this.devices = new Devices(chat);
     this.hosts = new Hosts(chat);
@@ -100,10 +101,10 @@ export class Sealed implements Opener {
 
   async open(name: string, page: EntryPage): Promise<EntryPage> {
     if (!this.isSealed(name) && !(this.mayBeSealed(name) && page.entries.some(tellsOfSeal))) {
-      return page;
+      return { ...page, entries: withVerifiedNames(this.#chat.people, page.entries) };
     }
     const room = this.room(name);
-    const entries = await openAll(this, room, page.entries);
+    const entries = withVerifiedNames(this.#chat.people, await openAll(this, room, page.entries), room);
     return { ...page, entries, floor: Math.min(room.floor, page.nextIndex) };
   }
 
@@ -118,7 +119,12 @@ export class Sealed implements Opener {
 
   /** From now on room keys are wrapped for this device. What fails is tried with the next list. */
   wake(): void {
-    if (this.isPossible && this.#chat.name !== null && !this.#chat.isOutside) {
+    const { isOutside, me, name, people } = this.#chat;
+    if (this.isPossible && name !== null && !isOutside) {
+      // No roster may give away the user's name. An unnormalised name may be stored differently.
+      if (name === name.normalize()) {
+        people.verify(me, name);
+      }
       this.ownKey.publish().catch(() => undefined);
     }
   }
@@ -138,8 +144,11 @@ export class Sealed implements Opener {
   }
 
   /** A sealed room as it is listed: with its title known, and its newest message opened. */
-  async #listed(info: RoomInfo): Promise<RoomInfo> {
-    const room = this.room(info.name);
+  async #listed(told: RoomInfo): Promise<RoomInfo> {
+    const room = this.room(told.name);
+    // Moderators get reported messages, so the replicas must not be able to name an outsider.
+    const isMember = (key: string) => room.number === 0 || room.checked.seats.some(({ person }) => person === key);
+    const info = { ...told, moderators: told.moderators.filter(isMember) };
     const floor = Math.min(room.floor, info.nextIndex);
     const newest = Math.min(info.nextIndex, (room.checked.rotations.at(-1)?.index ?? 0) + TITLE_WITHIN);
     const state = `${info.latest?.index} ${newest} ${room.number} ${room.keys.size}`;

@@ -14,7 +14,7 @@ import { Lie, newestId } from '../../lib/sealed/roster.ts';
 import { encodeTitle, type Title } from '../../lib/sealed/title.ts';
 import { digest } from '../../lib/verify/digest.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { FRESH_MS, type Sealer, Unsendable } from '../letters.ts';
+import { freshness, type Sealer, Unsendable } from '../letters.ts';
 import type { Sending } from '../sending.svelte.ts';
 import { Behind, type SealedRoom } from './room.svelte.ts';
 
@@ -23,7 +23,7 @@ const MOST_TRIES = 6;
 /** Who made a key has so long to say the title under it. Then any writer does. */
 const TITLE_US = 10_000_000;
 const ASLEEP = new Uint8Array(32);
-const HALTED = 'the machines try to let somebody in whom none of you invited';
+const HALTED = 'the machines are lying about who is in this room';
 
 export class Sealing implements Sealer {
   readonly #chat: Chat;
@@ -44,13 +44,13 @@ export class Sealing implements Sealer {
     return content[0] === TITLE;
   }
 
-  async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; lookedMs: number }> {
+  async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {
     const room = this.#chat.sealed.room(name);
     return this.trying(async () => {
-      const lookedMs = Date.now();
+      const isFresh = freshness();
       const told = await this.look(room);
       if (told === null && !this.#chat.sealed.mustBeSealed(name)) {
-        return { content, lookedMs };
+        return { content, isFresh };
       } else if (content.length > MOST_CONTENT_BYTES) {
         throw new Unsendable('it is too long');
       }
@@ -60,10 +60,10 @@ export class Sealing implements Sealer {
         throw new Behind('the room has a new key');
       }
       await this.#sayTitleAgain(room, told, content);
-      if (Date.now() - lookedMs >= FRESH_MS) {
+      if (!isFresh()) {
         throw new Behind('the machines answer too slowly');
       }
-      return { content: await seal(key, bytesOf(told.id), this.#chat.key, content, random(32)), lookedMs };
+      return { content: await seal(key, bytesOf(told.id), this.#chat.key, content, random(32)), isFresh };
     });
   }
 

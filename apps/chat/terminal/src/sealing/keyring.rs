@@ -4,11 +4,13 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat::sealed::{DecryptionKey, RoomKey, TitleLine};
 use outvote_command::failure::Failure;
 use outvote_command::files;
+use outvote_command::output::note;
 use outvote_types::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// The file's JSON. Fields are only ever added.
@@ -27,6 +29,8 @@ pub(super) struct Kept {
     pub(super) public: BTreeSet<String>,
     /// Each person's lists of devices as far as they are checked, by key.
     pub(super) lists: BTreeMap<String, Hex>,
+    /// K13: the verified names, by key in hexadecimal.
+    pub(super) names: BTreeMap<String, String>,
     /// What the links that were made here are for, by key.
     pub(super) labels: BTreeMap<String, String>,
     /// The index behind the last entry of the notebook that was read.
@@ -72,6 +76,8 @@ pub(super) struct Progress {
     /// The rotations that are checked, and how many they are.
     pub(super) checked: Hex,
     pub(super) rotations: u64,
+    /// The number of rotations whose names are stored. Older versions stored none.
+    pub(super) named: u64,
     /// The number of the oldest key that this person may have.
     pub(super) first_key: u64,
     /// The room's count of shares when all were taken.
@@ -127,6 +133,11 @@ impl KeptRoom {
         self.keys.insert(rotation.to_hex(), Hex::of(key.secret()));
     }
 
+    /// Returns true if the names of some verified rotations have not been stored yet.
+    pub(super) const fn lacks_names(&self) -> bool {
+        self.progress.named < self.progress.rotations
+    }
+
     pub(super) fn key_count(&self) -> usize {
         self.keys.len()
     }
@@ -156,11 +167,13 @@ pub(crate) struct Keyring {
     path: PathBuf,
     cluster: Digest,
     kept: Mutex<Kept>,
+    /// Whether `kept` holds changes that could not be written to the file.
+    is_unsaved: AtomicBool,
 }
 
 impl Keyring {
     pub(crate) fn open(path: PathBuf, cluster: Digest) -> Result<Self, Failure> {
-        let keyring = Self { path, cluster, kept: Mutex::default() };
+        let keyring = Self { path, cluster, kept: Mutex::default(), is_unsaved: AtomicBool::new(false) };
         keyring.reload()?;
         Ok(keyring)
     }
@@ -194,27 +207,65 @@ impl Keyring {
         self.read(|kept| look(kept.rooms.get(room).unwrap_or(&KeptRoom::default())))
     }
 
-    /// Learns what other commands have kept meanwhile.
+    /// Picks up the changes of other processes.
     pub(super) fn reload(&self) -> Result<(), Failure> {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        *kept = self.load()?;
+        let stored = self.load()?;
+        if self.is_unsaved.load(Ordering::Relaxed) {
+            kept.secrets = stored.secrets;
+        } else {
+            *kept = stored;
+        }
         Ok(())
     }
 
-    /// Changes what the file says now. Commands take turns, where the file system has locks.
+    /// Changes the file, and fails if it cannot be written. The change sees the file's present
+    /// content, under a lock where the file system has locks.
     pub(super) fn update<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> Result<T, Failure> {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let folder = self.path.parent().unwrap_or(&self.path);
-        let turn = File::open(folder).map_err(|error| files::cannot("open", folder, &error))?;
-        let _ = turn.lock();
+        let _turn = self.lock_file()?;
         let before = self.load()?;
         let mut after = before.clone();
         let given = change(&mut after);
         if after != before {
-            files::replace(&self.path, &serde_json::to_vec(&after).map_err(Failure::failed)?)?;
+            self.save(&after)?;
+            self.is_unsaved.store(false, Ordering::Relaxed);
         }
-        *kept = after;
+        if !self.is_unsaved.load(Ordering::Relaxed) {
+            *kept = after;
+        }
         Ok(given)
+    }
+
+    /// Like [`Keyring::update`], for data that can be fetched again. If the file cannot be written,
+    /// the change is kept in memory, so that rooms stay readable in a read-only directory.
+    pub(super) fn cache<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> Result<T, Failure> {
+        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.is_unsaved.load(Ordering::Relaxed) {
+            return Ok(change(&mut kept));
+        }
+        let _turn = self.lock_file()?;
+        let before = self.load()?;
+        *kept = before.clone();
+        let given = change(&mut kept);
+        if *kept != before
+            && let Err(failure) = self.save(&kept)
+        {
+            self.is_unsaved.store(true, Ordering::Relaxed);
+            note(&format!("{failure}. Reading still works, but this command saves nothing that it learns"));
+        }
+        Ok(given)
+    }
+
+    fn lock_file(&self) -> Result<File, Failure> {
+        let folder = self.path.parent().unwrap_or(&self.path);
+        let turn = File::open(folder).map_err(|error| files::cannot("open", folder, &error))?;
+        let _ = turn.lock();
+        Ok(turn)
+    }
+
+    fn save(&self, kept: &Kept) -> Result<(), Failure> {
+        files::replace(&self.path, &serde_json::to_vec(kept).map_err(Failure::failed)?)
     }
 
     fn load(&self) -> Result<Kept, Failure> {
@@ -230,6 +281,7 @@ impl Keyring {
             // A chat that moved may have gone on from an earlier state.
             kept.rooms.values_mut().for_each(|room| room.progress = Progress::default());
             kept.lists.clear();
+            kept.names.clear();
             (kept.cluster, kept.notebook) = (Hex::of(&self.cluster), 0);
         }
         Ok(kept)

@@ -11,6 +11,12 @@ use outvote_command::failure::Failure;
 use outvote_types::{BoundedVec, PublicKey};
 use std::collections::BTreeSet;
 
+/// Returns true if `chain` has every device list of `known`, and no older encryption key.
+fn supersedes(chain: &Chain, known: &Chain) -> bool {
+    let has_lists = (0..=known.number()).all(|number| chain.keys_at(number) == known.keys_at(number));
+    has_lists && known.keys().all(|(key, old)| chain.key(key).is_some_and(|new| new.version >= old.version))
+}
+
 impl Device {
     /// What is known of one person.
     pub(super) fn lists(&self, person: &PublicKey) -> Chain {
@@ -70,11 +76,11 @@ impl Device {
         if done.is_empty() {
             return Ok(());
         }
-        self.keyring.update(|kept| {
+        self.keyring.cache(|kept| {
             for chain in done {
                 let known = kept.lists.entry(chain.person().to_hex()).or_default();
-                // Another command may have come further meanwhile.
-                if known.read::<Chain>().is_none_or(|known| known.number() <= chain.number()) {
+                // Another process may have stored something newer meanwhile.
+                if known.read::<Chain>().is_none_or(|known| supersedes(&chain, &known)) {
                     *known = Hex::of(&chain);
                 }
             }

@@ -1,10 +1,11 @@
 //! Takes a room's rotations in their order (K1), with the keys and the title that they bring.
 
 use super::Device;
-use super::keyring::{Hex, OwnSecret};
+use super::keyring::{Hex, Kept, KeptRoom, OwnSecret};
 use crate::answers::misfit;
 use outvote_chat::sealed::{
-    Checked, DecryptionKey, Plan, RoomKey, Rotation, Seal, Step, Stop, TITLE_WITHIN, is_drawn_name,
+    Checked, DecryptionKey, Lie, Plan, RoomKey, Rotation, Seal, Seat, Step, Stop, TITLE_WITHIN,
+    VerifiedNames, is_drawn_name,
 };
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatAnswer, ChatQuestion, RoomName};
@@ -15,18 +16,18 @@ use outvote_types::{BoundedVec, PublicKey, Sequence};
 const TITLED_WITHIN: u64 = 8;
 /// How often a roster is asked for whose people keep changing their keys.
 const PLANS_TRIED: usize = 3;
-/// Stands in each warning, and tells it from a refusal.
-const NOT_SENT: &str = "Nothing is sent there any more";
+/// Every warning about a lie contains this, which distinguishes it from a refusal.
+const NOT_SENT: &str = "Nothing more is sent to this room";
 
 /// Replicas that answered at different moments.
 pub(super) fn behind() -> Failure {
     Failure::pending("the replicas show an earlier state than they did before: try again")
 }
 
-/// The warning for what no honest replica says.
+/// The warning for a response that no honest replica gives.
 pub(super) fn lie(what: &str) -> Failure {
     Failure::rejected(format!(
-        "{what} {NOT_SENT}. Talk to those who run the machines; `outvote chat go-on ROOM` opens a new room with the same people"
+        "{what} {NOT_SENT}. Tell the people who run the replicas. `outvote chat go-on ROOM` opens a new room with the same members"
     ))
 }
 
@@ -34,6 +35,24 @@ pub(super) fn stopped(stop: Stop) -> Failure {
     match stop {
         Stop::Behind(_) => behind(),
         Stop::Lie(what) => lie(what.in_words()),
+    }
+}
+
+impl Kept {
+    /// Stores verified rotations. Another process may have stored some meanwhile, so only a longer
+    /// chain replaces the stored one, and a chain that diverges from it is a lie.
+    fn keep_rotations(&mut self, room: &str, checked: &Checked, names: &VerifiedNames) -> Result<(), Stop> {
+        let stored = self.room(room).progress.checked.read().unwrap_or_else(|| Checked::new(room));
+        if !checked.agrees_with(&stored) {
+            return Err(Stop::Lie(Lie::Fork));
+        }
+        self.keep_names(names.iter());
+        let progress = &mut self.room(room).progress;
+        if stored.number() < checked.number() {
+            (progress.checked, progress.rotations) = (Hex::of(checked), checked.number());
+        }
+        progress.named = progress.named.max(checked.number());
+        Ok(())
     }
 }
 
@@ -66,7 +85,9 @@ impl Device {
         for seal in &seals {
             let is_as_it_was = self.keyring.room(&seal.room, |kept| {
                 let is_titled = kept.title().is_some() || !is_drawn_name(&seal.room);
-                (kept.progress.rotations, kept.progress.shares) == (seal.number, seal.shares) && is_titled
+                (kept.progress.rotations, kept.progress.shares) == (seal.number, seal.shares)
+                    && is_titled
+                    && !kept.lacks_names()
             });
             if !is_as_it_was {
                 self.catch_up_to_read(seal).await?;
@@ -80,7 +101,7 @@ impl Device {
     pub(super) async fn catch_up_to_read(&self, seal: &Seal) -> Result<(), Failure> {
         match self.catch_up(seal).await {
             Err(failure) if failure.to_string().contains(NOT_SENT) => {
-                self.tell_once(&seal.room, &format!("{}: {failure}", escape_name(&seal.room)));
+                self.warn(&seal.room, &failure);
                 Ok(())
             }
             // Put out of it a moment ago.
@@ -89,19 +110,33 @@ impl Device {
         }
     }
 
+    /// Returns the members of an encrypted room according to their own signatures. After a lie it
+    /// warns, and returns the last verified roster.
+    pub(crate) async fn verified_members(&self, room: &str) -> Result<Vec<Seat>, Failure> {
+        match self.roster_now(room).await {
+            Ok(Some(roster)) => return Ok(roster.seats),
+            Err(failure) if failure.to_string().contains(NOT_SENT) => self.warn(room, &failure),
+            Err(failure) if !failure.is_rejection() => return Err(failure),
+            _ => {}
+        }
+        Ok(self.checked(room).roster().seats.clone())
+    }
+
+    fn warn(&self, room: &str, lie: &Failure) {
+        self.tell_once(room, &format!("{}: {lie}", escape_name(room)));
+    }
+
     /// Takes all that has happened to a room's keys up to this answer.
     pub(super) async fn catch_up(&self, seal: &Seal) -> Result<Checked, Failure> {
         let room = &*seal.room;
-        let state = |kept: &super::keyring::KeptRoom| {
-            (kept.progress.rotations, kept.key_count(), kept.title().is_some())
-        };
+        let state = |kept: &KeptRoom| (kept.progress.rotations, kept.key_count(), kept.title().is_some());
         let before = self.keyring.room(room, state);
         let is_as_it_was = self.keyring.room(room, |kept| {
             (kept.progress.rotations, kept.progress.shares, kept.progress.first_key)
                 == (seal.number, seal.shares, seal.first_key)
         });
         if !is_as_it_was {
-            self.keyring.update(|kept| {
+            self.keyring.cache(|kept| {
                 let kept = kept.room(room);
                 kept.since = Some(kept.since.map_or(seal.since, |since| since.min(seal.since)));
                 kept.progress.first_key = seal.first_key;
@@ -112,7 +147,7 @@ impl Device {
         let shares = self.keyring.room(room, |kept| kept.progress.shares);
         if shares < seal.shares {
             let is_any = self.take_shares(room, &checked, (self.key(), &self.secrets()), shares).await?;
-            self.keyring.update(|kept| {
+            self.keyring.cache(|kept| {
                 let progress = &mut kept.room(room).progress;
                 progress.shares = progress.shares.max(seal.shares);
                 progress.asked = progress.asked.filter(|_| !is_any);
@@ -128,22 +163,33 @@ impl Device {
         self.keyring.read(|kept| kept.secrets.iter().rev().filter_map(OwnSecret::key).collect())
     }
 
+    /// Verifies the rotations up to `newest`, and stores their keys and their names.
     async fn take_rotations(&self, room: &str, newest: u64) -> Result<Checked, Failure> {
-        let mut checked = self.checked(room);
+        let known = self.checked(room);
+        let newest = newest.max(known.number());
+        // The names of former members are only in the rotations, so those are verified again.
+        let mut checked =
+            if self.keyring.room(room, KeptRoom::lacks_names) { Checked::new(room) } else { known };
         while checked.number() < newest {
             let rotations = self.rotations(room, checked.number(), self.key()).await?;
             self.fetch_lacking(rotations.iter().map(|rotation| &rotation.step)).await?;
             // Another command may have given this device a new key meanwhile.
             self.keyring.reload()?;
-            let (chains, after) = (self.chains(), checked.number());
-            let taken = rotations.iter().try_for_each(|rotation| checked.take(rotation, &chains));
-            self.unwrap_keys(room, &checked, (after, &rotations), &self.secrets())?;
-            self.keyring.update(|kept| {
-                let progress = &mut kept.room(room).progress;
-                if progress.checked.read::<Checked>().is_none_or(|known| known.number() < checked.number()) {
-                    (progress.checked, progress.rotations) = (Hex::of(&checked), checked.number());
+            let (chains, after, mut names) = (self.chains(), checked.number(), self.keyring.verified_names());
+            let taken = rotations.iter().try_for_each(|rotation| {
+                let seats = &rotation.step.seats;
+                if names.contradicts_any(seats) {
+                    return Err(Stop::Lie(Lie::Name));
                 }
-            })?;
+                checked.take(rotation, &chains)?;
+                seats.iter().for_each(|seat| names.insert(seat.person, &seat.name));
+                Ok(())
+            });
+            if !checked.agrees_with(&self.checked(room)) {
+                return Err(stopped(Stop::Lie(Lie::Fork)));
+            }
+            self.unwrap_keys(room, &checked, (after, &rotations), &self.secrets())?;
+            self.keyring.cache(|kept| kept.keep_rotations(room, &checked, &names))?.map_err(stopped)?;
             taken.map_err(stopped)?;
         }
         Ok(checked)
@@ -211,7 +257,7 @@ impl Device {
 
     /// K9: only the key counts that all members were promised.
     fn keep_keys(&self, room: &str, checked: &Checked, keys: Vec<(u64, RoomKey)>) -> Result<(), Failure> {
-        self.keyring.update(|kept| {
+        self.keyring.cache(|kept| {
             for (number, key) in keys {
                 if let Some(rotation) =
                     checked.key(number).filter(|rotation| rotation.commitment == key.commitment())
@@ -230,7 +276,7 @@ impl Device {
         }
         if let Some((link, inviter)) = link {
             self.plan(room, checked).await?.0.check_link(&link, &inviter).map_err(stopped)?;
-            self.keyring.update(|kept| kept.room(room).link = Hex::default())?;
+            self.keyring.cache(|kept| kept.room(room).link = Hex::default())?;
         }
         Ok(())
     }
@@ -250,7 +296,11 @@ impl Device {
                 plan = checked.plan(&next, &self.chains());
             }
             if !matches!(plan, Err(Stop::Behind(_))) || next.number != checked.number() {
-                return Ok((plan.map_err(stopped)?, sequence));
+                let plan = plan.map_err(stopped)?;
+                if self.keyring.verified_names().contradicts_any(&plan.roster().seats) {
+                    return Err(stopped(Stop::Lie(Lie::Name)));
+                }
+                return Ok((plan, sequence));
             }
         }
         Err(behind())

@@ -7,6 +7,7 @@
 //! key, and `share`, the room keys that others lack. `notebook` keeps one's own devices alike,
 //! and `guest` comes in by a link.
 
+mod freshness;
 mod guest;
 mod keyring;
 mod lists;
@@ -14,19 +15,20 @@ mod look;
 mod names;
 mod notebook;
 mod open;
+mod people;
 mod send;
 mod share;
 mod tend;
 mod unsent;
 mod write;
 
+pub(crate) use freshness::FRESH;
 pub(crate) use keyring::Keyring;
 pub(crate) use names::Names;
 pub(crate) use notebook::learn_news;
 pub(crate) use open::{Met, NOTHING};
 pub(crate) use send::{Sent, is_told_otherwise, note_refused, push, send, stand_in};
 pub(crate) use tend::{after_command, keep_tending};
-pub(crate) use write::FRESH;
 
 use crate::reader::Reader;
 use crate::speaker::{Speaker, nobody};

@@ -188,8 +188,12 @@ impl Device {
         // Asking for a room by this title would tell it to the replicas.
         let listed = rooms::listed(&self.reader).await?.into_iter().map(|view| view.room).collect();
         let mut second = Vec::new();
-        self.keyring.update(|kept| {
+        self.keyring.cache(|kept| {
             for room in rooms {
+                // Another process may have named it meanwhile.
+                if kept.room(room).name.is_some() {
+                    continue;
+                }
                 let title = kept.room(room).title().map(|line| line.title.title).unwrap_or_default();
                 let name = free_name(kept, &listed, room, &title);
                 // Whoever invites first to a room of some title gets no words that are meant for
@@ -203,12 +207,12 @@ impl Device {
                 if name != title && is_plain(&title) {
                     second.push((title, name.clone()));
                 }
-                kept.room(room).name.get_or_insert(name);
+                kept.room(room).name = Some(name);
             }
         })?;
         for (title, name) in second {
             note(&format!(
-                "you are in another room called {} now: here it is {}",
+                "you are now in another room called {}: use the name {} for the new one",
                 escape_name(&title),
                 escape_name(&name)
             ));

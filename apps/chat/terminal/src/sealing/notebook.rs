@@ -127,10 +127,11 @@ impl Device {
             let notes =
                 notes.filter(|note| matches!(note, Note::Read { .. }) || !changed.contains(&subject(note)));
             let taken: Vec<Note> = notes.map(|note| own.take(note)).collect();
-            if own != before {
-                own.keep(speaker)?;
+            // In a read-only directory the notes stay unread until they can be saved.
+            if own != before && own.keep(speaker).is_err() {
+                break;
             }
-            self.keyring.update(|kept| {
+            self.keyring.cache(|kept| {
                 kept.noted.extend(taken.iter().map(|note| (subject(note), Hex::of(note))));
                 kept.notebook = next.max(kept.notebook);
             })?;

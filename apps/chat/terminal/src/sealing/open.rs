@@ -1,6 +1,7 @@
 //! The one way in for all that commands read: sealed lines become what they say.
 
 use super::Device;
+use super::keyring::KeptRoom;
 use crate::told::counted;
 use outvote_chat::sealed::{Opened, SEALED_NOTE, Sealed, Secret, TitleLine, is_drawn_name};
 use outvote_chat::{EntryView, FIRST_NOTE, RoomSummary};
@@ -22,12 +23,15 @@ pub(crate) struct Met {
     salts: BTreeMap<[u8; 32], u64>,
     /// What was told already.
     told: BTreeSet<String>,
+    /// The rooms in which the replicas have shown a false name.
+    pub(super) misnamed: BTreeSet<String>,
 }
 
 impl Device {
     /// The entries with what they say. What does not open or does not count shows nothing.
     pub(crate) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
         let mut entries = self.open_with_notes(room, entries).await?;
+        self.correct_names(room, &mut entries);
         if self.keyring.is_sealed(room) {
             // Titles, notes, and what is left of a deleted line about another one.
             let is_unseen = |entry: &&mut EntryView| matches!(entry.content[..], [5..=7, ..]);
@@ -47,7 +51,8 @@ impl Device {
         if self.keyring.is_public(room) || !self.keyring.is_sealed(room) && !entries.iter().any(is_telling) {
             return Ok(entries);
         }
-        if self.is_any_unknown(room, &entries) || !self.keyring.is_sealed(room) {
+        let lacks_names = self.keyring.room(room, KeptRoom::lacks_names);
+        if lacks_names || self.is_any_unknown(room, &entries) || !self.keyring.is_sealed(room) {
             for seal in self.seals(&[room]).await?.0 {
                 self.catch_up_to_read(&seal).await?;
             }
@@ -102,7 +107,7 @@ impl Device {
         let first =
             entries.iter().zip(&counting).filter(|(_, counts)| **counts).map(|(entry, _)| entry.index).min();
         if first.is_some() && first < self.keyring.room(room, |kept| kept.since) {
-            self.keyring.update(|kept| {
+            self.keyring.cache(|kept| {
                 let kept = kept.room(room);
                 kept.since = kept.since.min(first);
             })?;
@@ -112,7 +117,9 @@ impl Device {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
             match opened.filter(|_| counts) {
                 Some(opened) => entry.content = self.shown(room, entry, opened.content)?,
-                None if entry.hidden || is_note => {}
+                // Nobody signs a deleted message, so only its kind is kept.
+                None if entry.hidden => entry.content.truncate(1),
+                None if is_note => {}
                 // What stands open behind the seal, no member has signed.
                 None if entry.index >= since || Sealed::is_kind_of(&entry.content) => {
                     (entry.content, entry.notify) = (NOTHING.into(), Vec::new());
@@ -173,7 +180,7 @@ impl Device {
             .keyring
             .room(room, |kept| kept.is_newer_title(&line, entry.index) || kept.progress.titled < number)
         {
-            self.keyring.update(|kept| {
+            self.keyring.cache(|kept| {
                 let room = kept.room(room);
                 room.take_title(&line, entry.index);
                 room.progress.titled = number.max(room.progress.titled);
@@ -214,8 +221,9 @@ impl Device {
                 let whole = self.reader.stored_entries(&summary.room, place, 1).await;
                 entry = whole.ok().and_then(|(mut whole, ..)| whole.pop()).unwrap_or(entry);
             }
-            let opened = self.open_known(&summary.room, vec![entry]).await?.pop();
-            summary.latest = opened.filter(EntryView::is_message);
+            let mut opened = self.open_known(&summary.room, vec![entry]).await?;
+            self.correct_names(&summary.room, &mut opened);
+            summary.latest = opened.pop().filter(EntryView::is_message);
         }
         Ok(())
     }

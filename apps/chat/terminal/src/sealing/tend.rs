@@ -35,14 +35,17 @@ async fn tend(speaker: &Speaker, stays: bool) -> Result<(), Failure> {
     let Some(device) = Device::of(&speaker.reader().await?) else { return Ok(()) };
     device.keyring.reload()?;
     let current = device.wake(speaker).await?;
+    // The next command tries again.
+    let _ = device.pin_own_name(speaker).await;
     let seals = device.look_at_all().await?;
-    let is_open = |seal: &outvote_chat::sealed::Seal| {
-        device.keyring.room(&seal.room, |kept| kept.progress.rotations >= seal.number)
-    };
-    if device.keyring.read(|kept| kept.secrets.len() > 1) && seals.iter().all(is_open) {
-        // K11: nothing is wrapped for the older ones any more, and all that was is open.
+    if device.keyring.read(|kept| kept.secrets.len() > 1) {
+        // K11: the older secrets are deleted once the file has every key that was wrapped for them.
         device.keyring.update(|kept| {
+            let is_stored = |seal: &outvote_chat::sealed::Seal| {
+                kept.rooms.get(&seal.room).is_some_and(|room| room.progress.rotations >= seal.number)
+            };
             let older = kept.secrets.iter().position(|secret| secret.encryption_key() == Some(current));
+            let older = older.filter(|_| seals.iter().all(is_stored));
             kept.secrets.drain(..older.unwrap_or(0));
         })?;
     }

@@ -1,22 +1,22 @@
 //! What an operation becomes in a sealed room, once it is its turn.
 
 use super::Device;
+use super::freshness::Moment;
 use super::look::{behind, stopped};
 use super::send::{Sent, room_of};
 use super::unsent::{Attempt, Unsent, Waiting};
 use crate::answers::misfit;
 use crate::rename;
 use crate::speaker::Speaker;
-use outvote_chat::sealed::{self, Checked, FROM_NOW_ON, RoomKey, Roster, Seal, TitleLine, is_drawn_name};
+use outvote_chat::sealed::{
+    self, Checked, FROM_NOW_ON, Lie, RoomKey, Roster, Seal, Stop, TitleLine, is_drawn_name,
+};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_PAGE, Opens, Title};
 use outvote_command::failure::Failure;
 use outvote_command::identities::UNSENT;
 use outvote_command::time_words::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, Sequence, WallTime};
-use std::time::{Duration, Instant};
 
-/// K4: for so long a look says who may read, and a sealed line is sent.
-pub(crate) const FRESH: Duration = Duration::from_secs(5);
 /// How often a key is made for one operation before the replicas are given time.
 const ROTATIONS_TRIED: usize = 4;
 
@@ -26,7 +26,7 @@ pub(crate) struct Look {
     pub(crate) checked: Checked,
     /// The key to seal under, unless the next writer has to make one.
     key: Option<RoomKey>,
-    asked: Instant,
+    asked: Moment,
     pub(super) sequence: Sequence,
 }
 
@@ -115,7 +115,7 @@ impl Device {
 
     /// K4: how a room stands; none if it is not sealed.
     pub(crate) async fn look(&self, room: &str) -> Result<Option<Look>, Failure> {
-        let asked = Instant::now();
+        let asked = Moment::now();
         let (mut seals, sequence) = self.seals(&[room]).await?;
         let Some(seal) = seals.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;
@@ -131,7 +131,7 @@ impl Device {
     /// first key here. Nothing is said to a room that does not take it.
     pub(crate) async fn look_to_write(&self, speaker: &Speaker, room: &str) -> Result<Option<Look>, Failure> {
         if let Some(look) = self.look(room).await? {
-            return Ok(Some(look));
+            return if self.is_misnamed(room) { Err(stopped(Stop::Lie(Lie::Name))) } else { Ok(Some(look)) };
         }
         if self.keyring.room(room, |kept| kept.since.is_some()) {
             // Mostly this person was put out, and is told so.
@@ -204,7 +204,7 @@ impl Device {
                 .room(&room, |kept| kept.title().filter(|_| kept.progress.titled < look.seal.number));
             if look.key.is_none() {
                 look = self.rotate(speaker, &room).await?;
-            } else if look.asked.elapsed() > FRESH {
+            } else if !look.asked.is_fresh() {
                 look = self.look(&room).await?.ok_or_else(misfit)?;
             } else if let Some(title) =
                 title.filter(|_| look.checked.key(look.seal.number).is_some_and(|key| key.person == me))
@@ -375,7 +375,7 @@ impl Device {
         let number =
             self.keyring.room(&room, |kept| kept.title()).map_or(1, |old| old.number.saturating_add(1));
         let look = self.rotate(speaker, &room).await?;
-        if look.key.is_none() || look.asked.elapsed() > FRESH {
+        if look.key.is_none() || !look.asked.is_fresh() {
             return Err(Failure::pending("the room has changed meanwhile"));
         }
         let sent = self.say_title(speaker, &look, (&TitleLine { number, title }, true)).await?;

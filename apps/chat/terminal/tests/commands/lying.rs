@@ -115,6 +115,11 @@ impl<'a> LyingReplicas<'a> {
         self.shared.lock().unwrap().operations.clone()
     }
 
+    /// Returns how many different queries of this kind deceived clients have signed.
+    pub(super) fn count_queries(&self, is_counted: impl Fn(&ChatQuestion) -> bool) -> usize {
+        self.shared.lock().unwrap().queries.values().filter(|query| is_counted(query)).count()
+    }
+
     /// Returns true if these bytes passed between any replica and a deceived client.
     pub(super) fn has_seen(&self, bytes: &[u8]) -> bool {
         let shared = self.shared.lock().unwrap();

@@ -133,7 +133,7 @@ fn texts_in(history: &Ended) -> Vec<String> {
         .collect()
 }
 
-fn own_file(home: &Path, name: &str, ending: &str) -> Option<PathBuf> {
+pub(super) fn own_file(home: &Path, name: &str, ending: &str) -> Option<PathBuf> {
     let files = fs::read_dir(home.join("client/identities")).unwrap().map(|file| file.unwrap().path());
     let is_it = |file: &str| file.starts_with(&format!("{name}.")) && file.ends_with(ending);
     files.into_iter().find(|path| is_it(path.file_name().unwrap().to_str().unwrap()))
