@@ -1,10 +1,13 @@
 //! What a report says of the members, in a friend's words: who is away, what the next failure would
 //! mean, and which changes are open.
 
+use crate::home_folder::HomeFolder;
 use crate::time_words::{DAY_US, day, now_us, span};
 use crate::votes::{VoteSupply, Votes};
 use outvote_chat::terminal::{escape, escape_name};
+use outvote_command::identities::Identities;
 use serde_json::Value;
+use std::path::Path;
 
 /// Digits of a change that people type.
 const SHORT_DIGITS: usize = 8;
@@ -57,6 +60,35 @@ pub(crate) fn next_failure(report: &Value) -> Option<String> {
         }
         _ => format!("the others go on, also if {spare} more of them should fail"),
     })
+}
+
+/// What the owner of a former member must know before switching it off or deleting its directory.
+pub(crate) fn retirement_advice(home: &Path) -> String {
+    let names = Identities::of(&HomeFolder { home: home.into() }).names();
+    let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
+    let directory = if names.is_empty() {
+        "Its directory holds no chat keys, and can be deleted afterwards".into()
+    } else {
+        format!(
+            "Keep its directory: client/ holds the chat keys of {}, and `outvote chat` still works with it. Without those keys, each \
+             name and its encrypted rooms are lost, unless you first link another device (`outvote chat devices add`) or save a \
+             recovery code (`outvote chat devices code`)",
+            names.join(", ")
+        )
+    };
+    format!(
+        "{BROWSER_KEYS}. Stop it after that, once `outvote status` shows that the current members are running. {directory}. Destroy \
+         every backup of keys/consensus.key, because that key can still sign for its old committee"
+    )
+}
+
+/// Browsers store keys by web address, so they lose access when that address stops answering.
+pub(crate) const BROWSER_KEYS: &str = "Anyone who uses the web app at this machine's address loses their name and rooms when it \
+    stops, unless they first link a device at another machine or save a recovery code";
+
+/// Whether no member answers at the addresses that are known here.
+pub(crate) fn is_out_of_reach(report: &Value) -> bool {
+    list(report, "replicas").all(|replica| replica["reachable"] != true)
 }
 
 /// An open change: what it does, and what it waits for.

@@ -55,7 +55,9 @@ impl Split {
     /// What a report shows of it: the proofs name block and liar. That both stories were believed
     /// show the states, or honest replicas that have seen both and vote no more (X5).
     pub(crate) fn found(report: &Value) -> Option<Self> {
-        let proofs = report["evidence"].as_array()?;
+        // A lie in an earlier epoch cannot have split the history that led to this one.
+        let proofs: Vec<&Value> =
+            report["evidence"].as_array()?.iter().filter(|proof| proof["epoch"] == report["epoch"]).collect();
         let mut liars: Vec<u64> = proofs.iter().filter_map(|proof| proof["accused"].as_u64()).collect();
         liars.sort_unstable();
         liars.dedup();
@@ -84,12 +86,12 @@ impl Split {
     pub(crate) fn cure(is_demo: bool, home: &Path) -> String {
         if is_demo {
             return format!(
-                "to start over with four replicas, which outvote a liar, stop the demo, delete its folder {}, and run `outvote demo`",
+                "to start over with four replicas, which outvote a liar, stop the demo, delete its folder {}, and run `outvote demo`. This deletes all of its messages, names and keys",
                 demo_folder(home).display()
             );
         }
         "save what there is to read on both sides, find out who controls the liar, and start over with four members, who outvote one: \
-         `outvote committee create`"
+         `outvote committee create`. Keep the old replica directories, whose client/ holds the keys to read encrypted rooms"
             .into()
     }
 }

@@ -2,24 +2,17 @@
 
 use crate::address::is_here;
 use crate::failure::Failure;
-use crate::members_report;
 use crate::time_words::now_us;
-use outvote::{Client, Committee, CommitteeFile, ReplicaId};
+use crate::{evidence_report, members_report};
+use outvote::{Client, CommitteeFile, ReplicaId};
 use outvote_chat::terminal::escape;
-use outvote_crypto::{Checker, Ed25519};
 use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
-use outvote_session::evidence_file::read_evidence;
-use outvote_types::Evidence as Proof;
 use serde_json::{Value, json};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long a replica may take to answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Proofs that are looked at for each member and replica: an honest one keeps one for each member
-/// and rule (X4).
-const PROOFS_MAX: usize = 16;
 /// How long anybody at all is looked for.
 const PATIENCE: Duration = Duration::from_secs(2);
 
@@ -36,7 +29,7 @@ pub async fn gather(file: CommitteeFile) -> Result<Value, Failure> {
     match Client::builder(file.clone()).patience(PATIENCE).follow_changes(false).connect().await {
         Ok(client) => gather_with(&client).await,
         // No replica can be reached: that is a status, too.
-        Err(_) => join(&file, Vec::new()),
+        Err(_) => join(&file, Vec::new()).await,
     }
 }
 
@@ -52,13 +45,13 @@ pub async fn gather_with(client: &Client) -> Result<Value, Failure> {
     for answer in asked.collect::<Vec<_>>() {
         answers.push(answer.await.ok().flatten());
     }
-    join(&file, answers)
+    join(&file, answers).await
 }
 
 /// A replica's report, and its clock unless it is of a version that does not tell it.
 type Answer = (Value, Option<ClockReading>);
 
-fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Failure> {
+async fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Failure> {
     let committee = &file.committee;
     let quorum = committee.quorum().map_err(Failure::usage)?;
     let clocks: Vec<_> = answers.iter().map(|answer| answer.as_ref().and_then(|(_, clock)| *clock)).collect();
@@ -72,43 +65,15 @@ fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Fai
         replica["clock_wrong"] = (has_majority && found.is_some_and(|clock| clock.is_off)).into();
     }
     dethrone(&mut replicas, quorum.f());
+    let proofs = evidence_report::verify(file, reports).await?;
     let mut report = json!({
         "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(), "demo": committee.demo,
         "n": quorum.n(), "f": quorum.f(), "quorum": quorum.quorum(), "epoch": committee.epoch.0,
         "clocks_agree": has_majority, "dated_us": dated(reports, quorum.f()),
-        "replicas": replicas, "evidence": proofs(committee, reports)?,
+        "replicas": replicas, "evidence": proofs.against_members, "former_evidence": proofs.against_former_members,
     });
     members_report::add(&mut report, committee, reports, quorum.f());
     Ok(report)
-}
-
-/// The proofs that hold, one for each lie. A replica may show anything against anybody: the signed
-/// bytes alone convict (X2).
-fn proofs(committee: &Committee, reports: &[Option<Value>]) -> Result<Vec<Value>, Failure> {
-    let most = PROOFS_MAX * committee.members.len();
-    let lists = reports.iter().flatten().filter_map(|report| report["evidence"].as_array());
-    let mut shown = lists.flat_map(|list| list.iter().take(most)).peekable();
-    let mut found: Vec<Value> = Vec::new();
-    if shown.peek().is_none() {
-        return Ok(found);
-    }
-    let checker = checker(committee.clone())?;
-    for proof in shown.filter_map(|entry| entry["proof"].as_str()) {
-        if found.iter().any(|known| known["proof"] == proof) {
-            continue;
-        }
-        let proven = read_evidence(proof).ok().and_then(|read| proven(&checker, &read));
-        let Some(mut entry) = proven else { continue };
-        // Replicas hold the same proof, or each its own about the same lie.
-        let is_same = |known: &Value| {
-            ["accused", "rule", "view", "sequence"].iter().all(|field| known[*field] == entry[*field])
-        };
-        if !found.iter().any(is_same) {
-            entry["proof"] = proof.into();
-            found.push(entry);
-        }
-    }
-    Ok(found)
 }
 
 /// The highest number under this name that an honest replica backs, if `f` of those that answer
@@ -220,19 +185,4 @@ fn twin_met_by(reports: &[Option<Value>], id: ReplicaId) -> Value {
     let others = reports.iter().flatten();
     let others = others.filter(|other| other["replicas"][id.index()]["twins_met"].as_u64() > Some(0));
     others.map(|other| other["me"].clone()).collect()
-}
-
-/// Judges proofs against members of this committee.
-pub fn checker(committee: Committee) -> Result<Checker, Failure> {
-    let scheme = Ed25519::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
-    Ok(Checker::new(committee, Arc::new(scheme)))
-}
-
-/// What a proof says, if it proves anything.
-pub fn proven(checker: &Checker, proof: &Proof) -> Option<Value> {
-    let charge = checker.check_evidence(proof)?;
-    Some(json!({
-        "id": proof.id().to_hex(), "accused": charge.accused.0, "rule": charge.rule.in_words(), "view": charge.view.0,
-        "sequence": charge.sequence.0,
-    }))
 }

@@ -25,6 +25,7 @@ pub mod cluster_clock;
 pub mod cluster_report;
 pub mod connection;
 pub mod discovery;
+pub mod evidence_report;
 pub mod following;
 pub mod http;
 pub mod identities;

@@ -1,14 +1,15 @@
 //! `outvote evidence`: proofs that a replica lied, for anybody to check.
 
-use crate::cluster_report::{checker, proven};
 use crate::connection::runtime;
 use crate::failure::Failure;
 use crate::files;
 use crate::following;
 use crate::home_folder::{HomeFolder, lineage_at};
+use crate::members::{is_out_of_reach, list};
 use crate::output::Output;
 use crate::proof_file;
 use clap::{Args, Subcommand};
+use outvote_command::evidence_report::EvidenceChecker;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Evidence as Proof;
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ const SIGNED_BYTES: &str = "signed bytes: ";
 /// Proofs of misbehaviour.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Evidence {
-    /// Lists the proofs that the replicas hold.
+    /// Lists the proofs that the replicas hold, including those from before a membership change.
     #[command(after_help = "Example: outvote evidence list")]
     List(List),
     /// Shows one proof, with the signed bytes that make it one. Keep its output: `evidence verify`
@@ -66,11 +67,14 @@ pub(crate) struct Verify {
 impl Evidence {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
-            Self::List(list) => {
-                let evidence = held(&list.folder)?;
-                output.print(&json!({"evidence": evidence}), |_| match evidence.as_slice() {
-                    [] => "no replica was caught lying".into(),
-                    found => found.iter().map(in_words).collect::<Vec<_>>().join("\n"),
+            Self::List(arguments) => {
+                let report = survey(&arguments.folder)?;
+                let lists =
+                    json!({"evidence": report["evidence"], "former_evidence": report["former_evidence"]});
+                let lines: Vec<String> =
+                    proofs(&report).map(|proof| in_words(proof, &report["epoch"])).collect();
+                output.print(&lists, |_| {
+                    if lines.is_empty() { "no replica was caught lying".into() } else { lines.join("\n") }
                 })
             }
             Self::Show(show) => show.run(output),
@@ -79,41 +83,52 @@ impl Evidence {
     }
 }
 
-/// What the replicas that answer hold, one entry for each lie.
-fn held(folder: &HomeFolder) -> Result<Vec<Value>, Failure> {
+/// The report of a cluster in which at least one replica answers.
+fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
     let (_, report) = runtime()?.block_on(following::survey(folder))?;
-    let is_reached =
-        report["replicas"].as_array().into_iter().flatten().any(|replica| replica["reachable"] == true);
-    if !is_reached {
+    if is_out_of_reach(&report) {
         return Err(Failure::failed(
             "no replica can be reached: is the cluster running? `outvote doctor` says more",
         ));
     }
-    Ok(report["evidence"].as_array().cloned().unwrap_or_default())
+    Ok(report)
 }
 
-fn in_words(evidence: &Value) -> String {
-    let text = |field: &str| evidence[field].as_str().unwrap_or_default().to_string();
-    let id = text("id");
-    format!(
-        "{}  replica {}: {} (view {}, slot {})",
-        id.get(..16).unwrap_or(&id),
-        evidence["accused"],
-        text("rule"),
-        evidence["view"],
-        evidence["sequence"]
-    )
+/// The proofs against current members, followed by those against former members.
+fn proofs(report: &Value) -> impl Iterator<Item = &Value> {
+    list(report, "evidence").chain(list(report, "former_evidence"))
+}
+
+/// Where the lie was told. The epoch is named only if it is not the current one.
+pub(crate) fn position(evidence: &Value, current_epoch: &Value) -> String {
+    let epoch = &evidence["epoch"];
+    let earlier = if epoch == current_epoch { String::new() } else { format!("epoch {epoch}, ") };
+    format!("{earlier}view {}, slot {}", evidence["view"], evidence["sequence"])
+}
+
+fn in_words(evidence: &Value, current_epoch: &Value) -> String {
+    let text = |field: &str| evidence[field].as_str().unwrap_or_default();
+    let liar = match evidence["accused"].as_u64() {
+        Some(id) => format!("replica {id}"),
+        // Its number may now belong to an honest replica.
+        None => format!("a former member (code {})", text("accused_code")),
+    };
+    format!("{:.16}  {liar}: {} ({})", text("id"), text("rule"), position(evidence, current_epoch))
 }
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let evidence = held(&self.folder)?;
+        let report = survey(&self.folder)?;
         let wanted = self.id.to_ascii_lowercase();
         let mut found =
-            evidence.iter().filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
+            proofs(&report).filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
         match (found.next(), found.next()) {
             (Some(entry), None) => output.print(entry, |entry| {
-                format!("{}\n{SIGNED_BYTES}{}", in_words(entry), entry["proof"].as_str().unwrap_or_default())
+                format!(
+                    "{}\n{SIGNED_BYTES}{}",
+                    in_words(entry, &report["epoch"]),
+                    entry["proof"].as_str().unwrap_or_default()
+                )
             }),
             (None, _) => Err(Failure::usage(format!(
                 "no replica holds a proof whose id begins with `{}`: `outvote evidence list` shows all",
@@ -133,26 +148,32 @@ impl Verify {
             Some(path) => lineage_at(path)?,
             None => lineage_at(&self.folder.committee_path()?)?,
         };
-        let (proof, mut found) = (self.read()?, None);
-        // Signatures hold for one committee, which may be an earlier one.
-        for (_, committee) in lineage.committees() {
-            let epoch = committee.epoch.0;
-            found = found.or(proven(&checker(committee)?, &proof).map(|entry| (epoch, entry)));
-        }
-        let Some((epoch, mut entry)) = found else {
+        let (proof, committees) =
+            (self.read()?, lineage.committees().into_iter().map(|(_, committee)| committee));
+        let Some(mut entry) = EvidenceChecker::new(committees.collect())?.describe(&proof) else {
             if output == Output::Json {
                 output.print(&json!({"valid": false, "id": proof.id().to_hex()}), |_| String::new())?;
             }
             return Err(Failure::failed(format!(
-                "{} proves nothing against a member of this committee: a signature does not hold, or no rule is broken. Is it evidence \
-                 from another cluster? Then name that cluster's file with --committee",
+                "{} proves nothing against a member of this committee: a signature does not hold, or no rule is broken. If it is evidence \
+                 from another cluster, pass that cluster's file with --committee. If the members have changed since this committee \
+                 file was written, run `outvote committee fetch` first",
                 self.file.display()
             )));
         };
         entry["valid"] = true.into();
-        entry["epoch"] = epoch.into();
-        let then = if epoch == lineage.epoch().0 { "" } else { ", as the members were numbered then" };
-        output.print(&entry, |entry| format!("the proof holds: {}{then}", in_words(entry)))
+        // This command has always reported the number that the proof itself contains.
+        entry["accused_now"] = entry["accused"].take();
+        entry["accused"] = entry["accused_then"].clone();
+        let current_epoch = Value::from(lineage.epoch().0);
+        let today = match entry["accused_now"].as_u64() {
+            _ if entry["epoch"] == current_epoch => String::new(),
+            Some(id) => format!(
+                ", as the members were numbered then. That machine is still a member, as replica {id}"
+            ),
+            None => ", as the members were numbered then. That machine is no longer a member".into(),
+        };
+        output.print(&entry, |entry| format!("the proof holds: {}{today}", in_words(entry, &current_epoch)))
     }
 
     fn read(&self) -> Result<Proof, Failure> {

@@ -169,9 +169,10 @@ fn standing(handle: &NodeHandle, own: &Member) -> String {
     match handle.place() {
         Some(me) => format!("The members have changed: this machine is member {me}."),
         None if handle.lineage().base().former_keys.contains(&own.consensus_key) => {
-            "This machine is no member any more, and only shows others the way to the present ones. Once these are ready, stop it and \
-             delete its home."
-                .into()
+            format!(
+                "This machine is no member any more, and only directs clients to the current members.\n{}.",
+                crate::members::retirement_advice(handle.home())
+            )
         }
         None => format!(
             "This machine is no member yet: it waits to be proposed (`outvote committee add` or `replace`, on a member's machine, with \
@@ -185,6 +186,11 @@ fn standing(handle: &NodeHandle, own: &Member) -> String {
 async fn tell_changes(handle: &NodeHandle, own: &Member) {
     loop {
         handle.until_after(handle.lineage().epoch()).await;
+        if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {
+            note(
+                "The members have changed without this machine. Any earlier proposal of it is cancelled, and must be made again.",
+            );
+        }
         note(&standing(handle, own));
     }
 }

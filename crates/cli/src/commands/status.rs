@@ -114,11 +114,10 @@ fn remarks(report: &Value) -> Vec<String> {
     }));
     remarks.extend(list("evidence").map(|evidence| {
         format!(
-            "replica {} was caught: {} (view {}, slot {})",
+            "replica {} was caught: {} ({})",
             evidence["accused"],
             evidence["rule"].as_str().unwrap_or_default(),
-            evidence["view"],
-            evidence["sequence"]
+            super::evidence::position(evidence, &report["epoch"])
         )
     }));
     remarks

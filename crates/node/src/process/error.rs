@@ -88,7 +88,8 @@ pub enum NodeError {
     },
     /// There is no committee file.
     #[error(
-        "cannot read {path}: {source}. Every member installs the file that `outvote committee create` made as config/committee.toml"
+        "cannot read {path}: {source}. Every member installs the file that `outvote committee create` made as config/committee.toml. \
+         To join a running cluster, copy that file from any member"
     )]
     NoCommittee {
         /// Which.
@@ -101,7 +102,7 @@ pub enum NodeError {
     Key(#[from] outvote_crypto::KeyFileError),
     /// The keys of this home are not in the committee.
     #[error(
-        "the key {key} of this home is not in {committee}: install the committee file that names it, or make a committee from this home's public part. \
+        "the key {key} of this home is not in {committee}: install the committee file that names it, or have a member propose this machine with `outvote committee add`. \
          A member whose machine was wiped puts its own keys/ back from a copy"
     )]
     NotAMember {
@@ -112,8 +113,8 @@ pub enum NodeError {
     },
     /// This home was a member's, and has deleted its key.
     #[error(
-        "{home} has left its cluster, and deleted its key then: there is nothing to start. To become a member again, make a new home \
-         with `outvote init`"
+        "{home} has left its cluster and no longer has a consensus key, so there is nothing to start. To become a member again, run \
+         `outvote init` with a new directory. Keep this directory if its client/ holds chat keys; `outvote doctor` lists them"
     )]
     Left {
         /// Which.
@@ -122,7 +123,7 @@ pub enum NodeError {
     /// The consensus key of this home is in the committee, with another link key.
     #[error(
         "the link key {found} of this home is not the link_key {expected} that {committee} has for member {member}: restore \
-         keys/link.key, or make a committee from this home's public part"
+         keys/link.key from a backup. If it is lost, the members must replace this replica (`outvote committee replace`)"
     )]
     WrongLinkKey {
         /// Which member.

@@ -46,7 +46,7 @@ pub struct Report {
     pub dated_us: Option<u64>,
     /// Each replica; the reporter's own entry is complete, others are what was last heard of them.
     pub replicas: Vec<ReplicaReport>,
-    /// Proofs of misbehaviour that this replica holds.
+    /// Proofs of misbehaviour by current members, including proofs from earlier epochs.
     pub evidence: Vec<EvidenceReport>,
 }
 
@@ -111,7 +111,8 @@ pub struct ReplicaReport {
 pub struct EvidenceReport {
     /// Its identity, hexadecimal.
     pub id: String,
-    /// Who is accused.
+    /// The current number of the accused replica. Inside a proof from an earlier epoch, it may
+    /// have a different number.
     pub accused: u16,
     /// Of what.
     pub rule: &'static str,

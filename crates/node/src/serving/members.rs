@@ -1,11 +1,13 @@
-//! What the other members say of themselves: whether they may vote, and what time it is there.
+//! Polls the other members for their voting status, their clocks and their evidence.
 //!
 //! Their links carry what is agreed on, and nothing else. So they are asked as clients ask them,
 //! which released versions answer, too.
 
 use super::ServingState;
 use super::clocks::{ClockReading, Compared, compare};
+use super::evidence_exchange::{Examined, OfferedProof};
 use crate::process::{Clock, Identity, Report};
+use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
 use outvote_types::{Blob, ReplicaId, ToClient, ToReplica, decode, encode};
 use serde::Deserialize;
@@ -27,6 +29,10 @@ struct Said {
     #[serde(default)]
     now_us: Option<u64>,
     replicas: Vec<ReportedReplica>,
+    #[serde(default)]
+    evidence: Vec<OfferedProof>,
+    #[serde(default)]
+    former_evidence: Vec<OfferedProof>,
 }
 
 #[derive(Deserialize)]
@@ -52,13 +58,14 @@ struct Connection {
 }
 
 /// Asks them all, one after the other, for as long as the epoch lasts.
-pub(crate) async fn ask_members(state: Arc<ServingState>) {
+pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
     let mut members = vec![Member::default(); n];
     members[identity.me.index()].clock = Some(ClockReading::OWN);
     let mut connections: Vec<Option<Connection>> = members.iter().map(|_| None).collect();
+    let mut examined: Vec<Examined> = members.iter().map(|_| Examined::default()).collect();
     loop {
         // Its own turn is a pause: where it is alone, there is nobody else to wait for.
         for id in (0..).map(ReplicaId).take(n) {
@@ -78,11 +85,14 @@ pub(crate) async fn ask_members(state: Arc<ServingState>) {
                 // Half a question may be on its way there.
                 *connection = None;
             }
-            member.clock = answer.and_then(|(_, clock)| clock);
+            member.clock = answer.as_ref().and_then(|(_, clock, _)| *clock);
             // What it said before still holds: a lost vote does not come back.
-            member.may_vote = answer.map(|(may_vote, _)| may_vote).or(member.may_vote);
+            member.may_vote = answer.as_ref().map(|(may_vote, ..)| *may_vote).or(member.may_vote);
             let clocks: Vec<_> = members.iter().map(|member| member.clock).collect();
             status.change(|report| note(report, &members, &compare(&clocks, f)));
+            if let Some((.., offered)) = answer {
+                examined[id.index()].collect(&state, &scheme, offered).await;
+            }
         }
     }
 }
@@ -98,18 +108,26 @@ fn note(report: &mut Report, members: &[Member], clocks: &Compared) -> bool {
                 entry.observer = member.may_vote == Some(false);
             }
             entry.clock_ahead_us = clock.map(|clock| clock.ahead_us);
-            entry.clock_wrong = clocks.has_majority && clock.is_some_and(|clock| clock.is_off);
+            let is_wrong = clocks.has_majority && clock.is_some_and(|clock| clock.is_off);
+            if is_wrong && !entry.clock_wrong {
+                tracing::warn!(
+                    replica = entry.id,
+                    ahead_ms = entry.clock_ahead_us.map(|ahead_us| ahead_us / 1000),
+                    "a replica's clock differs from the majority's: synchronise it with NTP"
+                );
+            }
+            entry.clock_wrong = is_wrong;
         });
     }
     changed
 }
 
-/// Whether a member may vote, and its clock if it tells.
+/// Returns whether a member may vote, its clock if it reports one, and the proofs that it holds.
 async fn asked(
     identity: &Identity,
     id: ReplicaId,
     connection: &mut Option<Connection>,
-) -> Option<(bool, Option<ClockReading>)> {
+) -> Option<(bool, Option<ClockReading>, Vec<OfferedProof>)> {
     let file = &identity.committee;
     if connection.is_none() {
         let limits = Limits { bulk_frame_max: ANSWER_BYTES_MAX, ..Limits::default() };
@@ -128,7 +146,8 @@ async fn asked(
             let said: Said = serde_json::from_slice(&json).ok()?;
             let own = said.replicas.iter().find(|entry| entry.id == id.0)?;
             let clock = said.now_us.map(|told_us| ClockReading::new(told_us, asked_us, took));
-            return Some((!own.observer, clock));
+            let may_vote = !own.observer;
+            return Some((may_vote, clock, said.evidence.into_iter().chain(said.former_evidence).collect()));
         }
     }
 }

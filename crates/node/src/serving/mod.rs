@@ -6,6 +6,7 @@
 mod changes;
 pub mod clocks;
 mod directory;
+mod evidence_exchange;
 mod executed_blocks;
 mod gateway;
 mod handle;

@@ -46,7 +46,7 @@ async fn serve(
         // could keep a client in the past.
         let answer = match message {
             ToReplica::Inspect { id, what } if *what == *b"status" => {
-                let json = serde_json::to_vec(&state.status.report()).ok().and_then(Blob::new);
+                let json = serde_json::to_vec(&state.full_report()).ok().and_then(Blob::new);
                 Ok(json.map(|json| ToClient::Report { id, json }))
             }
             ToReplica::Inspect { id, what } if *what == *b"directory" => {

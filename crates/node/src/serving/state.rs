@@ -4,10 +4,22 @@ use super::gateway::{
     Listeners, PendingReplies, QuestionBudget, QueueLatency, RecentRequests, SessionOwners,
 };
 use super::{Board, Recorder};
-use crate::process::{Activity, Identities, Identity, ReplyPolicy, StatusBoard};
+use crate::process::{
+    Activity, FormerEvidence, Identities, Identity, PastEvidence, ReplyPolicy, Report,
+    StatusBoard,
+};
 use outvote_ledger::ArchivedBlock;
+use serde::Serialize;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+
+/// The status report that is sent to clients and other replicas.
+#[derive(Debug, Serialize)]
+pub(crate) struct FullReport {
+    #[serde(flatten)]
+    pub(crate) report: Report,
+    pub(crate) former_evidence: Vec<FormerEvidence>,
+}
 
 /// Each part has a lock of its own, held for a moment only.
 #[derive(Debug)]
@@ -15,6 +27,7 @@ pub(crate) struct ServingState {
     pub(crate) identities: Identities,
     /// What is known of changes of the members.
     pub(crate) changes: Board,
+    pub(crate) past_evidence: PastEvidence,
     /// The number of the next client's connection. None is given twice, in whichever epoch.
     pub(crate) next_connection: AtomicU64,
     pub(crate) status: Arc<StatusBoard>,
@@ -41,6 +54,7 @@ impl ServingState {
         Self {
             identities: Identities::new(Arc::clone(identity)),
             changes,
+            past_evidence: PastEvidence::default(),
             next_connection: AtomicU64::new(1),
             status: Arc::new(StatusBoard::new(identity)),
             policy: Arc::default(),
@@ -53,6 +67,11 @@ impl ServingState {
             queue_latency: Arc::default(),
             recorder: identity.committee.committee.demo.then(Arc::default),
         }
+    }
+
+    pub(crate) fn full_report(&self) -> FullReport {
+        let former_evidence = self.past_evidence.against_former_members(self.identity());
+        FullReport { report: self.status.report(), former_evidence }
     }
 
     /// Who this node is now.

@@ -2,13 +2,14 @@
 //! crash: each time [`entry`] says what the home is to do (H13).
 
 use super::copying::{Copier, durable_state};
+use super::evidence_files;
 use super::logs::{OpenLog, executed_in};
 use super::roster::{Away, identity_in, save_present};
 use super::stint::{Seat, Stint};
 use super::upkeep::Upkeep;
 use crate::execution::{Asker, ExecutionJob, with_ledger};
 use crate::ordering::{CoreEvent, EpochEvent};
-use crate::process::{Identity, NO_PLACE, NodeError, Report};
+use crate::process::{EvidenceReport, Identity, NO_PLACE, NodeError, Report};
 use crate::serving::Standing;
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_replica::{Entry, Found, Record, entry};
@@ -98,7 +99,8 @@ impl Epochs {
         if let Some((identity, _)) = later {
             tracing::info!(epoch = identity.lineage.epoch().0, "the members have changed");
             let standing = Role::outside(&seat, &identity).name();
-            let report = Report { standing, ..Report::initial(&identity.committee, identity.me) };
+            let evidence = self.carry_evidence_over(&identity).await?;
+            let report = Report { standing, evidence, ..Report::initial(&identity.committee, identity.me) };
             // Before the report: who is woken by that finds the committee.
             seat.state.identities.push(identity);
             seat.state.status.change(|old| {
@@ -107,6 +109,16 @@ impl Epochs {
             });
         }
         self.begin_stint(false).await
+    }
+
+    /// X4: saves the evidence in a log whose epoch has ended, before that log can be deleted.
+    /// Returns all earlier evidence against the members of `identity`'s committee.
+    async fn carry_evidence_over(&mut self, identity: &Identity) -> Result<Vec<EvidenceReport>, NodeError> {
+        let lineage = Arc::clone(&identity.lineage);
+        let ended =
+            self.log.as_ref().map(|log| evidence_files::of_ended_log(log, &lineage)).unwrap_or_default();
+        blocking(&self.seat, move |seat| evidence_files::carry_over(seat, &lineage, &ended)).await?;
+        Ok(self.seat.state.past_evidence.against_members(identity))
     }
 
     /// Looks after the present stint. Tells who this node is next, and the names of the machines,
@@ -168,8 +180,19 @@ impl Epochs {
         Ok(())
     }
 
+    /// Starts the first stint of this process.
+    pub(super) async fn start(&mut self) -> Result<(), NodeError> {
+        let identity = Arc::clone(self.seat.state.identity());
+        let evidence = self.carry_evidence_over(&identity).await?;
+        self.seat.state.status.change(|report| {
+            report.evidence = evidence;
+            true
+        });
+        self.begin_stint(true).await
+    }
+
     /// Starts what the home is to run.
-    pub(super) async fn begin_stint(&mut self, is_first: bool) -> Result<(), NodeError> {
+    async fn begin_stint(&mut self, is_first: bool) -> Result<(), NodeError> {
         let (seat, Some(log)) = (Arc::clone(&self.seat), self.log.take()) else { return Ok(()) };
         let lineage = Arc::clone(&seat.state.identity().lineage);
         let (epoch, base, key) = (lineage.epoch(), lineage.base(), seat.own().consensus_key);
@@ -246,12 +269,17 @@ impl Epochs {
         let role = if events.is_some() { Role::outside(&seat, seat.state.identity()) } else { Role::Behind };
         match role {
             Role::Former => {
-                tracing::info!("no member any more: serves the others until they have the state");
-                seat.logs.keep_evidence(&log)?;
+                tracing::info!(
+                    "this replica is no longer a member, and serves the others until they have the state"
+                );
             }
+            Role::Newcomer if !log.may_vote() => tracing::error!(
+                "this machine can never become a member, because the voting state that `outvote init` wrote to its data/ directory \
+                 is lost. Put the original files back, or run `outvote init` with a new directory and have that identity proposed"
+            ),
             Role::Newcomer => tracing::info!(
                 code = crate::serving::newcomer_code(&seat.own()),
-                "no member yet: waits to be proposed (`outvote committee add` or `replace`, on a member's machine)"
+                "this machine is no member yet: a member must propose it with `outvote committee add` or `replace`"
             ),
             _ => tracing::info!("the members have changed meanwhile: copies what it lacks"),
         }

@@ -102,7 +102,7 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     );
     let cure = if others.len() - voteless.len() < needed {
         format!(
-            "lost votes do not come back: to see another liar, stop the demo, delete its folder {} and start it again",
+            "lost votes do not come back: to see another liar, stop the demo, delete its folder {} and start it again. This deletes all of its messages, names and keys",
             demo_folder(home).display()
         )
     } else if let Some(id) = lying.first() {

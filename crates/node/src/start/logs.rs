@@ -1,7 +1,6 @@
 //! The logs of a home, one for each epoch: how the next one begins, and the last one ends (H13).
 
 use super::config::NodeConfig;
-use super::roster::replace;
 use crate::process::{DataLock, NodeError};
 use outvote_replica::{Promise, Record, Recovered, closing, may_vote};
 use outvote_storage::{Log, LogOptions, Promises, RealDisk};
@@ -58,7 +57,6 @@ impl Logs {
         (epoch, promise): (Epoch, Option<Promise>),
         executed: Executed,
     ) -> Result<OpenLog, NodeError> {
-        self.keep_evidence(&old)?;
         // Also where the proofs came with the committee file.
         self.folder.raise_version()?;
         self.folder.begin_log(epoch.0, |disk| {
@@ -94,20 +92,6 @@ impl Logs {
 
     fn before(&self, epoch: Epoch) -> Result<Vec<Epoch>, NodeError> {
         Ok(self.folder.log_epochs()?.into_iter().map(Epoch).filter(|old| *old < epoch).collect())
-    }
-
-    /// H15: its evidence counts for nothing in the next epoch, and is kept for people.
-    pub(super) fn keep_evidence(&self, old: &OpenLog) -> Result<(), NodeError> {
-        for record in &old.recovered.records {
-            if let Record::Evidence(evidence) = record {
-                let (epoch, id) = (old.epoch.0, evidence.id().to_hex());
-                let text =
-                    serde_json::json!({ "id": id, "epoch": epoch, "proof": hex::encode(encode(evidence)) });
-                let name = format!("evidence-{epoch}-{id:.8}.json");
-                replace(&self.folder.path().join(name), format!("{text}\n").as_bytes())?;
-            }
-        }
-        Ok(())
     }
 }
 

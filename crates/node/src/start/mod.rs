@@ -9,6 +9,7 @@ mod copying;
 mod disk;
 mod environment;
 mod epochs;
+mod evidence_files;
 mod founding;
 mod home;
 mod home_application;

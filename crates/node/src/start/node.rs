@@ -168,7 +168,7 @@ impl Node {
             };
             start_execution(&seat, ledger, executed, jobs)?;
             let mut epochs = Epochs::new(seat, log, roster.away);
-            epochs.begin_stint(true).await.map(|()| epochs)
+            epochs.start().await.map(|()| epochs)
         };
         let started = tokio::select! {
             biased;

@@ -203,7 +203,7 @@ impl Seat {
         stint.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
         stint.add_task(ends, gateway_task.run(gateway));
         stint.add_task(ends, accept(clients, context));
-        stint.add_task(ends, ask_members(Arc::clone(state)));
+        stint.add_task(ends, ask_members(Arc::clone(state), Arc::clone(scheme)));
         Ok(())
     }
 

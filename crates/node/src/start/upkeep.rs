@@ -2,6 +2,7 @@
 //! and the home are kept up to date, and what is no longer needed goes.
 
 use super::epochs::{Role, blocking};
+use super::evidence_files;
 use super::roster::{Away, Notes, save_present};
 use super::stint::Seat;
 use crate::ordering::CoreEvent;
@@ -85,6 +86,7 @@ impl Upkeep {
             self.note_absences(seat);
         }
         self.show(seat);
+        keep_fetched_evidence(seat).await;
         self.follow_addresses(seat).await?;
         self.clear(seat).await;
         self.keep_notes(seat).await;
@@ -209,4 +211,24 @@ fn delete_key(seat: &Seat) -> Result<(), NodeError> {
         "the others have the state: this home's consensus key is deleted, and it may be switched off"
     );
     Ok(())
+}
+
+/// X4: reports and saves the proofs from earlier epochs that other members have provided.
+async fn keep_fetched_evidence(seat: &Arc<Seat>) {
+    let (state, fetched) = (&seat.state, seat.state.past_evidence.take_unsaved());
+    if fetched.is_empty() {
+        return;
+    }
+    let save = move |seat: &Seat| {
+        fetched.iter().try_for_each(|proof| evidence_files::save(seat, proof.epoch, &proof.evidence))
+    };
+    if let Err(error) = blocking(seat, save).await {
+        tracing::warn!(%error, "cannot save evidence from an earlier epoch; it is fetched again after a restart");
+    }
+    let mut proofs = state.past_evidence.against_members(state.identity());
+    state.status.change(|report| {
+        proofs.retain(|proof| report.evidence.iter().all(|known| known.id != proof.id));
+        report.evidence.append(&mut proofs);
+        true
+    });
 }

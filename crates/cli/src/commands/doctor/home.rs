@@ -2,11 +2,13 @@
 
 use super::Finding;
 use crate::medium::{data_of, unfit};
-use outvote::{Home, Member, NodeConfig, PublicKey, newcomer_code};
+use crate::members::{list, retirement_advice};
+use outvote::{Home, LatestCommittee, Member, NodeConfig, NodeError, newcomer_code};
 use outvote_crypto::shell::shell_word;
-use outvote_crypto::{KeyFile, KeyFileError, KeyRole};
+use outvote_crypto::{KeyFile, KeyFileError, KeyRole, Lineage};
 use rustix::fs::statvfs;
 use rustix::process::geteuid;
+use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -24,8 +26,11 @@ const FLUSH_MAX: Duration = Duration::from_millis(50);
 /// How long all of them may take: a disk that hangs does not say so.
 const FLUSHES_PATIENCE: Duration = Duration::from_secs(10);
 
-/// Looks at everything that can be seen without the network.
-pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
+/// The latest committee that the members have proven, and their report.
+type Survey = (LatestCommittee, Value);
+
+/// Examines a replica directory. The survey is only used to tell whether it belongs to a member.
+pub(super) fn examine(path: &Path, survey: Option<&Survey>, findings: &mut Vec<Finding>) {
     let name = path
         .file_name()
         .map_or_else(|| path.display().to_string(), |name| name.to_string_lossy().into_owned());
@@ -36,9 +41,14 @@ pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
     // Root may look at what belongs to another user, who then is the one that has to get along with
     // it.
     let user = if geteuid().is_root() { owner_of(path) } else { geteuid().as_raw() };
-    if has_left(&home, user) {
-        let cure = "once the present members are ready, stop it and delete it; to come back takes a new home";
-        return findings.push(Finding::note(format!("{name}: committee"), "it is no member any more", cure));
+    if has_left(&home, user, survey) {
+        let key = if consensus.exists() { "; its consensus key is still in keys/consensus.key" } else { "" };
+        let found = format!("it is no member any more{key}");
+        let cure = format!(
+            "{}. To become a member again, run `outvote init` with a new directory",
+            retirement_advice(path)
+        );
+        return findings.push(Finding::note(format!("{name}: committee"), found, cure));
     }
     for (file, role) in keys {
         match KeyFile::load_as(file, role, user) {
@@ -62,7 +72,7 @@ pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
             format!("{name}: keys"),
             "both are there, and only their owner can read them",
         ));
-        membership(&name, &home, consensus, link, findings);
+        findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
     }
     match NodeConfig::load(&home.config()) {
         Ok(_) => findings
@@ -77,10 +87,17 @@ pub(super) fn examine(path: &Path, findings: &mut Vec<Finding>) {
     disk(&name, path, findings);
 }
 
-/// By its link key: the other one is deleted then (H21).
-fn has_left(home: &Home, user: u32) -> bool {
+/// The committees that this directory knows, extended by the changes that it has missed.
+fn latest_lineage(home: &Home, survey: Option<&Survey>) -> Result<Lineage, NodeError> {
+    let own = home.lineage()?;
+    let latest = survey.map(|(latest, _)| &latest.lineage);
+    Ok(latest.filter(|latest| latest.committee(own.epoch()) == Some(own.present())).unwrap_or(&own).clone())
+}
+
+/// Goes by the link key, because a former member deletes its consensus key (H21).
+fn has_left(home: &Home, user: u32, survey: Option<&Survey>) -> bool {
     let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
-    let (Ok(link), Ok(lineage)) = (link, home.lineage()) else { return false };
+    let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
     lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
 }
 
@@ -96,25 +113,32 @@ fn as_owner(home: &Path) -> String {
     format!("run the doctor as the owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
 }
 
-fn membership(name: &str, home: &Home, consensus: PublicKey, link: PublicKey, findings: &mut Vec<Finding>) {
+fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> Finding {
     let about = format!("{name}: committee");
-    let lineage = match home.lineage() {
+    let lineage = match latest_lineage(home, survey) {
         Ok(lineage) => lineage,
         Err(error) => {
             let cure = "install the committee file that all members agreed on as config/committee.toml";
-            return findings.push(Finding::ill(about, error.to_string(), cure));
+            return Finding::ill(about, error.to_string(), cure);
         }
     };
-    let (members, own) = (&lineage.present().members, Member { consensus_key: consensus, link_key: link });
-    findings.push(match members.iter().position(|member| *member == own) {
+    let (members, code) = (&lineage.present().members, newcomer_code(&own));
+    let mut newcomers =
+        survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
+    match members.iter().position(|member| *member == own) {
         Some(id) => Finding::well(about, format!("its keys are those of member {id} of {}", members.len())),
+        // The finding about the change says why it waits.
+        None if newcomers.any(|new| new["code"] == code.as_str()) => {
+            Finding::well(about, format!("it is no member yet, but an open change adds it (code {code})"))
+        }
         None => Finding::ill(
             about,
-            format!("its keys are not in its committee file: it is no member yet, and its code is {}", newcomer_code(&own)),
-            "a new machine runs, and a member proposes it (`outvote committee add`, `replace`); otherwise install the committee file that \
-             names them, or restore the keys that belong here",
+            format!("its keys are not in its committee file: it is no member yet, and its code is {code}"),
+            "if this is a new machine, start it and have a member propose it (`outvote committee add` or `replace`). A proposal is \
+             cancelled when it expires or another change takes effect first. Otherwise install the committee file that names these \
+             keys, or restore the keys that belong here",
         ),
-    });
+    }
 }
 
 /// Says whether a process uses the home. Both is well; it only helps to know.

@@ -64,14 +64,15 @@ impl Doctor {
         let mut findings = Vec::new();
         let folder = ClusterFolder::new(self.folder.path());
         let homes = folder.homes();
+        let survey = runtime()?.block_on(following::survey(&self.folder));
         if homes.is_empty() && self.folder.path().join("config").is_dir() {
-            home::examine(self.folder.path(), &mut findings);
+            home::examine(self.folder.path(), survey.as_ref().ok(), &mut findings);
         }
         for path in &homes {
-            home::examine(path, &mut findings);
+            home::examine(path, survey.as_ref().ok(), &mut findings);
         }
         let mut names = Vec::new();
-        match runtime()?.block_on(following::survey(&self.folder)) {
+        match survey {
             Ok((latest, report)) => {
                 cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
                 names = latest.names;

@@ -271,11 +271,13 @@ impl Lookups {
     }
 
     fn inspect(&mut self, id: ConnectionId, query: u64, what: &[u8]) {
-        let report = self.state.status.report();
+        let full = self.state.full_report();
         let json = match what {
-            b"status" => serde_json::to_vec(&report),
             b"directory" => crate::serving::directory_report(&self.state),
-            b"evidence" => serde_json::to_vec(&serde_json::json!({ "evidence": report.evidence })),
+            b"status" => serde_json::to_vec(&full),
+            b"evidence" => serde_json::to_vec(
+                &serde_json::json!({ "evidence": full.report.evidence, "former_evidence": full.former_evidence }),
+            ),
             _ => serde_json::to_vec(
                 &serde_json::json!({ "error": "unknown report: ask for status or evidence" }),
             ),

@@ -4,6 +4,7 @@ mod clients;
 mod fleet;
 
 mod absent;
+mod evidence;
 mod killed;
 mod proposals;
 mod under_load;

@@ -99,7 +99,7 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
     let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id);
     // And back, without the liar.
     fleet.change(Some(Mode::Federated), &[liar], 0).await;
-    // H15: it counts for nothing now, and is kept for people.
+    // X4: the liar has left, so the alarm ends, but the proof is kept.
     assert!(fleet.report(other).evidence.is_empty() && fleet.data(other).join(evidence).is_file());
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;

@@ -1,0 +1,116 @@
+//! Verifies the evidence in the replicas' reports, and attributes it to the current members.
+//!
+//! A replica can claim anything about anybody, so only the signed bytes count (X2). They are
+//! checked against the committee of their epoch, and the accused is then identified by its key,
+//! because replica numbers can change between epochs.
+
+use crate::failure::Failure;
+use outvote::{Committee, CommitteeFile, LatestCommittee, newcomer_code};
+use outvote_crypto::{Checker, Ed25519, Lineage};
+use outvote_session::evidence_file::read_evidence;
+use outvote_types::Evidence;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The number of proofs that are read from one list, for each member and epoch. An honest replica
+/// keeps one for each member and rule (X4).
+const PROOFS_MAX: usize = 16;
+
+/// Verifies proofs against a cluster's committees.
+pub struct EvidenceChecker {
+    /// The newest committee first.
+    committees: Vec<(Committee, Checker)>,
+}
+
+impl std::fmt::Debug for EvidenceChecker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("EvidenceChecker").finish_non_exhaustive()
+    }
+}
+
+impl EvidenceChecker {
+    /// Takes the committees in the order of their epochs. The last one is the current committee.
+    pub fn new(committees: Vec<Committee>) -> Result<Self, Failure> {
+        let scheme =
+            Ed25519::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+        let scheme = Arc::new(scheme);
+        let with_checker =
+            |committee: Committee| (committee.clone(), Checker::new(committee, scheme.clone()));
+        Ok(Self { committees: committees.into_iter().rev().map(with_checker).collect() })
+    }
+
+    /// Describes a valid proof. `accused_then` is the liar's number in the proof's `epoch`, and
+    /// `accused` is its current number, or null if it has left the committee.
+    pub fn describe(&self, proof: &Evidence) -> Option<Value> {
+        let mut verdicts =
+            self.committees.iter().map(|(committee, checker)| (committee, checker.check_evidence(proof)));
+        let (committee, charge) = verdicts.find_map(|(committee, charge)| Some((committee, charge?)))?;
+        let liar = committee.member(charge.accused)?;
+        let current = self.committees.first()?.0.members.iter().position(|member| member == liar);
+        Some(json!({
+            "id": proof.id().to_hex(), "accused": current, "rule": charge.rule.in_words(), "view": charge.view.0,
+            "sequence": charge.sequence.0, "epoch": committee.epoch().0, "accused_then": charge.accused.0,
+            "accused_key": liar.consensus_key.to_hex(), "accused_code": newcomer_code(liar),
+        }))
+    }
+}
+
+/// The verified evidence of a cluster, with one entry for each lie.
+#[derive(Debug, Default)]
+pub(crate) struct Proofs {
+    pub(crate) against_members: Vec<Value>,
+    pub(crate) against_former_members: Vec<Value>,
+}
+
+/// Verifies the proofs in these reports of the members of `file`.
+pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<Value>]) -> Result<Proofs, Failure> {
+    let epochs = usize::try_from(file.committee.epoch().0).unwrap_or(usize::MAX).saturating_add(1);
+    let most = (PROOFS_MAX * file.committee.members.len()).saturating_mul(epochs);
+    let mut offered = Vec::new();
+    for report in reports.iter().flatten() {
+        for list in ["evidence", "former_evidence"].into_iter().filter_map(|name| report[name].as_array()) {
+            offered.extend(list.iter().take(most).filter_map(|entry| entry["proof"].as_str()));
+        }
+    }
+    if offered.is_empty() {
+        return Ok(Proofs::default());
+    }
+    let checker = EvidenceChecker::new(committees_until(file).await)?;
+    let (mut found, mut examined) = (Vec::<Value>::new(), BTreeSet::new());
+    for proof in offered.into_iter().filter(|proof| examined.insert(*proof)) {
+        let Some(mut entry) = read_evidence(proof).ok().and_then(|read| checker.describe(&read)) else {
+            continue;
+        };
+        // Different replicas may hold different proofs of the same lie.
+        let is_same = |known: &Value| {
+            ["accused_key", "epoch", "rule", "view", "sequence"]
+                .iter()
+                .all(|field| known[*field] == entry[*field])
+        };
+        if !found.iter().any(is_same) {
+            entry["proof"] = proof.into();
+            found.push(entry);
+        }
+    }
+    let (against_members, against_former_members) =
+        found.into_iter().partition(|entry| entry["accused"].is_u64());
+    Ok(Proofs { against_members, against_former_members })
+}
+
+/// The committees from the first one to that of `file`. If no member provides the proofs of the
+/// changes, the result has only the last committee.
+async fn committees_until(file: &CommitteeFile) -> Vec<Committee> {
+    /// The full-screen view asks for a report every second, so the proofs are fetched only once.
+    static FETCHED: Mutex<Option<Lineage>> = Mutex::new(None);
+    let fetched = || FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
+    let (current, epoch) = (&file.committee, file.committee.epoch());
+    let leads_here = |lineage: &Lineage| lineage.committee(epoch) == Some(current);
+    let mut lineage = fetched().clone().filter(leads_here);
+    if lineage.is_none() && epoch.0 > 0 {
+        lineage = LatestCommittee::find(file, &[]).await.ok().map(|latest| latest.lineage).filter(leads_here);
+        fetched().clone_from(&lineage);
+    }
+    let all = lineage.iter().flat_map(Lineage::committees).map(|(_, committee)| committee);
+    all.take_while(|committee| committee.epoch() < epoch).chain([current.clone()]).collect()
+}

@@ -1,0 +1,53 @@
+//! Evidence outlives membership changes and restarts, and follows the liar's key.
+
+use super::fleet::Fleet;
+use outvote::{Mode, ReplicaId};
+use serde_json::Value;
+
+/// The replicas against which this machine reports evidence.
+fn accused(fleet: &Fleet, machine: u16) -> Vec<u16> {
+    let mut accused: Vec<u16> = fleet.report(machine).evidence.iter().map(|proof| proof.accused).collect();
+    accused.dedup();
+    accused
+}
+
+// X4, H15
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn evidence_follows_a_liar_to_its_new_number_until_it_leaves() {
+    let mut fleet = Fleet::of(5, Mode::Byzantine).await;
+    // Only a leader is caught equivocating, and a leader that stops hands over to the next replica.
+    while let Some(leader) =
+        (0..4).find(|machine| fleet.report(4).replicas[4].view % 5 == u64::from(*machine))
+    {
+        fleet.cluster.stop_replica(ReplicaId(leader)).await.unwrap();
+        fleet.write(1).await;
+        fleet.restart(leader).await;
+    }
+    fleet.cluster.behave(ReplicaId(4), "equivocate").unwrap();
+    fleet.begin_writing(1);
+    fleet.until("the liar is caught", || (0..4).all(|machine| accused(&fleet, machine) == [4])).await;
+    fleet.end_writing().await;
+    fleet.kill(4).await;
+    let proof = fleet.report(0).evidence[0].proof.clone();
+    let has_proof = |fleet: &Fleet| fleet.report(0).evidence.iter().any(|held| held.proof == proof);
+
+    // The last member moves into the free place.
+    fleet.change(None, &[1], 0).await;
+    assert_eq!((accused(&fleet, 0), has_proof(&fleet)), (vec![1], true));
+    fleet.until("the old log is deleted", || !fleet.data(0).join("log").exists()).await;
+    fleet.restart(0).await;
+    assert_eq!((accused(&fleet, 0), has_proof(&fleet)), (vec![1], true));
+
+    let new = fleet.change(None, &[2], 1).await[0];
+    fleet.until("the new member has fetched the evidence", || accused(&fleet, new) == [1]).await;
+    fleet.restart(new).await;
+    assert_eq!(accused(&fleet, new), [1]);
+
+    // The honest machine that takes the liar's number is not accused.
+    fleet.change(None, &[4], 1).await;
+    assert_eq!(accused(&fleet, 0), Vec::<u16>::new());
+    let report = fleet.cluster.client().await.unwrap().inspect(ReplicaId(0), "evidence").await.unwrap();
+    let report: Value = serde_json::from_str(&report).unwrap();
+    assert!(report["former_evidence"].as_array().unwrap().iter().any(|held| held["proof"] == proof));
+    fleet.assert_nothing_lost().await;
+}
