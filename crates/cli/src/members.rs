@@ -1,6 +1,7 @@
 //! What a report says of the members, in a friend's words: who is away, what the next failure would
 //! mean, and which changes are open.
 
+use crate::following::FETCH_ADVICE;
 use crate::home_folder::HomeFolder;
 use crate::time_words::{DAY_US, day, now_us, span};
 use crate::votes::{VoteSupply, Votes};
@@ -91,27 +92,70 @@ pub(crate) fn is_out_of_reach(report: &Value) -> bool {
     list(report, "replicas").all(|replica| replica["reachable"] != true)
 }
 
-/// An open change: what it does, and what it waits for.
+fn text(of: &Value, name: &str) -> String {
+    escape(of[name].as_str().unwrap_or_default()).into_owned()
+}
+
+/// The reason why a change, or one of its new machines, waits.
+pub(crate) struct Obstacle {
+    pub(crate) reason: String,
+    /// Empty if the obstacle goes away without help.
+    pub(crate) remedy: String,
+}
+
+impl Obstacle {
+    /// Before a change is agreed, only the obstacles of its new machines are known.
+    pub(crate) fn of(change: &Value) -> Option<Self> {
+        let read = |entry: &Value| Self { reason: text(entry, "waits_for"), remedy: text(entry, "remedy") };
+        let newcomers = list(change, "come").map(read).filter(|obstacle| !obstacle.reason.is_empty());
+        let own = Some(read(change)).filter(|_| is_agreed(change));
+        own.or_else(|| newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()))
+    }
+}
+
+/// Whether a quorum has approved this change.
+pub(crate) fn is_agreed(change: &Value) -> bool {
+    !text(change, "waits_for").is_empty()
+}
+
+/// Describes an open change: what it does, who has approved it, and why it waits.
 pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
-    let text = |of: &Value, name: &str| escape(of[name].as_str().unwrap_or_default()).into_owned();
-    let leaving = list(report, "replicas").filter(|one| list(change, "leave").any(|id| *id == one["id"]));
-    let mut parts: Vec<String> = leaving.map(|replica| format!("{} leaves", called(replica))).collect();
-    let comes = |new: &Value| format!("{} comes (code {})", text(new, "address"), text(new, "code"));
-    parts.extend(list(change, "come").map(comes));
+    let among = |name: &'static str| {
+        list(report, "replicas").filter(move |one| list(change, name).any(|id| *id == one["id"])).map(called)
+    };
+    let mut parts: Vec<String> = among("leave").map(|replica| format!("{replica} leaves")).collect();
+    parts.extend(list(change, "come").map(|new| {
+        let name = escape_name(new["name"].as_str().unwrap_or_default());
+        let owner = if name.is_empty() { String::new() } else { format!("{name}'s machine at ") };
+        format!("{owner}{} comes (code {})", text(new, "address"), text(new, "code"))
+    }));
     if change["mode"] != report["mode"] {
         parts.push(format!("the mode becomes {}", text(change, "mode")));
     }
-    let (id, waits_for) = (short(&text(change, "id")), text(change, "waits_for"));
-    let state = match (waits_for.is_empty(), change["copied_percent"].as_u64()) {
-        (true, _) => format!(
-            "{} of the {} members that it takes have said yes: `outvote committee approve {id}`",
-            list(change, "approved_by").count(),
-            report["quorum"]
+    let (id, approvers) = (short(&text(change, "id")), among("approved_by").collect::<Vec<_>>());
+    let reason = Obstacle::of(change).map(|obstacle| match change["copied_percent"].as_u64() {
+        Some(percent @ 1..100) if obstacle.reason.ends_with("copying the state") => {
+            format!("{} ({percent} %)", obstacle.reason)
+        }
+        _ => obstacle.reason,
+    });
+    let state = match reason {
+        Some(reason) if is_agreed(change) => format!("It is agreed, and waits: {reason}"),
+        reason => format!(
+            "It has {} of the {} approvals that it needs: `outvote committee approve {id}`{}",
+            approvers.len(),
+            report["quorum"],
+            reason.map(|reason| format!(". Meanwhile, {reason}")).unwrap_or_default()
         ),
-        (false, Some(percent @ 1..100)) => format!("It is agreed, and waits: {waits_for} ({percent} %)"),
-        (false, _) => format!("It is agreed, and waits: {waits_for}"),
     };
-    format!("change {id}: {}. {state}", parts.join(", "))
+    format!("change {id}: {}. Approved by {}. {state}", parts.join(", "), approvers.join(", "))
+}
+
+/// The same description, followed by the remedy if an operator has to act.
+pub(crate) fn change_with_remedy(change: &Value, report: &Value) -> String {
+    let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
+    let remedy = remedy.map(|remedy| format!("\n  what to do: {remedy}")).unwrap_or_default();
+    format!("{}{remedy}", change_in_words(change, report))
 }
 
 /// H20: two borders of one epoch.
@@ -142,7 +186,10 @@ pub(crate) fn remarks(report: &Value) -> Vec<String> {
         remarks.push(format!("{} {found}{cure}", called(replica)));
     }
     remarks.extend(next_failure(report));
-    remarks.extend(list(report, "changes").map(|change| change_in_words(change, report)));
+    if is_out_of_reach(report) && report["demo"] != true {
+        remarks.push(format!("no replica answers. {FETCH_ADVICE}"));
+    }
+    remarks.extend(list(report, "changes").map(|change| change_with_remedy(change, report)));
     remarks.extend(list(report, "forks").map(fork_in_words));
     remarks
 }

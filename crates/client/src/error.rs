@@ -9,7 +9,8 @@ use outvote_types::{QuorumError, ReplicaId, Sequence};
 pub enum ClientError {
     /// Too few replicas answered in time.
     #[error(
-        "only {reached} of the {needed} replicas that it takes can be reached; start the others, or check their addresses in committee.toml: {details}"
+        "only {reached} of the {needed} replicas that are needed can be reached. Start the others; if the members were replaced or have \
+         moved, run `outvote committee fetch --from HOST:PORT` with the address of a current member. Details: {details}"
     )]
     TooFewReachable {
         /// Links that are up.

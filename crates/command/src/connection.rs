@@ -48,7 +48,10 @@ const STOPPED_DEMO: &str = "no replica can be reached, since none runs: start th
 pub fn out_of_reach(folder: &HomeFolder) -> String {
     match folder.committee() {
         Ok(file) if file.committee.demo && are_deserted(&file.addresses) => STOPPED_DEMO.into(),
-        _ => "no replica can be reached (`outvote doctor` says what is wrong)".into(),
+        _ => format!(
+            "no replica can be reached (`outvote doctor` says what is wrong). {}",
+            following::FETCH_ADVICE
+        ),
     }
 }
 

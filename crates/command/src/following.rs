@@ -16,6 +16,10 @@ pub const UNHEARD: &str = "the members are said to have changed, and this folder
     of machines that were thrown away since could lead it anywhere. Ask a member for the committee's name, which `outvote committee \
     show` prints on their machine, and run `outvote committee fetch --committee NAME`";
 
+/// Advice for a client that reaches none of the members that it knows.
+pub const FETCH_ADVICE: &str = "If the members were replaced or have moved since this directory last heard from them, ask for the \
+    address of a current member and run `outvote committee fetch --from HOST:PORT`";
+
 /// What the folder knows.
 fn known(folder: &HomeFolder) -> Result<LatestCommittee, Failure> {
     let proven = proven_at(&folder.committee_path()?)?;

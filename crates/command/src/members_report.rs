@@ -27,9 +27,51 @@ pub(crate) fn add(joined: &mut Value, committee: &Committee, reports: &[Option<V
         replica["away_since_us"] = since.get(f).copied().filter(|_| is_away).into();
     }
     joined["entered"] = entered.into();
-    joined["changes"] = backed(&present, "changes", "id", f).into();
+    let mut changes = backed(&present, "changes", "id", f);
+    changes.iter_mut().for_each(|change| confirm_obstacles(change, &present, f));
+    joined["changes"] = changes.into();
     joined["forks"] = backed(&present, "forks", "epoch", f).into();
     joined["committee"] = name.into();
+}
+
+/// The fields that explain why a change or a new machine waits.
+const OBSTACLE_FIELDS: [&str; 3] = ["waits_for", "obstacle", "remedy"];
+
+/// Replaces the explanations in `change` by those that more than `f` members give, so that a liar
+/// can neither hide the true reason nor give advice of its own.
+fn confirm_obstacles(change: &mut Value, reports: &[&Value], f: usize) {
+    let lists = reports.iter().filter_map(|report| report["changes"].as_array());
+    let versions: Vec<&Value> = lists
+        .filter_map(|all| all.iter().take(LISTED_MAX).find(|other| other["id"] == change["id"]))
+        .collect();
+    let is_agreed = |version: &Value| version["waits_for"].as_str().is_some_and(|reason| !reason.is_empty());
+    let agreed: Vec<&Value> = versions.iter().copied().filter(|version| is_agreed(version)).collect();
+    let unconfirmed =
+        if agreed.len() > f { "the members give different reasons; ask again in a moment" } else { "" };
+    set_obstacle(change, most_common(&agreed, f), unconfirmed);
+    for (index, newcomer) in change["come"].as_array_mut().into_iter().flatten().enumerate() {
+        let versions: Vec<&Value> = versions.iter().map(|version| &version["come"][index]).collect();
+        set_obstacle(newcomer, most_common(&versions, f), "");
+    }
+}
+
+/// The version whose explanation most members give, if they are more than `f`.
+fn most_common<'a>(versions: &[&'a Value], f: usize) -> Option<&'a Value> {
+    let is_same =
+        |one: &Value, other: &Value| OBSTACLE_FIELDS.iter().all(|field| one[*field] == other[*field]);
+    let count = |one: &Value| versions.iter().filter(|other| is_same(one, other)).count();
+    // In a tie, the explanation that comes with a remedy is more useful.
+    let has_remedy = |one: &Value| one["remedy"].as_str().is_some_and(|remedy| !remedy.is_empty());
+    versions.iter().copied().filter(|one| count(one) > f).max_by_key(|one| (count(one), has_remedy(one)))
+}
+
+fn set_obstacle(entry: &mut Value, confirmed: Option<&Value>, unconfirmed: &str) {
+    let Some(entry) = entry.as_object_mut() else { return };
+    for field in OBSTACLE_FIELDS {
+        let fallback = if field == "waits_for" { unconfirmed } else { "" };
+        let text = confirmed.and_then(|version| version[field].as_str()).unwrap_or(fallback);
+        entry.insert(field.into(), text.into());
+    }
 }
 
 /// The entries of a list that more than `f` reports have. Of their versions the `f` with the most
@@ -38,12 +80,14 @@ fn backed(reports: &[&Value], list: &str, key: &str, f: usize) -> Vec<Value> {
     let lists = reports.iter().filter_map(|report| report[list].as_array());
     let lists: Vec<&[Value]> = lists.map(|all| &all[..all.len().min(LISTED_MAX)]).collect();
     let mut found: Vec<Value> = Vec::new();
-    for entry in lists.iter().copied().flatten() {
+    for entry in lists.iter().copied().flatten().filter(|entry| entry.is_object()) {
         if found.iter().any(|known| known[key] == entry[key]) {
             continue;
         }
-        let mut versions: Vec<&Value> =
-            lists.iter().filter_map(|all| all.iter().find(|other| other[key] == entry[key])).collect();
+        let mut versions: Vec<&Value> = lists
+            .iter()
+            .filter_map(|all| all.iter().find(|other| other.is_object() && other[key] == entry[key]))
+            .collect();
         versions.sort_by_key(|version| std::cmp::Reverse(version["approved_by"].as_array().map(Vec::len)));
         found.extend(versions.get(f).copied().cloned());
     }

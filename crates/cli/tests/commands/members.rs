@@ -109,7 +109,7 @@ fn a_dead_machine_is_replaced_while_people_write() {
         assert_eq!(json(stage, &format!("receipt verify {receipt}.json --committee {file}"))["valid"], true);
     }
 
-    says(stage, "evidence verify proof.json --committee last.toml", 0, &["replica 2", "numbered then"]);
+    the_evidence_is_kept_and_does_not_accuse_the_new_replica(stage);
 
     let status = until_status(stage, "three are level", |status| {
         let executed = [1, 2, 3].map(|id: usize| status["replicas"][id]["executed"].as_u64());
@@ -118,6 +118,13 @@ fn a_dead_machine_is_replaced_while_people_write() {
     running.into_iter().for_each(Running::stop);
     says(stage, "snapshot save --home demo -o later.snapshot", 0, &["of 4 replicas"]);
     says(stage, "snapshot verify later.snapshot", 0, &[status["committee"].as_str().unwrap()]);
+}
+
+fn the_evidence_is_kept_and_does_not_accuse_the_new_replica(stage: &Stage) {
+    let verdict = ["replica 2", "numbered then", "no longer a member"];
+    says(stage, "evidence verify proof.json --committee last.toml", 0, &verdict);
+    comes_to_say(stage, "evidence list --home laptop", &[0], &["a former member", "epoch 0"]);
+    assert_eq!(json(stage, "status --home laptop")["evidence"], json!([]));
 }
 
 /// What is refused or not confirmed leaves nothing open, and neither does what was withdrawn.
@@ -166,7 +173,12 @@ fn replace(stage: &Stage) -> Running {
         let line = format!("committee approve {id} --yes --home demo/replica-{member}");
         assert!(says(stage, &line, 0, &picture).out.contains(result));
     }
-    comes_to_say(stage, "status --home demo", &[0], &["waits: the new machine", &code]);
+    comes_to_say(
+        stage,
+        "status --home demo",
+        &[0],
+        &["Approved by replica 0", "does not answer at", &code, "what to do"],
+    );
     let new = Running::start(stage, NEW);
     new.says(&["this machine is member 2"]);
     until_status(stage, "all have entered", |status| {
@@ -193,10 +205,105 @@ fn others_find_the_way(stage: &Stage) {
     comes_to_say(stage, "committee fetch --home attic -o eve.json", &[2], &["exists"]);
     comes_to_say(stage, "committee fetch --home attic -o last.toml", &[0], &[name]);
     // H25
+    let taken = shown["members"][1]["address"].as_str().unwrap();
+    says(
+        stage,
+        &format!("committee address {taken} --home demo/replica-0"),
+        2,
+        &["the address of replica 1"],
+    );
     let address = shown["members"][0]["address"].as_str().unwrap().replace("127.0.0.1", "localhost");
     says(stage, &format!("committee address {address} --home demo/replica-0"), 0, &[]);
     until("the others have it", PATIENCE, || {
         (json(stage, "committee show --home demo/replica-1")["members"][0]["address"] == address)
             .then_some(())
     });
+}
+
+/// A single replica `net` that began from a snapshot, and a running new machine `eve`.
+fn cluster_from_snapshot_with_newcomer(stage: &Stage) -> [Running; 2] {
+    let port = free_ports();
+    let size = format!("--mode federated -n 1 --starting-port {port}");
+    says(stage, &format!("testnet -o old {size}"), 0, &[]);
+    let old = Running::start(stage, "old/replica-0");
+    stage.done_at_last(&["chat", "register", "ada", "--home", "old/replica-0"]);
+    old.stop();
+    says(stage, "snapshot save --home old -o first.snapshot", 0, &[]);
+    says(stage, &format!("testnet -o net --from first.snapshot {size}"), 0, &[]);
+    let keys = ["old/replica-0/client", "net/replica-0"].map(|name| stage.path(name));
+    assert!(Command::new("cp").arg("-r").args(keys).status().unwrap().success());
+    let init = format!("init --home eve --address 127.0.0.1:{} --http 127.0.0.1:{}", port + 101, port + 1);
+    fs::write(stage.path("eve.json"), json(stage, &init).to_string()).unwrap();
+    fs::create_dir(stage.path("away")).unwrap();
+    for copy in ["eve/config/committee.toml", "away/committee.toml"] {
+        fs::copy(stage.path("net/committee.toml"), stage.path(copy)).unwrap();
+    }
+    ["net/replica-0", "eve"].map(|home| Running::start(stage, home))
+}
+
+#[test]
+fn the_advice_around_a_replacement_is_true_and_can_be_followed() {
+    let stage = &Stage::new();
+    let [old, new] = cluster_from_snapshot_with_newcomer(stage);
+    let ada = "--home net/replica-0";
+    stage.done_at_last(&["chat", "rooms", "--home", "net/replica-0"]);
+    let id_of =
+        |done: Ended| serde_json::from_str::<Value>(&done.out).unwrap()["id"].as_str().unwrap().to_owned();
+    let other = id_of(says(
+        stage,
+        &format!("committee add eve.json --yes --output json {ada}"),
+        0,
+        &["snapshot restore"],
+    ));
+    comes_to_say(
+        stage,
+        "doctor --home eve",
+        &[1],
+        &["an open change adds it", "began from a snapshot", "snapshot restore"],
+    );
+    says(stage, &format!("committee withdraw {other} --yes {ada}"), 0, &[]);
+
+    // This change never gets the consent of its new machine, which is not started.
+    let port = free_ports();
+    let init = format!("init --home fay --address 127.0.0.1:{} --http 127.0.0.1:{port}", port + 100);
+    fs::write(stage.path("fay.json"), json(stage, &init).to_string()).unwrap();
+    let dropped = id_of(says(
+        stage,
+        &format!("committee add fay.json --yes --output json {ada}"),
+        0,
+        &["does not answer"],
+    ));
+    comes_to_say(stage, "status --home net", &[0], &[&dropped[..8]]);
+    let warnings = ["cancels the other", "uses the web app", "client/"];
+    let taken =
+        id_of(says(stage, &format!("committee replace 0 eve.json --yes --output json {ada}"), 0, &warnings));
+
+    new.stop();
+    fs::remove_file(stage.path("eve/data/state.redb")).unwrap();
+    says(stage, "snapshot restore first.snapshot --home eve", 0, &[]);
+    let new = Running::start(stage, "eve");
+    new.says(&["this machine is member 0"]);
+    says(stage, &format!("committee approve {taken} --yes --home eve"), 2, &["has already taken effect"]);
+    says(
+        stage,
+        &format!("committee approve {dropped} --yes --home eve"),
+        2,
+        &["another change", "propose it again"],
+    );
+
+    let advice = ["Keep its directory", "chat keys of ada", "outvote chat devices add", "backup"];
+    old.says(&advice);
+    old.says(&["consensus key file was deleted", "backup"]);
+    old.stop();
+    comes_to_say(stage, &format!("doctor {ada}"), &[0, 1], &advice);
+    says(stage, &format!("chat create attic {ada}"), 0, &[]);
+
+    for (line, code) in
+        [("status --home away", 0), ("doctor --home away", 1), ("committee show --home away", 0)]
+    {
+        says(stage, line, code, &["outvote committee fetch --from"]);
+    }
+    let shown = json(stage, "committee show --home eve");
+    let address = shown["members"][0]["address"].as_str().unwrap();
+    says(stage, &format!("committee fetch --from {address} --home away"), 0, &["epoch 1"]);
 }

@@ -225,7 +225,7 @@ fn a_replica_that_lost_the_first_state_says_so_and_gets_it_back() {
     let running = others.map(|home| Running::start(&stage, home));
     let lost = Running::start(&stage, "net/replica-2");
     // With an empty state it would tell people that nobody is there.
-    lost.says(&["the state with which this cluster began is lost here"]);
+    lost.says(&["does not have the state with which its cluster began"]);
     chat_goes_on(&stage, "net", "ben");
     lost.stop();
     fs::remove_file(&database).unwrap();

@@ -227,8 +227,9 @@ impl ExecutionThread {
                 Output::Digest { sequence, digest } => self.status.set_digest(sequence, digest),
                 Output::FetchBegins { checkpoint: Sequence(0), .. } => {
                     tracing::error!(
-                        "the state with which this cluster began is lost here: this replica waits for the others' next checkpoint, \
-                         or for `outvote snapshot restore`"
+                        "this replica does not have the state with which its cluster began, so it waits for the members' next \
+                         checkpoint. If they have none yet, stop it, delete its data/state.redb (which is still empty), and run \
+                         `outvote snapshot restore FILE`"
                     );
                     self.status.set_repairing(true);
                 }

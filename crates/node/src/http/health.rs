@@ -96,8 +96,8 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
             report.quorum,
             away.join(" and ")
         );
-        let cure = "start the others, or see `outvote doctor`; if this replica's address has changed, the others \
-             must enter it in their config/committee.toml and restart";
+        let cure = "start the others, or see `outvote doctor`; if this replica's address has changed, announce \
+             it with `outvote committee address HOST:PORT`";
         return Err(ApiError::unavailable(message, cure));
     }
     if me.repairing {

@@ -76,6 +76,10 @@ fn change() -> Value {
         ("http", text()),
         ("name", text()),
         ("consented", flag()),
+        ("reached", flag()),
+        ("waits_for", text()),
+        ("obstacle", text()),
+        ("remedy", text()),
     ]);
     object(&[
         ("id", hexadecimal()),
@@ -87,5 +91,7 @@ fn change() -> Value {
         ("expires_us", count()),
         ("copied_percent", count()),
         ("waits_for", text()),
+        ("obstacle", text()),
+        ("remedy", text()),
     ])
 }

@@ -8,7 +8,7 @@ use super::log_queue::LogQueue;
 use super::operator_log;
 use super::reachability::Reachability;
 use crate::execution::{ExecutionJob, Question, Questions};
-use crate::process::{Clock, DiskWatch, Lies, NodeError, Workers};
+use crate::process::{Clock, DiskWatch, Lies, NodeError, RetentionHold, Workers};
 use crate::serving::{GatewayJob, GatewaySender, Recorder};
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
@@ -46,11 +46,13 @@ pub(crate) struct CoreOutlets {
     /// Back to this thread, for workers.
     pub(crate) core: CoreSender,
     pub(crate) epoch: UnboundedSender<EpochEvent>,
+    pub(crate) retention: Arc<RetentionHold>,
 }
 
 impl CoreOutlets {
-    fn tell_ledger(&self, told: ToLedger) {
-        if let ToLedger::Stable { certificate, .. } = &told {
+    fn tell_ledger(&self, mut told: ToLedger) {
+        if let ToLedger::Stable { certificate, retain_from } = &mut told {
+            *retain_from = self.retention.on_stable(*retain_from);
             drop(self.epoch.send(EpochEvent::Stable(certificate.clone())));
         }
         match told {

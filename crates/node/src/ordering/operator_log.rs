@@ -33,15 +33,10 @@ pub(crate) fn tell(note: &Note) {
             );
         }
         Note::Untimely { leader, time, received } => {
-            // A cluster whose members start one after the other begins like this, and so does a
-            // replica that was cut off for a while.
+            // This is normal while a replica starts or catches up, so it is no reason to advise
+            // NTP. Clocks that really differ are measured and logged separately.
             let behind_ms = received.since(*time) / 1000;
-            tracing::info!(
-                leader = leader.0,
-                behind_ms,
-                "no vote for a block of this leader, whose time has passed: it was long on its way, or this machine's clock is ahead \
-                 of the leader's. If that goes on, set both clocks (NTP)"
-            );
+            tracing::info!(leader = leader.0, behind_ms, "not voting for a block whose timestamp is too old");
         }
         Note::Entered { view, leader } => {
             tracing::info!(view = view.0, leader = leader.0, "entered a view")

@@ -9,6 +9,7 @@ use crate::execution::{
     DatabaseArchive, ExecutionJob, ExecutionThread, LeadingQuestions, Opening, RedbBackend,
 };
 use crate::ordering::LedgerOutlets;
+pub use crate::process::RetentionHold;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use crate::serving::{AddressBook, Board, GatewayJob, Listening, Replies, ServingState};
 use crate::start::{Ports, queues};

@@ -22,8 +22,13 @@ pub struct ChangeReport {
     pub expires_us: u64,
     /// How far the slowest newcomer has copied; 100 once all have consented.
     pub copied_percent: u8,
-    /// Why it has not happened although enough have said yes, in words; empty until they have.
+    /// Why the change waits although a quorum has approved it. Empty until a quorum has approved.
     pub waits_for: String,
+    /// The same reason as a code: the code of a [`NewcomerReport::obstacle`], `too-few-members`,
+    /// `previous-change`, `forbidden`, `next-members-not-ready` or `ordering`.
+    pub obstacle: &'static str,
+    /// What an operator can do about that reason. Empty if no action is needed.
+    pub remedy: &'static str,
 }
 
 /// A machine that a change brings.
@@ -44,6 +49,16 @@ pub struct NewcomerReport {
     pub name: String,
     /// Whether it has the state, and has said so.
     pub consented: bool,
+    /// Whether the reporter has reached the machine at `address`.
+    pub reached: bool,
+    /// Why the machine cannot join yet. Empty if it is ready.
+    pub waits_for: String,
+    /// The same reason as a code: `connecting`, `unreachable`, `wrong-machine`,
+    /// `lost-voting-state`, `needs-snapshot`, `different-state`, `too-slow`,
+    /// `cannot-reach-members`, `few-members-reach-it`, `copying` or `catching-up`.
+    pub obstacle: &'static str,
+    /// What an operator can do about that reason. Empty if no action is needed.
+    pub remedy: &'static str,
 }
 
 /// An epoch of which two borders are proven: more keys lie than can be outvoted.

@@ -101,8 +101,10 @@ impl NodeHandle {
     /// page stays where it is.
     ///
     /// # Errors
-    /// When that is no address, or this node is neither a member nor proposed.
+    /// When the address is invalid or belongs to another machine of the cluster, or when this node
+    /// is neither a member nor proposed.
     pub fn announce_address(&self, address: &str, http: Option<&str>) -> Result<(), ChangeRefusal> {
+        self.state.changes.check_address(self.key()?, address, None)?;
         self.state.changes.announce(self.key()?, address, http).map(drop)
     }
 

@@ -18,7 +18,9 @@ mod replies;
 mod state;
 mod statement;
 
-pub(crate) use changes::{AddressBook, Board, Desk, Known, Line, Place, Standing, Teller, keep_telling};
+pub(crate) use changes::{
+    AddressBook, Board, CopyProgress, Desk, Known, Line, NotedPlace, Place, Standing, Teller, keep_telling,
+};
 pub use changes::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
 use directory::directory_report;
 pub(crate) use executed_blocks::ExecutedSender;

@@ -5,7 +5,7 @@ use super::gateway::{
 };
 use super::{Board, Recorder};
 use crate::process::{
-    Activity, FormerEvidence, Identities, Identity, PastEvidence, ReplyPolicy, Report,
+    Activity, FormerEvidence, Identities, Identity, PastEvidence, ReplyPolicy, Report, RetentionHold,
     StatusBoard,
 };
 use outvote_ledger::ArchivedBlock;
@@ -28,6 +28,7 @@ pub(crate) struct ServingState {
     /// What is known of changes of the members.
     pub(crate) changes: Board,
     pub(crate) past_evidence: PastEvidence,
+    pub(crate) retention: Arc<RetentionHold>,
     /// The number of the next client's connection. None is given twice, in whichever epoch.
     pub(crate) next_connection: AtomicU64,
     pub(crate) status: Arc<StatusBoard>,
@@ -55,6 +56,7 @@ impl ServingState {
             identities: Identities::new(Arc::clone(identity)),
             changes,
             past_evidence: PastEvidence::default(),
+            retention: Arc::default(),
             next_connection: AtomicU64::new(1),
             status: Arc::new(StatusBoard::new(identity)),
             policy: Arc::default(),

@@ -12,8 +12,8 @@ use super::stint::Seat;
 use crate::execution::{Asker, ExecutionJob};
 use crate::ordering::EpochEvent;
 use crate::process::NO_PLACE;
-use crate::serving::Place;
-use outvote_ledger::{ExecutionError, Ledger};
+use crate::serving::CopyProgress;
+use outvote_ledger::{ExecutionError, Ledger, Transfer};
 use outvote_types::{Base, Data, Digest, FromLedger, Member, Ordered, PublicKey, Quorum, Sequence, ToLedger};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,6 +30,8 @@ const PAUSE_SHORT: Duration = Duration::from_millis(10);
 const PAUSE_LONG: Duration = Duration::from_millis(250);
 /// B1: of so many blocks the own digest is kept for members that have yet to answer.
 const DIGESTS_MAX: usize = 4096;
+/// After this many fetched states, the copy is reported as too slow.
+const STATES_EXPECTED_MAX: usize = 3;
 
 /// H13: up to which block the state is durable, once one that stands at this border is. One that
 /// is being replaced, or has come another way, counts for nothing.
@@ -43,6 +45,15 @@ pub(super) fn durable_state(ledger: &mut Ledger<Asker>, base: &Base) -> Result<S
         ledger.freeze()?;
     }
     Ok(ledger.executor().restarts_at())
+}
+
+/// Writes the executed state to disk. Returns false if a transfer has left it incomplete.
+fn flush_state(ledger: &mut Ledger<Asker>) -> Result<bool, ExecutionError> {
+    let is_complete = ledger.executor().interrupted_transfer().is_none();
+    if is_complete {
+        ledger.freeze()?;
+    }
+    Ok(is_complete)
 }
 
 /// H3: how a member's digest compares with this node's.
@@ -86,8 +97,8 @@ pub(super) struct Copier {
     /// This node's own, from there on. Otherwise the blocks of the quickest member, who may be a
     /// liar, would take it past every digest of the others.
     digests: BTreeMap<Sequence, Digest>,
-    /// H25: where this home has told the operators that it is.
-    place: Option<Place>,
+    /// How many complete states were fetched since the state was last verified.
+    states_fetched: usize,
     /// Whether the state was replaced for its digest; that is tried once.
     has_repaired: bool,
 }
@@ -99,7 +110,7 @@ impl Copier {
         let goal = (identity.me != NO_PLACE).then(|| identity.lineage.base());
         let (sources, visits, visited, shown) = Default::default();
         Self {
-            place: seat.home.own_place(),
+            states_fetched: 0,
             comparing: BTreeMap::new(),
             digests: BTreeMap::new(),
             seat,
@@ -121,7 +132,7 @@ impl Copier {
     pub(super) async fn run(mut self, events: mpsc::UnboundedSender<EpochEvent>) {
         loop {
             let (goal, judge) = (self.goal.clone(), Arc::clone(&self.judge));
-            let (at, is_at_end, is_fetching, is_done) = ledger(&self.seat, move |ledger| {
+            let (at, is_at_end, fetching, is_done) = ledger(&self.seat, move |ledger| {
                 let is_done = match &goal {
                     Some(base) => durable_state(ledger, base)? >= base.sequence,
                     None => false,
@@ -129,13 +140,15 @@ impl Copier {
                 let executor = ledger.executor();
                 let at = Position { sequence: executor.executed(), id: executor.executed_id() };
                 let is_at_end = executor.executed_header().is_some_and(|last| judge.is_open_end(&last.body));
-                Ok((at, is_at_end, ledger.transfer().is_some(), is_done))
+                Ok((at, is_at_end, ledger.transfer().map(Transfer::checkpoint), is_done))
             })
             .await;
             if is_done {
                 return drop(events.send(EpochEvent::CaughtUp));
             }
-            if is_fetching {
+            if let Some(checkpoint) = fetching {
+                // A transfer of checkpoint 0 stands for the snapshot that the cluster began from.
+                self.show_progress(checkpoint == Sequence(0));
                 self.fetch_state().await;
             } else if is_at_end {
                 tokio::time::sleep(PAUSE_LONG).await;
@@ -264,6 +277,7 @@ impl Copier {
     /// C6: carries the ledger's questions to the members, and their answers back, until it is done.
     async fn fetch_state(&mut self) {
         self.has_repaired |= self.is_shown(Shown::Different);
+        self.states_fetched += 1;
         (self.visits, self.visited, self.shown, self.comparing, self.digests) = Default::default();
         let (mut asked, mut awaited) = (JoinSet::new(), BTreeMap::new());
         loop {
@@ -290,13 +304,39 @@ impl Copier {
         self.shown.values().filter(|shown| **shown == verdict).count() >= weak
     }
 
-    /// H3: a newcomer consents once `f + 1` members have shown the digest that this program comes
-    /// to. Under load each stands at another block, so each is compared at its own.
+    fn show_progress(&self, lacks_first_state: bool) {
+        let progress = if lacks_first_state {
+            CopyProgress::LacksFirstState
+        } else if self.is_shown(Shown::Equal) {
+            CopyProgress::Verified
+        } else if self.is_shown(Shown::Different) {
+            CopyProgress::Different
+        } else if self.states_fetched >= STATES_EXPECTED_MAX {
+            CopyProgress::Repeating
+        } else {
+            CopyProgress::Copying
+        };
+        self.seat.state.changes.known().copy = progress;
+    }
+
+    /// H3: a new machine consents once `f + 1` members have shown the same state digest, a quorum
+    /// has reached it at its address, and its state is durable. Under load each member is at a
+    /// different block, so each digest is compared at its own block.
     async fn consent(&mut self) {
         self.judge_digests().await;
-        // H14: with lost promises it would be a member without a vote.
-        if self.is_shown(Shown::Equal) && self.seat.state.changes.known().own.may_vote {
-            self.seat.state.changes.consent(&*self.seat.scheme, self.seat.own(), self.place.as_ref());
+        self.show_progress(false);
+        if !self.is_shown(Shown::Equal) {
+            return;
+        }
+        self.states_fetched = 0;
+        let (board, own) = (&self.seat.state.changes, self.seat.own());
+        let is_due = {
+            let (known, key) = (board.known(), &own.consensus_key);
+            // H14: without its voting state it would become a member that can never vote.
+            known.own.may_vote && known.awaits_consent_of(key) && known.is_reached_by_quorum(key)
+        };
+        if is_due && ledger(&self.seat, flush_state).await {
+            board.consent(&*self.seat.scheme, own);
         }
     }
 

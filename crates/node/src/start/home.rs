@@ -5,15 +5,15 @@ use super::config::NodeConfig;
 use super::new_folder::NewFolder;
 use super::roster::Roster;
 use super::text_file::{self, read_of_home};
-use crate::process::NodeError;
-use crate::serving::Place;
+use crate::process::{Clock, NodeError};
+use crate::serving::{NotedPlace, Place};
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Lineage};
 use outvote_replica::Promise;
 use outvote_session::CommitteeFile;
 use outvote_session::borders::{self, lineage_in, with_lineage};
 use outvote_session::handovers::{handovers_in, with_handovers};
 use outvote_storage::{DataFolder, Log, LogOptions};
-use outvote_types::{Digest, Epoch, Handovers, PublicKey, Rank, Sequence, View, encode};
+use outvote_types::{Digest, Epoch, Handovers, PublicKey, Rank, Sequence, View, WallTime, encode};
 use std::fs;
 use std::io;
 use std::net::SocketAddr;
@@ -85,11 +85,13 @@ impl Home {
         self.address_file().exists()
     }
 
-    pub(super) fn own_place(&self) -> Option<Place> {
+    pub(super) fn own_place(&self) -> Option<NotedPlace> {
         let text = fs::read_to_string(self.address_file()).ok()?;
         let mut lines = text.lines().map(String::from);
         let (address, http) = (lines.next()?, lines.next().unwrap_or_default());
-        Some(Place { address, http, name: lines.next().unwrap_or_default() })
+        let age = fs::metadata(self.address_file()).ok()?.modified().ok()?.elapsed().unwrap_or_default();
+        let written = WallTime(Clock::wall().0.saturating_sub(u64::try_from(age.as_micros()).ok()?));
+        Some(NotedPlace { place: Place { address, http, name: lines.next().unwrap_or_default() }, written })
     }
 
     /// `keys/consensus.key`.

@@ -10,6 +10,7 @@ mod disk;
 mod environment;
 mod epochs;
 mod evidence_files;
+mod former_key;
 mod founding;
 mod home;
 mod home_application;

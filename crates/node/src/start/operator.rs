@@ -7,13 +7,16 @@ use crate::serving::{Board, ChangeRefusal, Proposal, Teller, Wish};
 use futures_util::future::join_all;
 use outvote_crypto::{Ed25519, Lineage};
 use outvote_session::CommitteeFile;
+use outvote_transport::{Limits, connect_anybody};
 use outvote_types::news::{News, OpenChange};
-use outvote_types::{Digest, ReplicaId, Signature};
+use outvote_types::{Digest, PublicKey, ReplicaId, Signature};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// How long one member is spoken with.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// How long to wait for the replica at an address to identify itself.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Signs with the key of a home, and tells all members. The home's own node need not run, and is
 /// told like any other. Nothing is written.
@@ -107,11 +110,19 @@ impl Operator {
     /// many members have taken that.
     ///
     /// # Errors
-    /// When that is no address, this home is neither a member nor proposed, or no member has taken
-    /// it.
+    /// When the address is invalid or belongs to another machine of the cluster, when this replica
+    /// is neither a member nor proposed, or when no member has accepted the address.
     pub async fn announce(&self, address: &str, http: Option<&str>) -> Result<usize, ChangeRefusal> {
+        self.board.check_address(&self.key, address, Self::link_key_at(address).await)?;
         let signed = self.board.announce(&self.key, address, http)?;
         self.tell_all(|news| news.tidings.addresses.contains(&signed)).await
+    }
+
+    /// Connects to an address and returns the link key of the replica that answers there.
+    pub async fn link_key_at(address: &str) -> Option<PublicKey> {
+        let limits = Limits { handshake_timeout: PROBE_TIMEOUT, ..Limits::default() };
+        let connected = tokio::time::timeout(PROBE_TIMEOUT, connect_anybody(address, &limits)).await;
+        Some(connected.ok()?.ok()?.2)
     }
 
     /// Nobody is asked if it is known: what is signed is then what was shown.

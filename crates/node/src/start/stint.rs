@@ -256,6 +256,7 @@ impl Seat {
             workers: self.workers.clone(),
             core: ports.core.clone(),
             epoch,
+            retention: Arc::clone(&self.state.retention),
         };
         let report = CoreReport {
             identity: Arc::clone(self.state.identity()),

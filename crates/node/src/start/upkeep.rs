@@ -2,16 +2,16 @@
 //! and the home are kept up to date, and what is no longer needed goes.
 
 use super::epochs::{Role, blocking};
-use super::evidence_files;
 use super::roster::{Away, Notes, save_present};
 use super::stint::Seat;
+use super::{evidence_files, former_key};
 use crate::ordering::CoreEvent;
 use crate::process::{Clock, Identity, NodeError};
+use crate::serving::NotedPlace;
 use outvote_crypto::check_control;
 use outvote_replica::Event;
 use outvote_session::CommitteeFile;
 use outvote_types::{Control, ReplicaId, WallTime};
-use std::fs::{self, File};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -33,6 +33,8 @@ pub(super) struct Upkeep {
     /// The addresses that the links and the home have.
     filed: CommitteeFile,
     renewals: usize,
+    /// H25: the address that `outvote init` wrote to this replica directory.
+    own_place: Option<NotedPlace>,
     away: Away,
     /// What the notes on the disk are of, and when they were written.
     noted: (u64, Away),
@@ -50,6 +52,7 @@ impl Upkeep {
             is_cleared: false,
             filed,
             renewals: 0,
+            own_place: seat.home.own_place(),
             away,
             noted,
             noted_at: None,
@@ -84,6 +87,11 @@ impl Upkeep {
             board.known().own.may_vote &= !is_observer;
             self.give_change(seat);
             self.note_absences(seat);
+            let deletes_blocks = seat.config.limits.retain_blocks > 0;
+            seat.state.retention.set(board.known().blocks_needed_from().filter(|_| deletes_blocks));
+        }
+        if self.role == Role::Newcomer {
+            board.confirm_address(&*seat.scheme, self.own_place.as_ref());
         }
         self.show(seat);
         keep_fetched_evidence(seat).await;
@@ -161,7 +169,7 @@ impl Upkeep {
     }
 
     /// Once the present committee has a stable checkpoint, the old logs go (H17), and the key of a
-    /// member that has left (H21). What cannot be deleted does no harm that a stop would mend.
+    /// member that has left (H21). A failure is only logged, because stopping would not fix it.
     async fn clear(&mut self, seat: &Arc<Seat>) {
         let (epoch, role) = (self.filed.committee.epoch(), self.role);
         let is_due = {
@@ -174,11 +182,14 @@ impl Upkeep {
         self.is_cleared = true;
         let cleared = blocking(seat, move |seat| match role {
             Role::Member => seat.logs.delete_before(epoch),
-            Role::Former => delete_key(seat),
+            Role::Former => {
+                former_key::delete(&seat.home.consensus_key());
+                Ok(())
+            }
             Role::Behind | Role::Newcomer => Ok(()),
         });
         if let Err(error) = cleared.await {
-            tracing::error!(%error, "what the last change has left behind cannot be deleted: delete it by hand");
+            tracing::error!(%error, "cannot delete the log of the previous epoch; the next start tries again");
         }
     }
 
@@ -196,21 +207,6 @@ impl Upkeep {
             tracing::warn!(%error, "open changes are asked of the others after a restart");
         }
     }
-}
-
-/// H21: it would sign for the old epoch for ever.
-fn delete_key(seat: &Seat) -> Result<(), NodeError> {
-    let path = seat.home.consensus_key();
-    if !path.exists() {
-        return Ok(());
-    }
-    let deleted =
-        fs::remove_file(&path).and_then(|()| File::open(path.parent().unwrap_or(&path))?.sync_all());
-    deleted.map_err(|source| NodeError::Write { path, source })?;
-    tracing::info!(
-        "the others have the state: this home's consensus key is deleted, and it may be switched off"
-    );
-    Ok(())
 }
 
 /// X4: reports and saves the proofs from earlier epochs that other members have provided.

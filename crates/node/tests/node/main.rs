@@ -27,6 +27,7 @@ mod members_frames;
 mod new_folders;
 mod peers_questions;
 mod recorder;
+mod retention_hold;
 mod silent_members;
 mod state_commits;
 mod supervision;

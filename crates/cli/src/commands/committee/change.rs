@@ -10,14 +10,19 @@ use crate::connection::runtime;
 use crate::failure::Failure;
 use crate::following;
 use crate::home_folder::HomeFolder;
-use crate::members::short;
+use crate::members::{list, short};
 use crate::output::{Output, confirm, note};
+use crate::time_words::day;
 use crate::trust::Trust;
 use clap::Args;
 use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
 use outvote_crypto::shell::shell_word;
+use outvote_types::Control;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
+
+const NEEDS_SNAPSHOT: &str = "this cluster began from a snapshot and has no checkpoint yet, so a new machine cannot copy the state \
+    from the members. Run `outvote snapshot restore FILE` on it with that snapshot, before its first start";
 
 /// Whose key signs, and whether a person is asked.
 #[derive(Debug, Args)]
@@ -66,17 +71,65 @@ impl Desk {
         Ok(report)
     }
 
+    /// Explains why no open change begins with these digits.
+    fn why_not_open(&self, digits: &str) -> String {
+        let lineage = self.operator.lineage();
+        let borders: Vec<_> = lineage.proofs().iter().filter_map(|proof| proof.border()).collect();
+        let mut changes =
+            borders.iter().filter_map(|border| Some((Control::of(border)?.change.id(), border.time)));
+        if let Some((_, time)) = changes.find(|(id, _)| id.to_hex().starts_with(digits)) {
+            return format!(
+                "change {digits} has already taken effect, on {} (UTC), so there is nothing to sign",
+                day(time.0)
+            );
+        }
+        let cancelled = borders.last().map(|last| {
+            format!(
+                " If it was open on {} (UTC), another change may have taken effect first, which cancels all open changes.",
+                day(last.time.0)
+            )
+        });
+        format!(
+            "no open change begins with `{digits}`, and none has taken effect.{} It may be mistyped, withdrawn or expired. `outvote \
+             committee show` lists the open changes; propose it again if it is still needed",
+            cancelled.unwrap_or_default()
+        )
+    }
+
+    /// Refuses a new machine that has the address of a member that stays. Returns a warning for
+    /// each new machine that does not answer at its address.
+    fn check_addresses(&self, come: &[Newcomer], leave: &[u16]) -> Result<Vec<String>, Failure> {
+        let (file, mut warnings) = (self.operator.committee(), Vec::new());
+        for new in come {
+            let (address, answered) =
+                (&new.address, self.runtime.block_on(Operator::link_key_at(&new.address)));
+            if answered == Some(new.member.link_key) {
+                continue;
+            }
+            let members = (0..).zip(file.committee.members.iter().zip(&file.addresses));
+            let mut staying = members.filter(|(id, _)| !leave.contains(id));
+            let owner = staying.find(|(_, (member, own))| {
+                answered == Some(member.link_key) || own.eq_ignore_ascii_case(address)
+            });
+            if let Some((id, _)) = owner {
+                return Err(Failure::usage(format!(
+                    "{address} is the address of replica {id}, which stays: run `outvote init --again --address HOST:PORT` on the new \
+                     machine, and propose the identity that it prints"
+                )));
+            }
+            warnings.push(format!(
+                "the new machine does not answer at {address} now. The change waits until the members have reached it"
+            ));
+        }
+        Ok(warnings)
+    }
+
     /// The open change that begins with these digits, and its picture.
     fn find(&self, digits: &str) -> Result<(&OpenChange, Picture), Failure> {
         let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
         let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
             [open] => open,
-            [] => {
-                return Err(Failure::usage(format!(
-                    "no open change begins with `{digits}`: it has taken effect, was withdrawn or has lapsed. `outvote committee show` \
-                     lists the open ones"
-                )));
-            }
+            [] => return Err(Failure::usage(self.why_not_open(digits))),
             _ => {
                 return Err(Failure::usage(format!(
                     "more than one open change begins with `{digits}`: give more digits, from `outvote committee show --output json`"
@@ -108,13 +161,7 @@ impl Signing {
                 n - 1
             )));
         }
-        for (id, address) in (0..).zip(&file.addresses).filter(|(id, _)| !wanted.leave.contains(id)) {
-            if come.iter().any(|new| new.address.eq_ignore_ascii_case(address)) {
-                return Err(Failure::usage(format!(
-                    "{address} is the address of replica {id}, which stays: correct `address` in the new machine's public part"
-                )));
-            }
-        }
+        let unreached = desk.check_addresses(&come, &wanted.leave)?;
         let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
         let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
         let proposal = desk.operator.draft(wish).map_err(refused)?;
@@ -129,7 +176,14 @@ impl Signing {
                 short(&same.id().to_hex())
             )));
         }
-        let picture = Picture::of(new, &come, &file, &desk.report()?)?;
+        let report = desk.report()?;
+        let mut picture = Picture::of(new, &come, &file, &report)?;
+        picture.warnings.extend(unreached);
+        let has_checkpoint =
+            list(&report, "replicas").any(|replica| replica["stable_checkpoint"].as_u64() > Some(0));
+        if !come.is_empty() && !has_checkpoint && !self.folder.handovers().is_empty() {
+            picture.warnings.push(NEEDS_SNAPSHOT.into());
+        }
         self.ask(&picture, "Propose this, and say yes to it?")?;
         desk.runtime.block_on(desk.operator.propose(&proposal)).map_err(refused)?;
         said_yes(picture, desk.me, output)
@@ -179,7 +233,7 @@ fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure
     output.print(&picture, |picture| {
         let (id, given, needed) = (short(&picture.id), picture.approved_by.len(), picture.needed);
         if given < needed {
-            format!("{given} of the {needed} members that it takes have said yes. The others run, each at home: outvote committee approve {id}")
+            format!("The change has {given} of the {needed} approvals that it needs. The other operators run this on their own machines: outvote committee approve {id}")
         } else {
             format!("change {id} is agreed, and takes effect by itself: `outvote status` says if it waits for anything")
         }
@@ -232,7 +286,7 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
         .into())
 }
 
-/// Tells the members and their clients where this member is reached from now on.
+/// Announces the new address of this member, or corrects the address of a proposed new machine.
 ///
 /// For another port, also change `network.listen` in config/config.toml, and restart.
 #[derive(Debug, Args)]
@@ -254,8 +308,29 @@ impl Announce {
         runtime.block_on(following::may_follow(&self.folder))?;
         let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
         let told = runtime.block_on(announcing).map_err(refused)?;
+        self.update_noted_address(&operator);
+        if runtime.block_on(Operator::link_key_at(address)).is_none() {
+            note(&format!(
+                "warning: no replica answers at {address} from here. If the address is wrong, run this command again. For a new \
+                 port, also change `network.listen` in config/config.toml and restart the replica"
+            ));
+        }
         output.print(&json!({"address": address, "told": told}), |_| {
             format!("this member is at {address} from now on: {told} of the members know, and pass it on")
         })
+    }
+
+    /// A new machine signs the address in its `config/address` whenever it is proposed again, so
+    /// that file must not keep the old address. The announcement is valid even if this fails.
+    fn update_noted_address(&self, operator: &Operator) {
+        let home = Home::new(self.folder.path());
+        let Ok(keys) = home.keys() else { return };
+        let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+        let is_newcomer = !operator.committee().committee.members.contains(&own);
+        if let Some(place) = operator.place_of(&own).filter(|_| is_newcomer)
+            && let Err(error) = home.note_address(&place.address, &place.http, &place.name)
+        {
+            note(&format!("warning: the old address stays in config/address: {error}"));
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::address::is_here;
 use crate::failure::Failure;
-use crate::members::{called, is_away, list, short};
+use crate::members::{BROWSER_KEYS, Obstacle, called, is_away, list, short};
 use crate::time_words::day;
 use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
 use outvote_chat::terminal::escape_name;
@@ -102,6 +102,7 @@ impl Picture {
         };
         picture.warn_of_size(before, after);
         picture.warn_of_machines(file, report);
+        picture.warn_of_changes(report);
         Ok(picture)
     }
 
@@ -124,9 +125,14 @@ impl Picture {
     fn warn_of_machines(&mut self, file: &CommitteeFile, report: &Value) {
         for (id, replica) in (0..).zip(list(report, "replicas")) {
             let (who, is_missing) = (called(replica), is_away(replica) || replica["observer"] == true);
+            if self.leave.contains(&id) {
+                self.warnings.push(format!(
+                    "{who} leaves. {BROWSER_KEYS}. Its owner must keep client/ in its directory if that holds chat keys"
+                ));
+            }
             self.warnings.push(match (self.leave.contains(&id), is_missing) {
                 (true, true) => {
-                    format!("{who} may not hear of this: destroy its disk and all copies of its keys, which still sign for its time")
+                    format!("{who} may not hear of this: after saving its client/, destroy its disk and all copies of its keys/, which can still sign for this committee")
                 }
                 (false, true) if self.after.n > self.before.n => {
                     format!("{who} does not vote now, and adding a machine does not make up for that. If it is gone, replace it first")
@@ -145,6 +151,23 @@ impl Picture {
                     format!("{} leads each machine to itself, and not to the new one", new.address)
                 }),
             );
+        }
+    }
+
+    /// Warns about a new machine that needs help, and about the changes that this one would cancel.
+    fn warn_of_changes(&mut self, report: &Value) {
+        for change in list(report, "changes") {
+            let id = change["id"].as_str().unwrap_or_default();
+            if id != self.id {
+                self.warnings.push(format!(
+                    "change {} is also open. The first of the two to take effect cancels the other, which must then be proposed again",
+                    short(id)
+                ));
+            } else if let Some(Obstacle { reason, remedy }) =
+                Obstacle::of(change).filter(|found| !found.remedy.is_empty())
+            {
+                self.warnings.push(format!("this change cannot take effect yet: {reason}. {remedy}"));
+            }
         }
     }
 

@@ -43,7 +43,7 @@ impl Show {
 }
 
 fn has_answered(report: &Value) -> bool {
-    list(report, "replicas").any(|replica| replica["reachable"] == true)
+    !members::is_out_of_reach(report)
 }
 
 fn in_words(shown: &Value, report: &Value) -> String {
@@ -57,9 +57,10 @@ fn in_words(shown: &Value, report: &Value) -> String {
         |one: &Value| format!("{} at {}, code {}", called(one), word(one, "address"), word(one, "code"));
     lines.extend(list(shown, "members").map(member));
     lines.push(String::new());
-    lines.extend(list(report, "changes").map(|change| members::change_in_words(change, report)));
+    lines.extend(list(report, "changes").map(|change| members::change_with_remedy(change, report)));
     if !has_answered(report) {
-        lines.push("no member answers: this is the last that is known here".into());
+        lines
+            .push(format!("no member answers, so this list may be out of date. {}", following::FETCH_ADVICE));
     } else if list(report, "changes").next().is_none() {
         lines.push("no change is open".into());
     }

@@ -3,8 +3,9 @@
 use super::Finding;
 use crate::address::open_demo;
 use crate::cluster_report;
-use crate::commands::status;
-use crate::members::{self, list, replacing};
+use crate::commands::{evidence, status};
+use crate::following::FETCH_ADVICE;
+use crate::members::{self, Obstacle, list, replacing};
 use crate::split::{Sides, Split};
 use crate::time_words::{clocks_apart, wrong_clock, wrong_date};
 use crate::votes::{VoteSupply, Votes};
@@ -24,10 +25,14 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
         findings.push(Finding::ill("committee", found, cure));
     }
     findings.push(trust(report));
+    if members::is_out_of_reach(report) && report["demo"] != true {
+        let cure = format!("check this machine's network and that the replicas run. {FETCH_ADVICE}");
+        findings.push(Finding::ill("members", "none of the members that are known here answers", cure));
+    }
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
     let top = cluster_report::furthest(report, "executed");
     for replica in &replicas {
-        findings.push(one(replica, top));
+        findings.push(one(replica, top, Votes::count(report).supply() == VoteSupply::Enough));
     }
     findings.extend(replicas.iter().filter_map(|replica| cut_off(replica, &replicas)));
     findings.extend(replicas.iter().filter_map(runs_twice));
@@ -51,8 +56,18 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
     let cure = "bring back or replace what is named here, while the others run";
     findings.extend(members::next_failure(report).map(|found| Finding::note("next failure", found, cure)));
     findings.extend(list(report, "changes").map(|change| {
-        let cure = "see to what it waits for; otherwise it lapses a week after it was proposed";
-        Finding::note("members", members::change_in_words(change, report), cure)
+        let found = members::change_in_words(change, report);
+        let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
+        match (remedy, members::is_agreed(change)) {
+            (Some(remedy), true) => Finding::ill("members", found, remedy),
+            (Some(remedy), false) => Finding::note("members", found, remedy),
+            (None, true) => Finding::note("members", found, "wait; the change takes effect by itself"),
+            (None, false) => Finding::note(
+                "members",
+                found,
+                "ask the other operators to approve it; it expires a week after it was proposed",
+            ),
+        }
     }));
     findings.extend(list(report, "forks").map(|fork| {
         let cure = "compare by telephone what `outvote committee show` prints on each member's machine, and find those keys";
@@ -83,7 +98,11 @@ fn caught(proof: &Value, report: &Value) -> Finding {
     };
     Finding::ill(
         format!("replica {}", proof["accused"]),
-        format!("it was caught: {} (view {})", proof["rule"].as_str().unwrap_or_default(), proof["view"]),
+        format!(
+            "it was caught: {} ({})",
+            proof["rule"].as_str().unwrap_or_default(),
+            evidence::position(proof, &report["epoch"])
+        ),
         format!(
             "find out who controls it; `outvote evidence show` prints the proof. {meanwhile}; {}",
             replacing(&proof["accused"])
@@ -121,10 +140,12 @@ fn quorum(report: &Value, home: &Path) -> Finding {
              `outvote traitor ID honest`); nothing is lost meanwhile"
             .into(),
         (true, false) => "start those that are away, and give each that only follows its own latest disk back; where that cannot be \
-             done, nothing more is ever agreed on: save what there is to read, and make a new cluster"
+             done, nothing more is ever agreed on: save what there is to read, and make a new cluster. Keep the old \
+             replica directories, whose client/ holds the keys to read encrypted rooms"
             .into(),
         (true, true) => format!(
-            "lost votes do not come back, and nothing is agreed on any more: to start over, stop the demo and delete its folder, {}",
+            "lost votes do not come back, and nothing is agreed on any more: to start over, stop the demo and delete its folder, {}. This \
+             deletes all of its messages, names and keys",
             demo_folder(home).display()
         ),
     };
@@ -135,7 +156,7 @@ fn quorum(report: &Value, home: &Path) -> Finding {
 const NEW_ADDRESS: &str = "its owner runs `outvote committee address HOST:PORT`";
 
 /// Why a replica is none of those here.
-fn absent(about: String, replica: &Value) -> Finding {
+fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
     let [address, other] =
         ["address", "other_cluster"].map(|field| replica[field].as_str().unwrap_or_default());
     if other.is_empty() {
@@ -150,10 +171,11 @@ fn absent(about: String, replica: &Value) -> Finding {
                 format!("a firewall stands between the two, or its address has changed: then {NEW_ADDRESS}");
             return Finding::ill(about, found, cure);
         }
-        let cure = format!(
-            "start it, or see its log; if its address has changed, {NEW_ADDRESS}. If it is gone for good, {}",
-            replacing(&replica["id"])
-        );
+        let mut cure = format!("start it, or see its log; if its address has changed, {NEW_ADDRESS}");
+        // A replacement needs a quorum.
+        if can_change {
+            cure += &format!(". If it is gone for good, {}", replacing(&replica["id"]));
+        }
         let since = members::absence(replica).map(|since| format!(", and {since}")).unwrap_or_default();
         return Finding::ill(about, format!("it does not answer at {address}{since}"), cure);
     }
@@ -165,12 +187,12 @@ fn absent(about: String, replica: &Value) -> Finding {
     )
 }
 
-fn one(replica: &Value, top: u64) -> Finding {
+fn one(replica: &Value, top: u64, can_change: bool) -> Finding {
     let about = format!("replica {}", replica["id"]);
     let behind = top.saturating_sub(replica["executed"].as_u64().unwrap_or(0));
     let behaviour = replica["behaviour"].as_str().unwrap_or_default();
     if replica["reachable"] != true {
-        return absent(about, replica);
+        return absent(about, replica, can_change);
     }
     if replica["standing"] == "behind" {
         let found = "it has missed a change of the members, and votes once it has copied what it lacks";
@@ -237,8 +259,8 @@ fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
         Finding::ill(
             format!("replica {id}: links"),
             format!("replica {id} has no link to replica {}, though this machine has", names.join(" and ")),
-            "their logs say why: a wrong address in one's config/committee.toml, or a firewall between the two, perhaps in one \
-             direction only: of each pair the one with the lower number dials",
+            "their logs say why. Either an address is wrong (its owner corrects it with `outvote committee address HOST:PORT`), or a \
+             firewall blocks at least one direction: in each pair, the replica with the lower number connects",
         )
     })
 }
@@ -252,7 +274,7 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
         Finding::ill(
             format!("replica {id}: keys"),
             format!("a second process with the keys of replica {id} was met by replica {}", met.join(" and ")),
-            "the one that was started later has ended by itself. Find it and leave one home with these keys; if it was not started here, \
+            "the one that was started later has ended by itself. Find it, and delete keys/ in the duplicate directory (keep its client/, which may hold chat keys); if it was not started here, \
              the keys were copied, and the thief can vote in its name: stop the replica, and give it new keys with \
              `outvote committee replace`. The replica that met it says so until its next start",
         )

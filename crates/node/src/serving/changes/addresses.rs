@@ -41,6 +41,13 @@ impl Place {
     }
 }
 
+/// The place in a replica directory's `config/address`, and the time when that file was written.
+#[derive(Clone, Debug)]
+pub(crate) struct NotedPlace {
+    pub(crate) place: Place,
+    pub(crate) written: WallTime,
+}
+
 #[derive(Clone, Debug)]
 struct Said {
     signed: SignedAddress,
@@ -74,6 +81,11 @@ impl AddressBook {
         own.or_else(|| self.filed.get(of)).or_else(|| self.proposed.get(of).map(|said| &said.place))
     }
 
+    /// The address that this machine has signed itself.
+    pub(super) fn signed_address(&self, of: &PublicKey) -> Option<&str> {
+        self.own.get(of).map(|said| said.place.address.as_str())
+    }
+
     /// A committee with its members' addresses, and the names of their machines.
     pub(crate) fn file_of(&self, committee: &Committee) -> (CommitteeFile, Vec<String>) {
         let nowhere = Place { address: NOWHERE.into(), ..Place::default() };
@@ -84,15 +96,17 @@ impl AddressBook {
         (CommitteeFile { committee: committee.clone(), addresses, http }, all(|place| &place.name))
     }
 
-    /// What this newcomer has yet to sign: the place that its home has noted, since its proposer
-    /// may be a liar. Only a home that knows none takes the proposer's word.
-    pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&Place>) -> Option<Place> {
-        if let Some(noted) = noted.filter(|noted| noted.is_sound()) {
-            let mut place = noted.clone();
+    /// The place that this new machine still has to sign. Its proposer may be a liar, so the
+    /// proposer's word is used only if the replica directory has no address of its own. An address
+    /// that was corrected there replaces the one that was signed before the correction.
+    pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&NotedPlace>) -> Option<Place> {
+        if let Some(noted) = noted.filter(|noted| noted.place.is_sound()) {
+            let mut place = noted.place.clone();
             if place.name.is_empty() {
                 place.name = self.proposed.get(of).map(|said| said.place.name.clone()).unwrap_or_default();
             }
-            return (!self.own.contains_key(of)).then_some(place);
+            let is_outdated = |own: &Said| own.signed.body.time < noted.written && own.place != place;
+            return self.own.get(of).is_none_or(is_outdated).then_some(place);
         }
         let proposed = self.proposed.get(of)?;
         let is_confirmed =

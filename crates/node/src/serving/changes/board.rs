@@ -1,7 +1,8 @@
 //! All that this node knows of changes, for every task that hears or tells of them.
 
+use super::contacts::Contacts;
 use super::open::OpenChanges;
-use super::{AddressBook, Forged};
+use super::{AddressBook, CopyProgress, Forged};
 use crate::process::{Clock, ForkReport};
 use outvote_crypto::{Keyring, Lineage, Verifier, check_checkpoint};
 use outvote_types::news::{MAX_BORDERS_PER_MESSAGE, Tidings};
@@ -60,6 +61,9 @@ pub(crate) struct Known {
     /// The present committee's latest stable checkpoint.
     pub(crate) stable: Option<CheckpointCertificate>,
     pub(crate) own: Standing,
+    /// The progress of this node's own copy, if it is a new machine.
+    pub(crate) copy: CopyProgress,
+    pub(super) contacts: Contacts,
     /// By link key.
     heard: BTreeMap<PublicKey, Heard>,
 }
@@ -169,6 +173,14 @@ impl Known {
                 if change.is_none_or(|change| self.open.get(&change).is_none()) {
                     self.follows_at = Instant::now() + ASKED_FOR;
                 }
+                for other in
+                    self.open.wanted().map(|entry| entry.change.id()).filter(|id| Some(*id) != change)
+                {
+                    tracing::warn!(
+                        change = other.to_hex(),
+                        "this open change was cancelled because another change took effect first: propose it again if it is still needed"
+                    );
+                }
                 self.go_to(lineage);
                 *is_news = true;
                 Ok(true)
@@ -242,6 +254,8 @@ impl Board {
             addresses,
             stable: None,
             own: Standing::default(),
+            copy: CopyProgress::default(),
+            contacts: Contacts::default(),
             heard: BTreeMap::new(),
         };
         let (version, heard) = (watch::Sender::new(0), watch::Sender::new(()));
@@ -300,12 +314,19 @@ impl Board {
         self.heard.send_replace(());
     }
 
+    /// Records the result of a contact with a peer, and wakes the task that acts on it.
+    pub(super) fn on_contact(&self, record: impl FnOnce(&mut Contacts)) {
+        record(&mut self.known().contacts);
+        self.heard.send_replace(());
+    }
+
     /// Forgets changes that have lapsed, and those who came with them.
     pub(crate) fn tidy(&self, now: WallTime) {
         self.change(|known, is_news| {
             *is_news = known.open.lapse(now);
             let peers = known.peers();
             known.addresses.retain(|key| peers.contains_key(key));
+            known.contacts.retain(|key| peers.contains_key(key));
             known.heard.retain(|_, heard| heard.at.elapsed() < HEARD_FOR);
         });
     }

@@ -4,18 +4,21 @@
 
 mod addresses;
 mod board;
+mod contacts;
 mod desk;
 mod line;
+mod obstacles;
 mod open;
 mod readiness;
 mod signing;
 mod telling;
 mod withdrawn;
 
-pub(crate) use addresses::{AddressBook, Place};
+pub(crate) use addresses::{AddressBook, NotedPlace, Place};
 pub(crate) use board::{Board, Known, Standing};
 pub(crate) use desk::Desk;
 pub(crate) use line::Line;
+pub(crate) use obstacles::CopyProgress;
 pub use readiness::newcomer_code;
 pub use signing::{ChangeRefusal, Newcomer, Proposal, Wish};
 pub(crate) use telling::{Teller, keep_telling};

@@ -2,6 +2,7 @@
 //! until then.
 
 use super::Known;
+use super::obstacles::{ClusterObstacle, Explanation, NewcomerFacts, Reach};
 use super::open::Entry;
 use crate::process::{ChangeReport, NewcomerReport};
 use outvote_types::{Control, Digest, Member, PublicKey, Quorum, Sequence};
@@ -23,7 +24,7 @@ impl Known {
     /// H6: the change that this node's replica is to have. Of several all members choose alike.
     pub(crate) fn complete_change(&self, me: &PublicKey) -> Option<Control> {
         let quorum = self.lineage.present().quorum().ok()?;
-        let mut ready = self.open.wanted().filter(|entry| self.hindrance(entry, quorum, me).is_none());
+        let mut ready = self.open.wanted().filter(|entry| self.obstacle(entry, quorum, me).is_none());
         ready.find_map(|entry| entry.control(quorum.quorum()))
     }
 
@@ -33,37 +34,100 @@ impl Known {
         self.open.wanted().any(|entry| entry.approvals().count() >= needed)
     }
 
-    /// H6: why a change has to wait, approvals aside.
-    fn hindrance(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<String> {
-        let (present, change) = (self.lineage.present(), &entry.change);
-        let is_there = |member: &&Member| member.consensus_key == *me || self.heard(member).is_some();
-        if let Some(newcomer) = change.come.iter().find(|member| !entry.has_consent(&member.consensus_key)) {
-            let what =
-                if is_there(&newcomer) { "copies the state" } else { "does not answer at its address" };
-            return Some(format!("the new machine {} {what}", newcomer_code(newcomer)));
+    /// Whether an open change adds this machine and lacks its consent.
+    pub(crate) fn awaits_consent_of(&self, key: &PublicKey) -> bool {
+        self.open.wanted().any(|entry| entry.brings(key) && !entry.has_consent(key))
+    }
+
+    /// H3: whether a quorum of the members has reached this node at the address that it signed. One
+    /// liar can neither make up this quorum nor withhold it.
+    pub(crate) fn is_reached_by_quorum(&self, me: &PublicKey) -> bool {
+        let Some(address) = self.addresses.signed_address(me) else { return false };
+        self.is_quorum(|member| self.contacts.has_reached_us(&member.consensus_key, address))
+    }
+
+    fn is_quorum(&self, counts: impl Fn(&Member) -> bool) -> bool {
+        let present = self.lineage.present();
+        let count = present.members.iter().filter(|member| counts(member)).count();
+        present.quorum().is_ok_and(|quorum| count >= quorum.quorum())
+    }
+
+    /// H18: the lowest block that a running new machine still has to copy. The change needs `f + 1`
+    /// approvals, so that a liar alone cannot make the members keep blocks.
+    pub(crate) fn blocks_needed_from(&self) -> Option<Sequence> {
+        let needed = self.lineage.present().quorum().ok()?.weak();
+        let changes = self.open.wanted().filter(|entry| entry.approvals().count() >= needed);
+        let running =
+            changes.flat_map(|entry| entry.change.come.iter()).filter_map(|member| self.heard(member));
+        running.filter(|heard| heard.standing.may_vote).map(|heard| heard.executed.next()).min()
+    }
+
+    fn newcomer_facts(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerFacts {
+        let (key, has_consented) = (&member.consensus_key, entry.has_consent(&member.consensus_key));
+        if key == me {
+            let reaches_quorum = self.is_quorum(|member| self.heard(member).is_some());
+            let (reach, may_vote) = (Reach::Reached, self.own.may_vote);
+            let reported = self.copy.obstacle(reaches_quorum, self.stable.is_some());
+            return NewcomerFacts { reach, may_vote, has_consented, has_caught_up: true, reported };
         }
-        // A quorum's word is enough, so no liar holds up its own removal.
-        let (knowing, needed) = (present.members.iter().filter(is_there).count(), quorum.quorum());
-        if knowing < needed {
-            return Some(format!(
-                "{needed} members must answer and run a program that knows changes, and {knowing} do: start or upgrade the others"
-            ));
+        let heard = self.heard(member);
+        let reach = match self.contacts.reach(key, self.address_of(member)) {
+            Reach::Reached if heard.is_none() => Reach::NoAnswer,
+            reach => reach,
+        };
+        NewcomerFacts {
+            reach,
+            may_vote: heard.is_some_and(|heard| heard.standing.may_vote),
+            has_consented,
+            has_caught_up: heard.is_some_and(|heard| heard.has_caught_up),
+            reported: self.contacts.reported(key),
+        }
+    }
+
+    fn address_of(&self, member: &Member) -> &str {
+        self.addresses.place(&member.consensus_key).map_or("", |place| &place.address)
+    }
+
+    fn newcomer_obstacle(&self, entry: &Entry, member: &Member, me: &PublicKey) -> Option<Explanation> {
+        let obstacle = self.newcomer_facts(entry, member, me).obstacle()?;
+        Some(obstacle.explain(&newcomer_code(member), self.address_of(member)))
+    }
+
+    /// H6: the reason why a change has to wait, apart from missing approvals.
+    fn obstacle(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<Explanation> {
+        let (present, change) = (self.lineage.present(), &entry.change);
+        let answers = |member: &Member| member.consensus_key == *me || self.heard(member).is_some();
+        let numbers = |is_meant: &dyn Fn(&Member) -> bool| -> Vec<u16> {
+            (0..)
+                .zip(present.members.iter())
+                .filter(|(_, member)| is_meant(member))
+                .map(|(id, _)| id)
+                .collect()
+        };
+        // A quorum is enough, so a liar cannot delay its own removal.
+        if !self.is_quorum(answers) {
+            return Some(ClusterObstacle::TooFewMembers(numbers(&|member| !answers(member))).explain());
+        }
+        // A machine that needs help is named before one that only needs time.
+        let newcomers = change.come.iter().filter_map(|member| self.newcomer_obstacle(entry, member, me));
+        if let Some(obstacle) = newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()) {
+            return Some(obstacle);
         }
         if !self.is_settled() {
-            return Some("the members have yet to agree on the state after the last change".into());
+            return Some(ClusterObstacle::PreviousChange.explain());
         }
         let Some((next, members)) = change.quorum_after(quorum).ok().zip(change.members_after(present).ok())
         else {
-            return Some("the rules do not allow it".into());
+            return Some(ClusterObstacle::Forbidden.explain());
         };
-        let is_ready = |member: &&Member| match member.consensus_key == *me {
+        let is_ready = |member: &Member| match member.consensus_key == *me {
             true => self.own.may_vote,
             false => self.heard(member).is_some_and(|heard| heard.standing.may_vote && heard.has_caught_up),
         };
-        let (ready, needed) =
-            (members.iter().filter(is_ready).count(), if quorum.n() == 1 { next.n() } else { next.quorum() });
-        (ready < needed).then(|| {
-            format!("{needed} of the next members must answer, have caught up and be able to vote, and {ready} are")
+        let needed = if quorum.n() == 1 { next.n() } else { next.quorum() };
+        (members.iter().filter(|member| is_ready(member)).count() < needed).then(|| {
+            let unready = numbers(&|member| members.contains(member) && !is_ready(member));
+            ClusterObstacle::NextMembersNotReady(unready).explain()
         })
     }
 
@@ -85,25 +149,30 @@ impl Known {
         let report = |entry: &Entry| {
             let (change, approved_by) =
                 (&entry.change, entry.approvals().map(|(id, _)| id.0).collect::<Vec<_>>());
-            let waits_for = (approved_by.len() >= quorum.quorum()).then(|| {
-                self.hindrance(entry, quorum, me).unwrap_or_else(|| "the leader is to order it".into())
+            let obstacle = (approved_by.len() >= quorum.quorum()).then(|| {
+                self.obstacle(entry, quorum, me).unwrap_or_else(|| ClusterObstacle::Ordering.explain())
             });
+            let Explanation { code: obstacle, reason: waits_for, remedy } = obstacle.unwrap_or_default();
             ChangeReport {
                 id: change.id().to_hex(),
                 mode: change.mode.name(),
                 leave: change.leave.iter().map(|id| id.0).collect(),
-                come: change.come.iter().map(|member| self.newcomer_report(entry, member)).collect(),
+                come: change.come.iter().map(|member| self.newcomer_report(entry, member, me)).collect(),
                 approved_by,
                 needed: quorum.quorum(),
                 expires_us: change.expires.0,
                 copied_percent: change.come.iter().map(|member| percent(entry, member)).min().unwrap_or(100),
-                waits_for: waits_for.unwrap_or_default(),
+                waits_for,
+                obstacle,
+                remedy,
             }
         };
         self.open.wanted().map(report).collect()
     }
 
-    fn newcomer_report(&self, entry: &Entry, member: &Member) -> NewcomerReport {
+    fn newcomer_report(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerReport {
+        let Explanation { code: obstacle, reason: waits_for, remedy } =
+            self.newcomer_obstacle(entry, member, me).unwrap_or_default();
         let place = self.addresses.place(&member.consensus_key).cloned().unwrap_or_default();
         NewcomerReport {
             consensus_key: member.consensus_key.to_hex(),
@@ -113,6 +182,10 @@ impl Known {
             http: place.http,
             name: place.name,
             consented: entry.has_consent(&member.consensus_key),
+            reached: self.newcomer_facts(entry, member, me).reach == Reach::Reached,
+            waits_for,
+            obstacle,
+            remedy,
         }
     }
 }

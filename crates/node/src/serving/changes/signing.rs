@@ -2,7 +2,7 @@
 //! word.
 
 use super::open::{OPEN_FOR_US, withdrawal_bytes};
-use super::{Board, Place};
+use super::{Board, Known, NotedPlace, Place};
 use crate::process::Clock;
 use outvote_crypto::{Scheme, check_change, sign_body};
 use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, OpenChange, SignedAddress, Tidings};
@@ -60,16 +60,29 @@ pub enum ChangeRefusal {
         "`{0}` cannot be used: an address is host:port, such as dee.example.org:4100, and a name one line of at most 64 bytes"
     )]
     BadAddress(String),
+    /// Another machine of the cluster has this address.
+    #[error(
+        "{address} is the address of {owner}, so nothing was announced: check the host and the port. If this replica really took \
+         over that address, start it there and run `outvote committee address` again"
+    )]
+    AddressTaken {
+        /// The address that was refused.
+        address: String,
+        /// The machine that has it, such as `replica 1`.
+        owner: String,
+    },
     /// There is no such change.
     #[error(
-        "no change {0} is open: it has lapsed, or the members have changed since. Look at the open ones again"
+        "change {0} is not open: it has expired or taken effect, or another change took effect first and cancelled it. Propose it again if it is still needed"
     )]
     Unknown(Digest),
     /// The committee is another one by now.
-    #[error("the members have changed meanwhile: look at the committee, and propose it anew")]
+    #[error(
+        "the members have changed in the meantime: check the current committee and propose the change again"
+    )]
     Outdated,
     /// An approval does not come back.
-    #[error("this member has withdrawn from the change, and that stays: propose it anew")]
+    #[error("this member has withdrawn its approval, which cannot be undone: propose the change again")]
     Withdrawn,
     /// There is nothing to withdraw.
     #[error("this member has not approved the change")]
@@ -94,6 +107,31 @@ fn place_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeR
 fn unsigned(change: &Change) -> OpenChange {
     let (approvals, withdrawals, consents) = Default::default();
     OpenChange { change: change.clone(), approvals, withdrawals, consents }
+}
+
+impl Known {
+    /// Names the other machine that has this address. The key that answers there overrides the
+    /// announced addresses, so a liar cannot reserve an address by announcing it.
+    fn address_owner(&self, me: &PublicKey, address: &str, answered: Option<PublicKey>) -> Option<String> {
+        let is_there = |member: &Member| match answered {
+            Some(link_key) => member.link_key == link_key,
+            None => {
+                let place = self.addresses.place(&member.consensus_key);
+                place.is_some_and(|place| place.address.eq_ignore_ascii_case(address))
+            }
+        };
+        // A new machine may take over the address of the member that it replaces.
+        let is_replaced =
+            |id| self.open.wanted().any(|entry| entry.brings(me) && entry.change.leave.contains(&id));
+        let members = (0..).map(ReplicaId).zip(self.lineage.present().members.iter());
+        let members =
+            members.filter(|(id, _)| !is_replaced(*id)).map(|(id, member)| (member, format!("replica {id}")));
+        let newcomers = self
+            .newcomers()
+            .map(|member| (member, format!("the new machine {}", super::newcomer_code(member))));
+        let mut machines = members.chain(newcomers);
+        machines.find(|(member, _)| member.consensus_key != *me && is_there(member)).map(|(_, name)| name)
+    }
 }
 
 impl Board {
@@ -208,7 +246,22 @@ impl Board {
         Ok(())
     }
 
-    /// H25: says where this member or newcomer is from now on. Without `http` its page stays.
+    /// Refuses an address that belongs to another machine. `answered` is the link key that was just
+    /// seen at the address, if the caller connected to it.
+    pub(crate) fn check_address(
+        &self,
+        key: &dyn Scheme,
+        address: &str,
+        answered: Option<PublicKey>,
+    ) -> Result<(), ChangeRefusal> {
+        match self.known().address_owner(&key.public_key(), address, answered) {
+            Some(owner) => Err(ChangeRefusal::AddressTaken { address: address.into(), owner }),
+            None => Ok(()),
+        }
+    }
+
+    /// H25: signs the new address of this member or new machine. Without `http`, the address of its
+    /// web app stays the same.
     pub(crate) fn announce(
         &self,
         key: &dyn Scheme,
@@ -229,27 +282,36 @@ impl Board {
         if is_taken { Ok(signed) } else { Err(ChangeRefusal::TooSoon) }
     }
 
-    /// H3: this newcomer has the state, and consents to each open change that brings it. H25: it
-    /// signs its address as well, which clients believe of nobody else.
-    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member, noted: Option<&Place>) {
+    /// H25: a proposed new machine signs its own address, so that the members can check it.
+    pub(crate) fn confirm_address(&self, key: &dyn Scheme, noted: Option<&NotedPlace>) {
+        let of = key.public_key();
+        let place = {
+            let known = self.known();
+            known.addresses.unconfirmed(&of, noted).filter(|_| known.peers().contains_key(&of))
+        };
+        if let Some(address) = place.and_then(|place| self.sign_address(key, of, &place).ok()) {
+            self.take_own(&self.present(), Vec::new(), vec![address]);
+        }
+    }
+
+    /// H3: signs this new machine's consent to each open change that adds it.
+    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member) {
         let of = own.consensus_key;
-        let (present, changes, place) = {
+        let (present, changes) = {
             let known = self.known();
             let waiting = known
                 .open
                 .wanted()
                 .filter(|entry| entry.change.come.contains(&own) && !entry.has_consent(&of));
             let changes: Vec<Change> = waiting.map(|entry| entry.change.clone()).collect();
-            let place = known.addresses.unconfirmed(&of, noted).filter(|_| known.peers().contains_key(&of));
-            (known.lineage.present().clone(), changes, place)
+            (known.lineage.present().clone(), changes)
         };
         let consent = |change: &Change| {
             let consents =
                 BoundedVec::truncated(vec![(of, key.sign(&change.consent_bytes(&present.domain(), &of)))]);
             OpenChange { consents, ..unsigned(change) }
         };
-        let address = place.and_then(|place| self.sign_address(key, of, &place).ok());
-        self.take_own(&present, changes.iter().map(consent).collect(), address.into_iter().collect());
+        self.take_own(&present, changes.iter().map(consent).collect(), Vec::new());
     }
 }
 

@@ -2,10 +2,12 @@
 //! linked and nothing is open, nothing is said.
 
 use super::board::Heard;
+use super::contacts::PeerReport;
+use super::obstacles::Reach;
 use super::{Board, Line, Standing};
 use crate::serving::ServingState;
 use outvote_types::news::News;
-use outvote_types::{Epoch, PublicKey, Sequence, ToClient, ToReplica};
+use outvote_types::{Blob, Epoch, Member, PublicKey, Sequence, ToClient, ToReplica};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -100,6 +102,53 @@ impl Teller {
         }
         Ok((*news, shown))
     }
+
+    /// Asks for the peer's status report, which says how the new machines are doing.
+    async fn report(&mut self, address: &str, peer: &Member) -> Option<PeerReport> {
+        let question = [ToReplica::Inspect { id: 0, what: Blob::new(b"status".to_vec())? }];
+        match self.line.ask((address, Some(peer.link_key)), &question, PATIENCE).await.ok()? {
+            (ToClient::Report { json, .. }, shown) if shown == peer.link_key => {
+                serde_json::from_slice(&json).ok()
+            }
+            _ => None,
+        }
+    }
+
+    /// Exchanges news with a peer, and records whether that peer answered at this address. The peer
+    /// has caught up if it is near `goal`.
+    async fn visit(
+        &mut self,
+        board: &Board,
+        (me, peer): (&PublicKey, &Member),
+        address: &str,
+        goal: Sequence,
+    ) -> bool {
+        let answer = tokio::time::timeout(2 * PATIENCE, self.exchange(board, address)).await;
+        let reach = match answer {
+            Ok(Ok((news, shown))) => {
+                let standing =
+                    Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
+                let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
+                // The news describes the machine that answered, even if another one was expected.
+                board.on_heard(
+                    shown,
+                    Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
+                );
+                if shown == peer.link_key { Reach::Reached } else { Reach::OtherKey }
+            }
+            _ => Reach::NoAnswer,
+        };
+        let key = &peer.consensus_key;
+        board.on_contact(|contacts| contacts.on_attempt(*key, address, reach));
+        let is_consent_pending = [me, key].into_iter().any(|one| board.known().awaits_consent_of(one));
+        if reach == Reach::Reached
+            && is_consent_pending
+            && let Some(report) = self.report(address, peer).await
+        {
+            board.on_contact(|contacts| contacts.on_report(key, me, &report));
+        }
+        reach != Reach::NoAnswer
+    }
 }
 
 /// Has one task speak with each of those who matter, for as long as the node runs.
@@ -111,7 +160,7 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
         let peers = state.changes.known().peers();
         running.extract_if(.., |key, _| !peers.contains_key(key)).for_each(|(_, task)| task.abort());
         for key in peers.into_keys().filter(|key| *key != me) {
-            running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), key, is_first)));
+            running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), me, key, is_first)));
         }
         is_first = false;
         tokio::select! {
@@ -123,7 +172,7 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
     }
 }
 
-async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
+async fn tell(state: Arc<ServingState>, me: PublicKey, key: PublicKey, is_start: bool) {
     let board = &state.changes;
     let (mut teller, mut versions) = (Teller::default(), board.versions());
     let (mut told, mut news_at, mut trail) = (None, Instant::now(), Trail::default());
@@ -134,27 +183,21 @@ async fn tell(state: Arc<ServingState>, key: PublicKey, is_start: bool) {
     }
     loop {
         let version = *versions.borrow_and_update();
-        let (address, is_needed, is_urgent) = {
+        let (target, is_needed, is_urgent) = {
             let known = board.known();
             let is_changing = known.own.entered != Some(known.lineage.epoch()) || !known.is_settled();
             let is_needed = is_changing || known.open.wanted().next().is_some() || !is_linked(&state, &key);
             let address = known.addresses.place(&key).map(|place| place.address.clone());
-            (address, is_needed || told != Some(version), is_changing || known.has_agreed_change())
+            (
+                address.zip(known.peers().remove(&key)),
+                is_needed || told != Some(version),
+                is_changing || known.has_agreed_change(),
+            )
         };
-        if let Some(address) = address.filter(|_| is_needed) {
+        if let Some((address, peer)) = target.filter(|_| is_needed) {
             let goal = trail.goal(*state.status.executed().borrow());
-            if let Ok(Ok((news, shown))) =
-                tokio::time::timeout(2 * PATIENCE, teller.exchange(board, &address)).await
-            {
+            if teller.visit(board, (&me, &peer), &address, goal).await {
                 told = Some(version);
-                let standing =
-                    Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
-                let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
-                // It is the word of who has answered, whoever was meant.
-                board.on_heard(
-                    shown,
-                    Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
-                );
             }
         } else {
             (teller.line, trail) = Default::default();

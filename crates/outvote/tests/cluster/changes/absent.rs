@@ -74,6 +74,7 @@ async fn a_newcomer_whose_program_comes_to_another_state_does_not_consent() {
         let executed = *fleet.handle(0).last_executed().borrow();
         fleet.until("it copies", || *other.handle().last_executed().borrow() >= executed).await;
     }
+    fleet.until("the members say why", || fleet.report(0).changes[0].obstacle == "different-state").await;
     assert_eq!((other.handle().changes()[0].come[0].consented, fleet.report(0).epoch), (false, 0));
     other.stop().await;
     std::fs::remove_file(fleet.data(new).join("state.redb")).unwrap();

@@ -6,5 +6,6 @@ mod fleet;
 mod absent;
 mod evidence;
 mod killed;
+mod newcomers;
 mod proposals;
 mod under_load;

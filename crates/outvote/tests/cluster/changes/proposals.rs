@@ -105,8 +105,9 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
         fleet.report(3).changes.first().map(|change| (change.approved_by.clone(), change.waits_for.clone()))
     };
     let why = format!(
-        "the new machine {} does not answer at its address",
-        outvote::newcomer_code(&newcomer.member)
+        "the new machine {} does not answer at {}",
+        outvote::newcomer_code(&newcomer.member),
+        newcomer.address
     );
     fleet.until("it says for what it waits", || waiting(&fleet) == Some((vec![0, 1, 2], why.clone()))).await;
 

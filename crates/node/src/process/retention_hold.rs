@@ -1,0 +1,45 @@
+//! Keeps old blocks for a new machine that is still copying the state (H18).
+//!
+//! With a small `retain_blocks`, the blocks that follow a copied state could be deleted before the
+//! copy is complete. The new machine would then start again, for as long as the load lasts.
+
+use outvote_types::Sequence;
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// B1: deletion is delayed by at most this many stable checkpoints, so a machine that never catches
+/// up cannot fill the members' disks.
+const CHECKPOINTS_HELD_MAX: usize = 64;
+
+/// Delays the deletion of blocks that a new machine still needs.
+#[derive(Debug, Default)]
+pub struct RetentionHold(Mutex<Hold>);
+
+#[derive(Debug, Default)]
+struct Hold {
+    needed_from: Option<Sequence>,
+    /// The protocol's limit at each recent stable checkpoint, the oldest first.
+    recent: VecDeque<Sequence>,
+}
+
+impl RetentionHold {
+    fn hold(&self) -> MutexGuard<'_, Hold> {
+        // Any combination of the two fields is valid.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sets the lowest block that a new machine needs, or releases the hold.
+    pub fn set(&self, needed_from: Option<Sequence>) {
+        self.hold().needed_from = needed_from;
+    }
+
+    /// Takes the lowest block that the protocol needs after a new stable checkpoint, and returns
+    /// the lowest block to keep. The result is never higher than the argument.
+    pub fn on_stable(&self, retain_from: Sequence) -> Sequence {
+        let mut hold = self.hold();
+        hold.recent.push_back(retain_from);
+        let expired = (hold.recent.len() > CHECKPOINTS_HELD_MAX).then(|| hold.recent.pop_front()).flatten();
+        let floor = expired.unwrap_or_default();
+        hold.needed_from.map_or(retain_from, |needed| needed.max(floor).min(retain_from))
+    }
+}

@@ -1,0 +1,161 @@
+//! A new machine joins only when it can really serve, and the reports say why it cannot.
+
+use super::fleet::{Fleet, Journal};
+use outvote::{
+    Answer, Application, ChangeRefusal, Cluster, Context, Home, Mode, Node, Operator, ReplicaId, StateReader,
+    StateWriter,
+};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+fn home(fleet: &Fleet, machine: u16) -> Home {
+    Home::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
+}
+
+/// Waits until each of these machines gives this reason for the agreed change.
+async fn until_obstacle(fleet: &Fleet, machines: &[u16], code: &str) {
+    let reports =
+        |machine: &u16| fleet.report(*machine).changes.first().is_some_and(|change| change.obstacle == code);
+    fleet.until(&format!("{machines:?} report {code}"), || machines.iter().all(reports)).await;
+}
+
+// H3, H6, H21, H25
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_corrected() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(3).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    // The port is reserved, and refuses connections.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    home(&fleet, new).note_address(&closed.local_addr().unwrap().to_string(), "", "").unwrap();
+    fleet.restart(new).await;
+    let (link, key) = (home(&fleet, 3).consensus_key(), fleet.data(3).with_file_name("vault.key"));
+    std::fs::rename(&link, &key).unwrap();
+    std::os::unix::fs::symlink(&key, &link).unwrap();
+
+    // The proposer has the right address, but the one that the machine signs itself counts.
+    let epoch = fleet.agree(None, &[3], vec![newcomer.clone()]).await;
+    until_obstacle(&fleet, &[0, 1, 2, 3], "unreachable").await;
+    until_obstacle(&fleet, &[new], "few-members-reach-it").await;
+    // Without this consent, not even a lying leader could order the change.
+    assert!(!fleet.handle(new).changes()[0].come[0].consented);
+
+    let taken = fleet.cluster.committee().addresses[1].clone();
+    let is_refused =
+        |refusal| matches!(refusal, ChangeRefusal::AddressTaken { owner, .. } if owner == "replica 1");
+    assert!(is_refused(fleet.handle(0).announce_address(&taken, None).unwrap_err()));
+    let alias = taken.replace("127.0.0.1", "localhost");
+    assert!(is_refused(Operator::of(&home(&fleet, 0)).unwrap().announce(&alias, None).await.unwrap_err()));
+
+    home(&fleet, new).note_address(&taken, "", "").unwrap();
+    fleet.restart(new).await;
+    until_obstacle(&fleet, &[0, 1, 2, 3], "wrong-machine").await;
+    assert_eq!((fleet.report(0).epoch, key.exists()), (0, true));
+
+    fleet
+        .until("the address is corrected", || {
+            fleet.handle(new).announce_address(&newcomer.address, None).is_ok()
+        })
+        .await;
+    fleet.until_changed(epoch).await;
+    fleet.until("the key and its link are deleted", || !key.exists() && !link.is_symlink()).await;
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H3, H6
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
+    let mut fleet = Fleet::of(3, Mode::Federated).await;
+    fleet.write(3).await;
+    fleet.until_executed(0).await;
+    let written = *fleet.handle(0).last_executed().borrow();
+    let (new, newcomer) = fleet.add_machine().await;
+    let wish = outvote::Wish { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
+    let id = fleet.handle(0).propose_change(wish).unwrap();
+    let has = |machine: u16, holds: fn(&outvote::NewcomerReport) -> bool| {
+        fleet.handle(machine).changes().first().is_some_and(|change| holds(&change.come[0]))
+    };
+    fleet.until("it consents", || (0..3).all(|machine| has(machine, |new| new.consented))).await;
+    fleet.kill(new).await;
+    let is_missed = |machine| !fleet.handle(machine).changes()[0].come[0].reached;
+    fleet.until("it is missed", || (0..3).all(is_missed)).await;
+    fleet.handle(1).approve_change(id).unwrap();
+    until_obstacle(&fleet, &[0, 1, 2], "unreachable").await;
+
+    // Its copy was on disk when it consented, so it has the state without any member running.
+    for machine in 0..3 {
+        fleet.kill(machine).await;
+    }
+    fleet.restart(new).await;
+    fleet.until("it has its copy", || *fleet.handle(new).last_executed().borrow() >= written).await;
+    for machine in 0..3 {
+        fleet.restart(machine).await;
+    }
+    // The member may have been killed before it had saved its approval.
+    let _ = fleet.handle(1).approve_change(id);
+    fleet.until_changed(1).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H3, H14
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_machine_with_an_emptied_data_directory_is_told_to_start_over() {
+    let mut fleet = Fleet::of(1, Mode::Federated).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    fleet.kill(new).await;
+    std::fs::remove_dir_all(fleet.data(new)).unwrap();
+    fleet.restart(new).await;
+    fleet.agree(None, &[], vec![newcomer]).await;
+    until_obstacle(&fleet, &[0, new], "lost-voting-state").await;
+    assert!(fleet.report(0).changes[0].remedy.contains("outvote init"));
+    fleet.cluster.stop().await;
+}
+
+/// The journal of a machine that executes nothing until it is released.
+#[derive(Clone, Default)]
+struct Stalled {
+    is_released: Arc<AtomicBool>,
+    applied: Arc<AtomicU64>,
+}
+
+impl Application for Stalled {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        self.applied.fetch_add(1, Ordering::SeqCst);
+        // The test owns the other reference, so its failure releases this thread too.
+        while !self.is_released.load(Ordering::SeqCst) && Arc::strong_count(&self.is_released) > 1 {
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        Journal.apply(context, operation, state)
+    }
+
+    fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
+        Journal.query(question, state)
+    }
+}
+
+// H18
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn members_keep_the_blocks_that_a_slow_new_machine_needs() {
+    let cluster = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(8);
+    let mut fleet = Fleet::start(1, cluster.configure(|config| config.limits.retain_blocks = 8)).await;
+    fleet.write(2).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    fleet.kill(new).await;
+    let slow = Stalled::default();
+    let node = Node::open(home(&fleet, new), slow.clone()).unwrap().start().await.unwrap();
+    let epoch = fleet.agree(None, &[], vec![newcomer]).await;
+    fleet.until("it begins to copy", || slow.applied.load(Ordering::SeqCst) > 0).await;
+    until_obstacle(&fleet, &[0], "copying").await;
+    fleet.write(60).await;
+    slow.is_released.store(true, Ordering::SeqCst);
+    let has_joined = |report: outvote::Report| report.epoch == epoch && report.standing == "member";
+    fleet.until("it has joined", || has_joined(node.handle().report())).await;
+    // It executed every operation, so it never had to start again from a fetched state.
+    let count = fleet.handle(0).query(b"count".to_vec()).await.unwrap().1;
+    assert_eq!(count, Answer::done(slow.applied.load(Ordering::SeqCst).to_le_bytes().to_vec()));
+    node.stop().await;
+    fleet.cluster.stop().await;
+}
