@@ -1,7 +1,8 @@
 <script lang="ts">
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { home, isLocal } from '../lib/home.ts';
+  import { isLocal } from '../lib/home.ts';
+  import { linkAddress } from '../lib/link-address.ts';
   import { sentence } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -27,7 +28,7 @@
   async function copyInvitation() {
     const links = isPublic ? null : new (await import('./later.ts')).Links(room.name, chat);
     await links?.begin();
-    const url = links === null ? `${home()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
+    const url = links === null ? `${linkAddress(chat.description)}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {
       links?.give();
       [isCopied, wasCopied] = [true, true];
@@ -69,7 +70,7 @@
         <button class="btn" onclick={copyInvitation}>
           <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}
         </button>
-        {#if wasCopied && isLocal()}<p class="t13">
+        {#if wasCopied && isLocal(linkAddress(chat.description))}<p class="t13">
             It works on this machine alone. <button class="link" onclick={invite}>What to do</button>
           </p>{/if}
       {/if}

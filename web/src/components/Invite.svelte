@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { home } from '../lib/home.ts';
+  import { linkAddress } from '../lib/link-address.ts';
   import { getChat } from '../state/context.ts';
   import { titleByName } from '../state/titles.ts';
   import Dialog from './Dialog.svelte';
@@ -12,6 +12,7 @@
   let { room }: { room: string } = $props();
   let info = $derived(chat.rooms.info(room));
   let title = $derived(titleByName(chat, room));
+  let roomUrl = $derived(`${linkAddress(chat.description)}/#${encodeURIComponent(room)}`);
   let isPublic = $derived(info?.access !== 'invite-only');
   let hosts = $derived((info?.moderators ?? []).map((key) => chat.people.shown(key)).filter((name) => name !== ''));
   /** Older replicas know no links that end. */
@@ -24,7 +25,7 @@
 <Dialog title="Invite to {title}">
   {#if (isPublic && !chat.isShut) || !hasLinks}
     {#if !isPublic}<InviteByName {room} />{/if}
-    <LinkBox url="{home()}/#{encodeURIComponent(room)}" isMain={isPublic}>
+    <LinkBox url={roomUrl} isMain={isPublic}>
       <p>
         {isPublic
           ? 'Whoever opens this link can pick a name, and read and write here.'
@@ -38,7 +39,7 @@
         : `: ask ${[...new Set(hosts)].join(' or ')}`}.
     </p>
     {#if isPublic}
-      <LinkBox url="{home()}/#{encodeURIComponent(room)}"><p>This link leads here whoever is in the chat already.</p></LinkBox>
+      <LinkBox url={roomUrl}><p>This link leads here whoever is in the chat already.</p></LinkBox>
     {/if}
   {:else}
     <InviteByLink {room} {chat} />

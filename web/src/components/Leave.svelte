@@ -2,6 +2,7 @@
   import { untrack } from 'svelte';
   import { heirsOf } from '../lib/chat/moderation.ts';
   import type { Person } from '../lib/chat/rooms.ts';
+  import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
   import { leave } from '../state/moderation.ts';
   import { blocked } from '../state/blocked.svelte.ts';
@@ -22,7 +23,7 @@
   let info = $derived(chat.rooms.info(room));
   /** Why the visitor may not want to hand the room to this person; `''` if nothing says so. */
   const doubtOf = ({ key, mutedUntilUs }: Person) =>
-    blocked.has(key) ? 'you blocked them' : mutedUntilUs > Date.now() * 1_000 ? 'stopped from writing' : '';
+    blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'stopped from writing' : '';
   let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
   let heir = $derived((heirs.find(({ key }) => key === picked) ?? heirs[0])?.key);
   let after = $derived.by(() => {

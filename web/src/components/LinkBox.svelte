@@ -1,21 +1,24 @@
 <script lang="ts">
   import { type Snippet, untrack } from 'svelte';
   import { copy } from '../lib/copy.ts';
-  import { isLocal as isLocalAddress } from '../lib/home.ts';
+  import { home, isLocal as isLocalAddress } from '../lib/home.ts';
   import Icon from './Icon.svelte';
   import Qr from './Qr.svelte';
 
   /**
-   * A link with its QR code, and what it is good for. It may still be on its way. `ongive` is
-   * called once somebody may have it.
+   * Shows a link, its QR code and a description. `url` is empty while the link is being created.
+   * `ongive` is called once somebody else may have the link.
    */
   type Props = { url: string; isMain?: boolean; ongive?: () => void; children: Snippet };
   let { url, isMain = true, ongive, children }: Props = $props();
-  /** Then no phone can follow the code. */
-  const isLocal = isLocalAddress();
+  let address = $derived(url || home());
+  /** A phone cannot open such a link, so it gets no QR code. */
+  let isLocal = $derived(isLocalAddress(address));
+  /** A browser does not need the replicas' addresses, and a shorter code is easier to scan. */
+  let browserUrl = $derived(url.replace(/(#[\w-]{154,})\.\w+$/, '$1'));
   let isCopied = $state(false);
 
-  // Nobody tells when a phone has scanned the code.
+  // There is no way to know whether a phone has scanned the code.
   $effect(() => {
     if (!isLocal && url !== '') {
       untrack(() => ongive?.());
@@ -33,14 +36,14 @@
   <div class="grow">
     {@render children()}
     {#if isLocal}<p class="t13 terms">
-        This address works on this machine alone. For friends elsewhere, put a web server with HTTPS before it, and invite them
-        from the page there.
-      </p>{:else if !isSecureContext}<p class="t13 terms">
-        This address has no HTTPS: others in the network can read along, and your friends get no notifications. Whoever runs the
-        machine can put a web server with HTTPS before it.
+        This link only opens in a browser on this machine. To invite friends elsewhere, set up HTTPS as described in
+        docs/deploy.md. Links that you make here will then use that address.
+      </p>{:else if !address.startsWith('https:')}<p class="t13 terms">
+        This address does not use HTTPS, so others on the network can intercept the chat, and your friends get no notifications.
+        The machine's owner can fix this by setting up HTTPS.
       </p>{/if}
   </div>
-  {#if !isLocal}<Qr {url} label="QR code of the link" />{/if}
+  {#if !isLocal}<Qr url={browserUrl} label="QR code of the link" />{/if}
 </div>
 <div class="linkbox">
   <input class="field" readonly aria-label="Link" value={url} oncopy={ongive} />

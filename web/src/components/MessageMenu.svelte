@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
+  import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { copy } from '../lib/copy.ts';
   import { FAVOURITES } from '../lib/emoji.ts';
   import { react } from '../state/actions.ts';
@@ -59,7 +60,7 @@
         <Icon name="info" />Info
       </button>
     </li>
-    {#if isNew && isOwn && Date.now() - item.timeUs / 1_000 < DAY_MS}
+    {#if isNew && isOwn && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
       <li>
         <button class="grow" onclick={() => then(() => room.writing.change(item.index, item.text))}>
           <Icon name="pen" />Edit

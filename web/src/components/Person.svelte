@@ -3,6 +3,7 @@
   import { fromHex } from '../lib/bytes.ts';
   import { HOUR_US, NO_END_US, outranks, until } from '../lib/chat/moderation.ts';
   import type { Operation, Role } from '../lib/chat/operations.ts';
+  import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
   import { act, directWith } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
@@ -44,8 +45,8 @@
   let own = $derived(members.find(chat.me)?.role ?? 'member');
   let hasRoles = $derived(chat.version > 1);
   let isPublic = $derived(info?.access === 'public');
-  let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > Date.now());
-  let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > Date.now());
+  let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > clusterNowMs());
+  let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
   let title = $derived(
     { first: name, role: `${name}’s role`, stop: `Stop ${name} from writing?`, out: `Put ${name} out of the room?` }[step],
@@ -86,7 +87,7 @@
 
   function confirm(event: SubmitEvent) {
     event.preventDefault();
-    const untilUs = Math.min(Date.now() * 1_000 + hours * HOUR_US, NO_END_US);
+    const untilUs = Math.min(clusterNowMs() * 1_000 + hours * HOUR_US, NO_END_US);
     if (step === 'role') {
       void change({ kind: 'set-role', room, person: bytes, role });
     } else if (step === 'stop' || isPublic) {

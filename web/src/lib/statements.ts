@@ -5,6 +5,7 @@
  */
 
 import { toHex } from './bytes.ts';
+import { setClusterClock } from './cluster-clock.ts';
 import { field, type Json } from './json.ts';
 import type { OnLie, Origin, Replicas } from './replicas.ts';
 import type { Committee } from './verify/committee.ts';
@@ -122,6 +123,10 @@ export class Statements {
         signed.set(statement.replica, signedMs);
       }
     }
+    setClusterClock(
+      this.#fresh().map(({ timeUs }) => timeUs),
+      this.#committee.f,
+    );
     const executed = this.#fresh().map((statement) => statement.executed);
     // Of f + 1 members one is honest: liars can claim no block that does not exist.
     this.reached(executed.sort((a, b) => b - a)[this.#committee.f] ?? 0);

@@ -1,9 +1,10 @@
 /** Invitation links to a closed room: the one that is shown, and those in use. */
 
 import { bytesOf, fromHex, toHex } from '../lib/bytes.ts';
-import { ticketOf, withTitle, writeInvitation } from '../lib/chat/invitation.ts';
+import { ticketOf, withReplicas, withTitle, writeInvitation } from '../lib/chat/invitation.ts';
 import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
-import { home } from '../lib/home.ts';
+import { clusterNowMs } from '../lib/cluster-clock.ts';
+import { linkAddress, replicaAddresses } from '../lib/link-address.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
 import { act } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -14,9 +15,9 @@ const HOUR_MS = 3_600_000;
 export type Terms = { uses: number; untilUs: number; label: string; hasHistory: boolean };
 type Shown = Terms & OwnLink & { url: string };
 
-/** So many days later, on the hour. */
+/** The next full hour after this many days, by the replicas' clocks, in microseconds. */
 export function inDays(days: number): number {
-  return Math.ceil(Date.now() / HOUR_MS + 24 * days) * HOUR_MS * 1_000;
+  return Math.ceil(clusterNowMs() / HOUR_MS + 24 * days) * HOUR_MS * 1_000;
 }
 
 export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: '', hasHistory: false });
@@ -120,11 +121,12 @@ export class Links {
   }
 
   #show(own: OwnLink, { uses, untilUs, label, hasHistory }: Terms): void {
-    const { committee, me, sealed, rooms } = this.#chat;
+    const { committee, description, me, sealed, rooms } = this.#chat;
     const seed = fromHex(own.seed) ?? new Uint8Array();
     const secret = writeInvitation({ cluster: committee.cluster, seed, inviter: bytesOf(me) });
     const title = sealed.isSealed(this.#room) ? (rooms.looks.of(this.#room)?.title ?? '') : '';
-    this.shown = { ...own, url: `${home()}/#${withTitle(secret, title)}`, uses, untilUs, label, hasHistory };
+    const url = `${linkAddress(description)}/#${withReplicas(withTitle(secret, title), replicaAddresses(description))}`;
+    this.shown = { ...own, url, uses, untilUs, label, hasHistory };
   }
 
   /** The link that is shown was copied, or a phone can scan it, and so it is in use. */

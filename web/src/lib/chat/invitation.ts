@@ -1,6 +1,6 @@
 /**
- * What stands behind the `#` of an invitation link, which browsers send to nobody; the mirror of
- * `apps/chat/src/invitation.rs`.
+ * Invitation links: `URL/#SECRET[-TITLE][.REPLICAS]`, where each part is in base32. Browsers never
+ * send the part after the `#` to a server. This mirrors `apps/chat/src/invitation.rs`.
  */
 
 import * as ed25519 from '@noble/ed25519';
@@ -10,16 +10,16 @@ import type { Signer } from '../request.ts';
 
 ed25519.hashes.sha512 = sha512;
 
-/** What is read of an invitation. Who made it says the chat: nothing signs what the link says. */
+/** The trusted part of a link. The inviter is left out, because nothing signs it. */
 export type Secret = {
-  /** The chat's name. */
+  /** The chat's cluster ID. */
   cluster: Uint8Array;
-  /** The secret half of the ticket's key. */
+  /** The invitation's private key. */
   seed: Uint8Array;
 };
 
 export type Invitation = Secret & {
-  /** The key of who invites. */
+  /** The inviter's public key. */
   inviter: Uint8Array;
 };
 
@@ -53,41 +53,70 @@ export function writeInvitation({ cluster, seed, inviter }: Invitation): string 
   return letters(concat(cluster, seed, inviter));
 }
 
-/** No replica can tell a guest the title of a sealed room. Older programs pass over it. */
+/** Appends the title of an encrypted room, which no replica can tell the guest. */
 export function withTitle(invitation: string, title: string): string {
   return title === '' ? invitation : `${invitation}-${letters(new TextEncoder().encode(title))}`;
 }
 
-/** What mail programs put into a long word: breaks, signs of a quotation, and unseen hyphens. */
-const BREAK = /=?[\s>\p{Default_Ignorable_Code_Point}]+/u;
-/** An invitation, and behind it the end of the word: a full stop or a tracker may follow. */
-const WHOLE = new RegExp(`^(?:[a-z0-9](?:${BREAK.source})?){${LENGTH - 1}}[a-z0-9](?![a-z0-9])`, 'u');
-
-/** The letters of an invitation as mail programs and messengers pass it on; `''` if it is none. */
-function lettersIn(text: string): string {
-  // A service that checks links writes the address into its own, with each % as %25.
-  const parts = text.replace(/%(?:25)*23/g, '#').split('#');
-  const found = parts.map((part) => WHOLE.exec(plain(plain(part)).trim().toLowerCase())?.[0]).find(Boolean);
-  return found?.replace(/[^a-z0-9]/g, '') ?? '';
+/** Appends the addresses of up to three replicas, which `outvote join` contacts. */
+export function withReplicas(invitation: string, addresses: readonly string[]): string {
+  return addresses.length === 0
+    ? invitation
+    : `${invitation}.${letters(new TextEncoder().encode(`${addresses.slice(0, 3).join()},`))}`;
 }
 
-/** Of a link, or of what stands behind its `#`; `null` if it is not whole. */
+/**
+ * Undoes percent-encoding, Markdown escapes and typographic substitutions. Each line break becomes
+ * one space, together with a `=` before it and the quotation marks or indentation after it.
+ */
+function normalise(text: string): string {
+  const decode = (encoded: string) => encoded.replace(/(%[\da-f]{2})+/gi, plain);
+  return decode(decode(decode(text)))
+    .replace(/[\uff01-\uff5e]/g, (sign) => sign.normalize('NFKC'))
+    .replaceAll('\\', '')
+    .replace(/[\u2010-\u2015\u2212]/g, '-')
+    .replace(/(=?[\s>|\u2502\p{Cc}\p{Default_Ignorable_Code_Point}])+/gu, ' ')
+    .toLowerCase();
+}
+
+/** The secret and the text after it. Both are empty if there is no complete secret. */
+function find(text: string): [secret: string, after: string] {
+  const normal = normalise(text);
+  // The secret normally follows a `#`. If that was lost or rewritten, any word may start it.
+  for (const start of ['# ?', '^|[^a-z\\d]']) {
+    const secrets = new RegExp(`(?:${start})(?=((?:[a-z\\d](?:-? )?){${LENGTH - 1}}[a-z\\d])(?![a-z\\d])(.*))`, 'g');
+    for (const [, wrapped = '', after = ''] of normal.matchAll(secrets)) {
+      const secret = wrapped.replace(/[ -]/g, '');
+      if (bytesOf(secret) !== null) {
+        return [secret, after];
+      }
+    }
+  }
+  return ['', ''];
+}
+
+/** Finds the invitation in a link or a pasted message. Returns `null` if it is incomplete. */
 export function readInvitation(text: string): Secret | null {
-  const bytes = bytesOf(lettersIn(text));
+  const bytes = bytesOf(find(text)[0]);
   return bytes?.length === BYTES ? { cluster: bytes.slice(0, 32), seed: bytes.slice(32, 64) } : null;
 }
 
-/** What a link says beside its secret. Nothing signs that; `''` stands for what it does not say. */
-export function claimsOf(text: string): { inviter: string; title: string } {
-  const own = lettersIn(text);
-  const [, behind = ''] = new RegExp(`${own.slice(-TELLING)}-([0-9a-z]+)`).exec(plain(plain(text)).toLowerCase()) ?? [];
-  let title = '';
+function decodeTitle(encoded = ''): string {
   try {
-    title = new TextDecoder('utf-8', { fatal: true }).decode(bytesOf(behind) ?? new Uint8Array());
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytesOf(encoded.replaceAll(' ', '')) ?? new Uint8Array());
   } catch {
-    // The link works without one.
+    // The link works without a title.
+    return '';
   }
-  return { inviter: toHex(bytesOf(own)?.slice(64) ?? new Uint8Array()), title };
+}
+
+/** The unverified inviter and room title in a link. Each is `''` if the link does not have it. */
+export function claimsOf(text: string): { inviter: string; title: string } {
+  const [secret, after] = find(text);
+  // Only a list of replicas shows where a wrapped title ends.
+  const title =
+    decodeTitle(/^ ?-([a-z\d ]+)\.(?: ?[a-z\d]){8}/.exec(after)?.[1]) || decodeTitle(/^ ?- ?([a-z\d]+)/.exec(after)?.[1]);
+  return { inviter: toHex(bytesOf(secret)?.slice(64) ?? new Uint8Array()), title };
 }
 
 /**
@@ -100,7 +129,7 @@ export function isPart(text: string): boolean {
   return runs.some((run) => /[^0-9a-f]/.test(run) && /\d[a-z]+\d|[a-z]\d+[a-z]/.test(run));
 }
 
-/** What the signs in an address stand for; as it is where they stand for nothing. */
+/** Decodes percent escapes, or returns the text unchanged if they are invalid. */
 function plain(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -114,7 +143,7 @@ const behindSign = (text: string) => plain(text).split('#').at(-1)?.trim() ?? ''
 /** The room or the invitation to which a link leads; `null` if the text is no link. */
 export function placeIn(text: string): string | null {
   if (readInvitation(text) !== null) {
-    return withTitle(lettersIn(text), claimsOf(text).title);
+    return withTitle(find(text)[0], claimsOf(text).title);
   }
   return (/^\s*https?:\/\/.*#/i.test(text) && behindSign(text)) || null;
 }

@@ -1,5 +1,6 @@
 /** Who looks after a room, and what follows from that. */
 
+import { clusterNowMs } from '../cluster-clock.ts';
 import { clock, fullTime } from '../times.ts';
 import { type Role, ROLES } from './operations.ts';
 import type { Person, RoomInfo } from './rooms.ts';
@@ -43,7 +44,7 @@ export function heirsOf(
 }
 
 /** How a sentence about a restriction ends, as " until 21:00"; nothing for one without an end. */
-export function until(untilUs: number, fromUs = Date.now() * 1_000): string {
+export function until(untilUs: number, fromUs = clusterNowMs() * 1_000): string {
   if (untilUs >= NO_END_US) {
     return '';
   }
