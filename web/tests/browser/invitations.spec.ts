@@ -39,7 +39,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   const dialog = host.getByRole('dialog');
   await expect(dialog).toContainText('For up to 5 people, until ');
   const field = dialog.getByRole('textbox', { name: 'Link' });
-  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+\.[0-9a-z]+$/);
   const first = await field.inputValue();
   await dialog.getByRole('button', { name: 'Change' }).click();
   expect(await complaints(host)).toEqual([]);
@@ -136,7 +136,7 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await open();
   const dialog = host.getByRole('dialog');
   const field = dialog.getByRole('textbox', { name: 'Link' });
-  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+\.[0-9a-z]+$/);
   const link = await field.inputValue();
   await expect(dialog.getByRole('button', { name: 'Change' })).toBeVisible();
   await dialog.getByRole('button', { name: 'Copy link' }).click();
@@ -157,7 +157,7 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   await expect(dialog.getByRole('listitem')).toContainText('0 of 5 people came, until ');
   await dialog.getByRole('button', { name: /^Withdraw/ }).click();
   await expect(field).not.toHaveValue(link);
-  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+$/);
+  await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+\.[0-9a-z]+$/);
   await expect(dialog.getByRole('listitem')).toHaveCount(0);
   // Where phones can follow its code, somebody may have scanned it.
   await host.keyboard.press('Escape');

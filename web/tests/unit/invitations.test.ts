@@ -5,7 +5,17 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import type { Asker } from '../../src/lib/asker.ts';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
-import { isInvitation, isPart, placeIn, readInvitation, ticketOf, writeInvitation } from '../../src/lib/chat/invitation.ts';
+import {
+  claimsOf,
+  isInvitation,
+  isPart,
+  placeIn,
+  readInvitation,
+  ticketOf,
+  withReplicas,
+  withTitle,
+  writeInvitation,
+} from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuestion } from '../../src/lib/chat/questions.ts';
 import { Source } from '../../src/lib/chat/source.ts';
@@ -134,4 +144,30 @@ test('the ticket signs for the session of who comes', async () => {
   const { seed: own, client_domain: domain, nonce, bytes: expected } = vectors.request;
   const request = await signRequest(ticketOf(bytes(own)), bytes(domain), BigInt(nonce), redeem, ticket);
   assert.equal(toHex(request.bytes), expected);
+});
+
+type LinkVectors = Record<'link' | 'title' | 'web_address', string> &
+  Record<'replicas' | 'texts' | 'texts_without_address' | 'separators', string[]>;
+const links = JSON.parse(readFileSync('../apps/chat/vectors/links.json', 'utf8')) as LinkVectors;
+
+test('a link lists the replicas in the format that the command-line client reads', () => {
+  const fragment = withReplicas(withTitle(vectors.link.text, links.title), [...links.replicas, 'fourth.example.org:4100']);
+  assert.equal(`${links.web_address}/#${fragment}`, links.link);
+});
+
+test('the secret and the title are found in quoted, encoded and wrapped text', () => {
+  const { link } = links;
+  const expanded = [...links.texts, ...links.texts_without_address].map((template) =>
+    template
+      .replaceAll('LINK', link)
+      .replace('ENCODED', encodeURIComponent(link))
+      .replace('FRAGMENT', link.slice(link.indexOf('#') + 1)),
+  );
+  const wrapped = links.separators.flatMap((separator) =>
+    Array.from({ length: 61 }, (_, more) => link.replace(new RegExp(`.{${20 + more}}`, 'g'), (line) => line + separator)),
+  );
+  for (const text of [...expanded, ...wrapped]) {
+    assert.deepEqual(readInvitation(text), { cluster, seed }, text);
+    assert.deepEqual(claimsOf(text), { inviter: vectors.link.inviter, title: links.title }, text);
+  }
 });

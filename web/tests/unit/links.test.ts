@@ -1,10 +1,12 @@
-/** Invitation links as a page makes them: which one is withdrawn when another takes its place. */
+/** How the web app makes invitation links, and which one it withdraws when it makes another. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { toHex } from '../../src/lib/bytes.ts';
 import { readInvitation, ticketOf } from '../../src/lib/chat/invitation.ts';
 import type { Operation } from '../../src/lib/chat/operations.ts';
+import { setClusterClock } from '../../src/lib/cluster-clock.ts';
+import { linkAddress, replicaAddresses } from '../../src/lib/link-address.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 
 // Outside of a page nothing follows these values.
@@ -98,4 +100,30 @@ test('a link that is chosen before the usual one is there stays the one that is 
   assert.equal(made.shown?.label, 'For Ola');
   assert.equal(revoked().length, 1);
   assert.notEqual(revoked()[0], made.shown.key);
+});
+
+test("a link's lifetime is measured by the replicas' clocks, and one liar cannot change it", () => {
+  const HOUR_US = 3_600_000_000;
+  for (const offsetHours of [-48, 48, 0]) {
+    const nowUs = Date.now() * 1_000 + offsetHours * HOUR_US;
+    setClusterClock([nowUs + 9_000 * HOUR_US, nowUs, nowUs], 1);
+    setClusterClock([nowUs + 9_000 * HOUR_US, nowUs], 1);
+    const hours = (usualTerms().untilUs - nowUs) / HOUR_US;
+    assert.ok(hours >= 7 * 24 && hours < 7 * 24 + 2, `${hours} hours with an offset of ${offsetHours}`);
+  }
+});
+
+test('a link made at a local address leads to the public one, and lists the own replica first', (t) => {
+  const addresses = ['a.example.org:4100', '127.0.0.1:4100', '[2001:db8::7]:4100', '0.0.0.0:0'];
+  const file = addresses.map((address) => `[[member]]\naddress = "${address}"`).join('\n');
+  const description = { public_url: 'https://public.example.org', me: 2n, committee_file: file };
+  assert.deepEqual(replicaAddresses(description), ['[2001:db8::7]:4100', 'a.example.org:4100']);
+  assert.equal(linkAddress(description), 'https://chat.example.org');
+  const before = document;
+  t.after(() => Object.assign(globalThis, { document: before }));
+  Object.assign(globalThis, { document: { baseURI: 'http://127.0.0.1:4000/' } });
+  assert.equal(linkAddress(description), 'https://public.example.org');
+  for (const url of [null, 'javascript:alert(1)', 'https://a.example.org/#']) {
+    assert.equal(linkAddress({ public_url: url }), 'http://127.0.0.1:4000');
+  }
 });

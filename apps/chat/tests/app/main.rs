@@ -14,6 +14,7 @@ mod damage;
 mod devices;
 mod imported;
 #[cfg(feature = "routes")]
+mod links;
 mod openapi;
 #[cfg(feature = "routes")]
 mod page;

@@ -25,6 +25,7 @@ mod greetings;
 mod guides;
 mod help;
 mod homes;
+mod joining;
 mod kv;
 mod liars;
 mod members;
