@@ -1,5 +1,7 @@
-//! What people read off one screen and type at another, or keep on paper.
+//! The two codes that people type: the link code for a new device, and the recovery code.
 
+use super::pasted::{self, GROUP, Letters};
+use super::{Chain, Listed};
 use crate::invitation::LETTERS;
 use crate::sealed::DecryptionKey;
 use crate::sealed::primitives::{derive, random};
@@ -9,76 +11,118 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 const OFFER_LETTERS: usize = 12;
-/// Of a recovery code, before the two of its checksum: 130 bits.
+/// The random letters at the start of a recovery code: 110 bits.
+const RANDOM_LETTERS: usize = 22;
+/// The letters from which a recovery code's keys are derived: the random ones and a marker.
 const SECRET_LETTERS: usize = 26;
-/// What stands before an offer's code in a link.
+/// All letters of a recovery code, including two of a checksum.
+const RECOVERY_LETTERS: usize = 28;
+/// The text before a link code in a URL.
 const IN_LINK: &str = "#device=";
 
-/// Lets one new device ask to be listed, for ten minutes.
-pub struct OfferCode(Zeroizing<Vec<u8>>);
+/// The link code, which lets one new device ask to be added within ten minutes.
+pub struct OfferCode(Letters);
 
-/// A device on paper.
-pub struct RecoveryCode(Zeroizing<Vec<u8>>);
+/// A secret on paper that can add and remove a person's devices.
+pub struct RecoveryCode(Letters);
+
+/// Whether a recovery code belongs to the person whom the replicas named.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CodeOwner {
+    /// The person's device list carries a tag that only a holder of the code can compute.
+    Proven,
+    /// The person's list has the code, but an older program made it, so there is no tag.
+    Unproven,
+    /// The code does not belong to this person.
+    Forged,
+}
 
 fn letter(byte: u8) -> u8 {
     LETTERS[usize::from(byte & 31)]
 }
 
-/// The letters that somebody meant: capitals, blanks and signs that look alike do not matter.
-fn letters(typed: &str) -> Option<Zeroizing<Vec<u8>>> {
-    let meant = |sign: char| match sign.to_ascii_lowercase() {
-        'o' => Some(b'0'),
-        'i' | 'l' => Some(b'1'),
-        sign => u8::try_from(sign).ok().filter(|byte| LETTERS.contains(byte)),
-    };
-    let signs = typed.chars().filter(|sign| !sign.is_whitespace() && *sign != '-');
-    signs.map(meant).collect::<Option<_>>().map(Zeroizing::new)
-}
-
 fn in_groups(letters: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    f.write_str(&letters.chunks(4).map(String::from_utf8_lossy).collect::<Vec<_>>().join(" "))
+    f.write_str(&letters.chunks(GROUP).map(String::from_utf8_lossy).collect::<Vec<_>>().join(" "))
 }
 
 impl OfferCode {
-    /// A new one.
+    /// Draws a new code.
     #[must_use]
     pub fn generate() -> Self {
         Self(Zeroizing::new(random::<OFFER_LETTERS>().map(letter).into()))
     }
 
-    /// Reads the code, or the link that holds it.
+    /// Reads the code from typed or pasted text: the code itself, its link, or the `join` command.
     #[must_use]
     pub fn parse(typed: &str) -> Option<Self> {
-        let code = typed.split_once(IN_LINK).map_or(typed, |(_, code)| code);
-        letters(code).filter(|letters| letters.len() == OFFER_LETTERS).map(Self)
+        let text = pasted::normalized(typed);
+        let words = pasted::words(&text);
+        let in_link = |fragment: &str| {
+            let words = pasted::words(fragment);
+            // The source text of a mail has `=3D` for `=`.
+            ["device", "device3d"].iter().find_map(|prefix| pasted::after(prefix, &words, OFFER_LETTERS))
+        };
+        let in_command = |at: usize| pasted::after("devicesjoin", &words[at..], OFFER_LETTERS);
+        (text.split('#').skip(1).find_map(in_link))
+            .or_else(|| pasted::whole(&words, OFFER_LETTERS))
+            .or_else(|| (0..words.len()).find_map(in_command))
+            .map(Self)
     }
 
-    /// What signs the answer.
+    pub(super) fn letters(&self) -> &[u8] {
+        &self.0
+    }
+
+    /// Returns the keys of the first offer, which sign its answer.
     #[must_use]
     pub fn keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote offer"))
     }
 
-    /// What a QR code holds, for the page at this address.
+    /// Returns the keys of the second offer; see [`super::Link`].
+    #[must_use]
+    pub fn second_keys(&self) -> KeyPair {
+        KeyPair::from_seed(derive(&self.0, b"outvote second offer"))
+    }
+
+    /// Returns the URL for a QR code, given the address of the web app.
     #[must_use]
     pub fn link(&self, page: &str) -> String {
         format!("{}/{IN_LINK}{}", page.trim_end_matches('/'), String::from_utf8_lossy(&self.0))
     }
 }
 
+/// The four letters which say that a code is listed with an owner tag. They are part of the code
+/// so that replicas cannot pass it off as an older code without one.
+fn marker(random_letters: &[u8]) -> [u8; SECRET_LETTERS - RANDOM_LETTERS] {
+    let digest = Digest::of_parts(&[b"outvote tagged recovery code", random_letters]);
+    std::array::from_fn(|at| letter(digest.0[at]))
+}
+
 impl RecoveryCode {
-    /// A new one.
+    /// Draws a new code. Add it to a device list with [`RecoveryCode::listed`].
     #[must_use]
     pub fn generate() -> Self {
-        Self(Zeroizing::new(random::<SECRET_LETTERS>().map(letter).into()))
+        let letters = Zeroizing::new(random::<RANDOM_LETTERS>().map(letter));
+        Self(Zeroizing::new([&letters[..], &marker(&*letters)].concat()))
     }
 
-    /// `None` if it is mistyped; one mistake in a thousand passes for a code that nobody has.
+    /// Finds the code in typed or pasted text. Returns `None` if it is mistyped; about one typing
+    /// mistake in a thousand gives a valid code that belongs to nobody.
     #[must_use]
     pub fn parse(typed: &str) -> Option<Self> {
-        let letters = letters(typed)?;
-        let (secret, checksum) = letters.split_at_checked(SECRET_LETTERS)?;
-        Some(Self(Zeroizing::new(secret.into()))).filter(|code| code.checksum() == checksum)
+        let text = pasted::normalized(typed);
+        let words = pasted::words(&text);
+        // Among other words, the code must be one word or its usual groups.
+        let is_groups = |groups: &&[&str]| groups.iter().all(|group| group.len() == GROUP);
+        let grouped = words.windows(RECOVERY_LETTERS / GROUP).filter(is_groups);
+        let mut candidates = std::iter::once(&words[..]).chain(words.chunks(1)).chain(grouped);
+        candidates.find_map(|words| {
+            let letters = pasted::whole(words, RECOVERY_LETTERS)?;
+            let (secret, checksum) = letters.split_at_checked(SECRET_LETTERS)?;
+            Some(Self(Zeroizing::new(secret.into()))).filter(|code| code.checksum() == checksum)
+        })
     }
 
     fn checksum(&self) -> [u8; 2] {
@@ -86,16 +130,38 @@ impl RecoveryCode {
         [letter(digest.0[0]), letter(digest.0[1])]
     }
 
-    /// What signs lists.
+    /// Returns the keys that sign device lists.
     #[must_use]
     pub fn keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote recovery signing key"))
     }
 
-    /// What opens the room keys that were wrapped for it.
+    /// Returns the key that decrypts the room keys which were encrypted for this code.
     #[must_use]
     pub fn decryption_key(&self) -> DecryptionKey {
         DecryptionKey::from_secret(derive(&self.0, b"outvote recovery encryption key"))
+    }
+
+    /// Returns the code's entry for this person's device list. Its label is the owner tag.
+    #[must_use]
+    pub fn listed(&self, person: &PublicKey) -> Listed {
+        let tag = Digest(derive(&self.0, &[b"outvote recovery owner", &person.0[..]].concat()));
+        let encryption_key = self.decryption_key().encryption_key();
+        Listed { key: self.keys().public_key(), encryption_key, label: tag.to_hex() }
+    }
+
+    /// Checks that the code belongs to the person with these lists. Finding its key there is not
+    /// enough, because anybody can put any public key on their own list.
+    #[must_use]
+    pub fn owner(&self, chain: &Chain) -> CodeOwner {
+        let expected = self.listed(&chain.person());
+        let known = chain.key(&expected.key).filter(|known| known.is_code);
+        let (random_letters, rest) = self.0.split_at(RANDOM_LETTERS);
+        match known.filter(|known| known.encryption_key == expected.encryption_key) {
+            Some(known) if known.label == expected.label => CodeOwner::Proven,
+            Some(_) if marker(random_letters) != rest => CodeOwner::Unproven,
+            _ => CodeOwner::Forged,
+        }
     }
 }
 
@@ -124,8 +190,9 @@ impl fmt::Debug for RecoveryCode {
 }
 
 impl super::OfferView {
-    /// The six digits that both devices show, such as `417 208`, once the offer with this key has
-    /// its answer. The new device shows them only if that answer is its own.
+    /// The six digits that older programs show. Replicas can forge them, because they know every
+    /// input: use [`super::Link::digits`] instead.
+    #[doc(hidden)]
     #[must_use]
     pub fn digits(&self, key: &PublicKey) -> Option<String> {
         let answer = self.answer.as_ref()?;

@@ -6,13 +6,16 @@
 
 mod chain;
 mod codes;
+mod link;
 mod list;
 mod lists;
+mod pasted;
 mod refusal;
 mod views;
 
 pub use chain::{Broken, Chain, CodeUse};
-pub use codes::{OfferCode, RecoveryCode};
+pub use codes::{CodeOwner, OfferCode, RecoveryCode};
+pub use link::{COMMITMENT_LABEL, Link, LinkNonce};
 pub use list::{DeviceList, Listed, MAX_CODES, MAX_DEVICE_LABEL_BYTES, MAX_DEVICES, NO_KEY, SignedList};
 pub(crate) use lists::{Head, Lists, Step, Verdict};
 pub use lists::{Known, Struck, VOTE_AFTER_US, VOTE_KEPT_US};

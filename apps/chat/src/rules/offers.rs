@@ -36,8 +36,8 @@ pub(super) fn offer(
     Ok(ChatAnswer::DeviceOffered { until_us: until.0 })
 }
 
-/// G42: the offer's key is the author, and the new device is the session. There is one answer, so
-/// who has seen the code cannot try keys until the six digits match.
+/// G42: the offer's key is the author, and the new device is the session. An offer takes only
+/// one answer. Clients authenticate it themselves; see [`crate::devices::Link`].
 pub(super) fn propose(
     context: &Context,
     encryption_key: [u8; 32],

@@ -269,6 +269,10 @@ pub(super) async fn redeem(
         None => false,
     };
     let (sender, opens) = (speaker.sender()?, status(speaker, &invitation.ticket).await?);
+    if is_new {
+        // A new key is its own person, whatever the replicas say.
+        speaker.own_keyring()?.note_person(&sender.key());
+    }
     let device = Device::speaking(speaker).await?;
     let Sent { mut answer, sequence, .. } = match sender
         .patiently(device.come_in(speaker, &invitation, &opens, title))

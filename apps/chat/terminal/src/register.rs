@@ -45,6 +45,9 @@ impl Register {
         let (name, key, file) = (identity.name, identity.keys.public_key(), identity.file);
         let speaker = Speaker::new(folder, Some(name.clone()));
         let sender = speaker.sender()?;
+        if is_new {
+            speaker.own_keyring()?.note_person(&key);
+        }
         match take_name(&speaker, &name).await {
             Ok(()) => {}
             Err(failure) if failure.is_rejection() => match name_of(&speaker).await {

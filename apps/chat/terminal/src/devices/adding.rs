@@ -1,15 +1,15 @@
-//! Another device: the old one shows a code, the new one answers, and both show six digits.
+//! The old device's side of linking a new one. [`Link`] describes the handshake.
 
-use super::arrival::{Arrival, Label, check_folder};
-use super::own::{DEVICE_RULES, Own, is_listed, next_list, no_list};
-use super::{LOOK_EVERY, LOOKS, qr_code, room_keys, typed_line};
-use crate::answers::{misfit, not_yet};
+use super::own::{Own, is_listed, next_list, no_list};
+use super::{LOOK_EVERY, LOOKS, input, qr_code, room_keys};
+use crate::answers::misfit;
 use crate::reader::Reader;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
-use outvote::KeyPair;
-use outvote_chat::devices::{Chain, DeviceRefusal, Listed, MAX_DEVICES, OfferCode, OfferView, Standing};
+use outvote_chat::devices::{
+    COMMITMENT_LABEL, Chain, Link, LinkNonce, Listed, MAX_DEVICES, OfferCode, OfferView, Proposal,
+};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_command::failure::Failure;
@@ -20,55 +20,84 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 /// How long each device waits for the other.
-const PATIENCE: Duration = Duration::from_secs(10 * 60);
+pub(super) const PATIENCE: Duration = Duration::from_secs(10 * 60);
 
-/// Shows a code with which another device takes your name, and asks whether it is yours.
+const OLDER_PROGRAM: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it was \
+    not added. Upgrade it (for a browser, the replica that serves its web app) and try again. If it is up to date, the \
+    replicas have changed its answer";
+const FORGED: &str = "the answer was forged or changed on its way, so no device was added. Either somebody else has \
+    seen the code, or too many replicas are lying. Try again with a new code";
+
+/// Shows a code that adds another device to your name, and asks you to confirm that device.
 ///
 /// Answer with y, or with the six digits that the other device shows.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices add --page https://chat.example.org")]
 pub(super) struct Add {
-    /// Where the other device reaches the chat's page, for the QR code.
+    /// The address at which the other device reaches the web app, for the QR code.
     #[arg(long, value_name = "URL")]
     page: Option<String>,
 }
 
-/// Brings your name to this terminal, with the code that another of your devices shows.
-#[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat devices join k7qm 2xwd 9htv")]
-pub(super) struct Join {
-    /// The 12 letters, or the link that holds them.
-    #[arg(required = true)]
-    code: Vec<String>,
-    #[command(flatten)]
-    label: Label,
-}
-
-async fn offer(reader: &Reader, key: PublicKey) -> Result<Option<OfferView>, Failure> {
+pub(super) async fn offer(reader: &Reader, key: PublicKey) -> Result<Option<OfferView>, Failure> {
     match reader.ask(&ChatQuestion::Offer { key }).await? {
         (ChatAnswer::Offer { offer }, _) => Ok(offer),
         _ => Err(misfit()),
     }
 }
 
-/// The offer with its six digits, once `f + 1` replicas say that it has an answer.
-async fn answered(reader: &Reader, key: PublicKey) -> Result<(OfferView, String), Failure> {
-    let (mut missed, too_late) = (0, || Failure::rejected("no device answered in time: ask for a new code"));
+/// Replaces the person's offer, and returns the deadline that the replicas gave it.
+async fn make_offer(speaker: &Speaker, key: PublicKey, until: WallTime) -> Result<u64, Failure> {
+    match speaker.act(&ChatOperation::OfferDevice { key, until }).await? {
+        (ChatAnswer::DeviceOffered { until_us }, _) => Ok(until_us),
+        _ => Err(misfit()),
+    }
+}
+
+/// Waits for the answer to an offer. The caller must authenticate it.
+async fn answer(reader: &Reader, key: PublicKey) -> Result<Proposal, Failure> {
+    let too_late = || Failure::rejected("no device answered in time: run this command again for a new code");
     let waiting = async {
+        let mut missed = 0;
         while missed < LOOKS {
             match offer(reader, key).await? {
                 None => missed += 1,
-                Some(offer) => {
-                    if let Some(digits) = offer.digits(&key) {
-                        return Ok((offer, digits));
-                    }
-                }
+                Some(OfferView { answer: Some(answer), .. }) => return Ok(answer),
+                Some(_) => {}
             }
             sleep(LOOK_EVERY).await;
         }
         Err(too_late())
     };
     timeout(PATIENCE, waiting).await.map_err(|_| too_late())?
+}
+
+/// Runs the handshake after the first offer, and returns the device that the user has confirmed.
+async fn confirmed_device(
+    speaker: &Speaker,
+    (code, link): (&OfferCode, &Link),
+    limit_us: u64,
+    name: &str,
+) -> Result<Proposal, Failure> {
+    let reader = speaker.reader().await?;
+    let commitment = answer(&reader, code.keys().public_key()).await?;
+    if commitment.label != COMMITMENT_LABEL {
+        return Err(Failure::rejected(OLDER_PROGRAM));
+    }
+    let (nonce, second) = (LinkNonce::generate(), code.second_keys().public_key());
+    make_offer(speaker, second, nonce.deadline(limit_us)).await?;
+    let device = answer(&reader, second).await?;
+    if link.commitment(&device) != commitment.encryption_key {
+        return Err(Failure::rejected(FORGED));
+    }
+    let (label, digits) = (escape_name(&device.label), link.digits(&device, nonce));
+    note(&format!(
+        "{label} wants to be {name}, too. It must show this number: {digits}\nThe same number? [y/N]"
+    ));
+    if !["y", "yes", &digits.replace(' ', "")].contains(&&*input::reply().await) {
+        return Err(Failure::rejected("no device was added, and the code no longer works"));
+    }
+    Ok(device)
 }
 
 impl Add {
@@ -78,8 +107,11 @@ impl Add {
             return Err(no_list());
         }
         let code = OfferCode::generate();
-        let key = code.keys().public_key();
-        speaker.act(&ChatOperation::OfferDevice { key, until: WallTime(u64::MAX) }).await?;
+        let (key, link) = (code.keys().public_key(), Link::new(&code, &own.told.person, &me, &own.told.name));
+        // An offer that nobody can answer tells the latest deadline by the replicas' clock.
+        let limit_us =
+            make_offer(speaker, OfferCode::generate().keys().public_key(), WallTime(u64::MAX)).await?;
+        make_offer(speaker, key, link.first_deadline(limit_us)).await?;
         if let Some(page) = self.page.or(speaker.own_page()?) {
             qr_code::show(&code.link(&page));
             note(&format!("A browser: open {}", code.link(&page)));
@@ -88,100 +120,21 @@ impl Add {
             "A terminal: outvote chat devices join {code}\nGood for ten minutes, and for one device."
         ));
 
-        let (offer, digits) = answered(&speaker.reader().await?, key).await?;
-        let answer = offer.answer.ok_or_else(misfit)?;
-        let (label, name) =
-            (escape_name(&answer.label).into_owned(), escape_name(&own.told.name).into_owned());
-        note(&format!(
-            "{label} wants to be {name}, too. It must show this number: {digits}\nThe same number? [y/N]"
-        ));
-        let typed = typed_line().await.to_lowercase().replace(char::is_whitespace, "");
-        if !["y", "yes", &digits.replace(' ', "")].contains(&&*typed) {
-            speaker.act(&ChatOperation::OfferDevice { key, until: WallTime(0) }).await?;
-            return Err(Failure::rejected("nobody got in, and the code works no more"));
-        }
-        let new = Listed { key: answer.device, encryption_key: answer.encryption_key, label: answer.label };
+        let name = escape_name(&own.told.name).into_owned();
+        let device = match confirmed_device(speaker, (&code, &link), limit_us, &name).await {
+            Err(failure) if failure.is_rejection() => {
+                // Withdrawing the offer tells the other device. Its failure must not hide the reason.
+                let _ = make_offer(speaker, key, WallTime(0)).await;
+                return Err(failure);
+            }
+            device => device?,
+        };
+        let label = escape_name(&device.label).into_owned();
+        let new = Listed { key: device.device, encryption_key: device.encryption_key, label: device.label };
         let next = |chain: &Chain| next_list((chain, me), is_listed, vec![new.clone()], Vec::new());
         own.change(speaker, None, next).await?;
         let value = json!({"device": new.key.to_hex(), "label": new.label, "list": own.chain.number()});
         let failure = room_keys::share_with(speaker, new.key).await.err();
         Ok(Told { failure, ..Told::new(value, format!("{label} is {name}, too")) })
     }
-}
-
-impl Join {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let keys = OfferCode::parse(&self.code.concat()).map(|code| code.keys()).ok_or_else(|| {
-            Failure::usage("that is no code for a device: it has 12 letters and digits. `outvote chat devices add` shows one")
-        })?;
-        check_folder(speaker)?;
-        let reader = speaker.reader_with(&keys).await?;
-        let name = open_offer(&reader, keys.public_key()).await?.name;
-        if let Ok(here) = Speaker::new(speaker.folder.clone(), Some(name.clone())).reader().await
-            && here.own_devices().await?.is_some_and(|told| told.standing == Standing::Device)
-        {
-            return Err(Failure::usage(format!(
-                "this terminal is {} already: type the code at the new device",
-                escape_name(&name)
-            )));
-        }
-        let arrival = Arrival::new(speaker, &name, &self.label)?;
-        let mut own =
-            ask_to_be_listed(&arrival, &reader, &keys).await.map_err(|failure| arrival.failed(failure))?;
-        let value =
-            json!({"name": name, "person": own.told.person.to_hex(), "device": arrival.listed.key.to_hex()});
-        arrival.done(&mut own)?;
-        Ok(Told::new(value, format!("you are {} at this terminal, too", escape_name(&name))))
-    }
-}
-
-/// The offer with this key, if it takes an answer.
-async fn open_offer(reader: &Reader, key: PublicKey) -> Result<OfferView, Failure> {
-    if reader.rules().await? < DEVICE_RULES {
-        return Err(not_yet());
-    }
-    for _ in 0..LOOKS / 5 {
-        match offer(reader, key).await? {
-            Some(offer) if offer.answer.is_none() => return Ok(offer),
-            Some(_) => break,
-            None => sleep(LOOK_EVERY).await,
-        }
-    }
-    Err(Failure::rejected(DeviceRefusal::OfferOver))
-}
-
-/// Answers the offer, and waits for the other device's yes.
-async fn ask_to_be_listed(arrival: &Arrival, of_offer: &Reader, keys: &KeyPair) -> Result<Own, Failure> {
-    let (speaker, Listed { key: me, encryption_key, label }) = (&arrival.speaker, arrival.listed.clone());
-    speaker.act_by(Some(keys), &ChatOperation::ProposeDevice { encryption_key, label }).await?;
-    let (reader, key) = (speaker.reader().await?, keys.public_key());
-    let waiting = async {
-        let (mut is_shown, mut missed) = (false, 0);
-        while missed < LOOKS {
-            if let Some(told) = reader.own_devices().await? {
-                return Own::checked(speaker, &reader, told).await;
-            }
-            // G42: digits of another's answer would let that one in.
-            let is_mine = |offer: &OfferView| {
-                offer.answer.iter().any(|it| (it.device, it.encryption_key) == (me, encryption_key))
-            };
-            match offer(of_offer, key).await? {
-                Some(offer) if is_mine(&offer) && !is_shown => {
-                    let (name, digits) = (escape_name(&offer.name), offer.digits(&key).unwrap_or_default());
-                    note(&format!(
-                        "{digits}\nIf your other device shows this number, say yes there, and you are {name} here, too."
-                    ));
-                    is_shown = true;
-                }
-                Some(_) => {}
-                None => missed += 1,
-            }
-            sleep(LOOK_EVERY).await;
-        }
-        Err(Failure::rejected("the other device did not let this one in"))
-    };
-    let late = |_| {
-        Failure::pending("the other device has not said yes. If it still does, this terminal has your name")
-    };
-    timeout(PATIENCE, waiting).await.map_err(late)?
 }

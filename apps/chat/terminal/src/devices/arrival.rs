@@ -11,6 +11,7 @@ use outvote_command::files;
 use outvote_command::identities::Identities;
 use outvote_command::output::note;
 use outvote_command::time_words::now_us;
+use outvote_types::PublicKey;
 use std::fs;
 use std::path::PathBuf;
 
@@ -40,13 +41,21 @@ pub(super) struct Arrival {
 }
 
 impl Arrival {
-    /// Makes a new key. One that had the name here, and is of no use in this chat, is moved aside.
-    pub(super) fn new(speaker: &Speaker, name: &str, Label { label }: &Label) -> Result<Self, Failure> {
+    /// Makes a new key for a device of `person`. An earlier key for the name is moved aside.
+    pub(super) fn new(
+        speaker: &Speaker,
+        (person, name): (&PublicKey, &str),
+        Label { label }: &Label,
+    ) -> Result<Self, Failure> {
         let folder = speaker.folder_for_keys()?;
         let identities = Identities::of(folder);
         let path = identities.path(name);
         let aside = path.exists().then(|| path.with_extension(format!("{}.old", now_us())));
         if let Some(aside) = &aside {
+            note(&format!(
+                "This directory already has a key for that name. It will no longer be used, and is moved to {}",
+                aside.display()
+            ));
             fs::rename(&path, aside).map_err(|error| files::cannot("move", &path, &error))?;
         }
         let keys =
@@ -55,6 +64,7 @@ impl Arrival {
             return Err(Failure::failed("another command makes a key for this name here: wait for it"));
         }
         let speaker = Speaker::new(folder.clone(), Some(name.into()));
+        speaker.own_keyring()?.note_person(person);
         let (encryption_key, label) =
             (room_keys::encryption_key(&speaker)?, label.clone().unwrap_or_else(usual_label));
         Ok(Self { speaker, listed: Listed { key: keys.public_key(), encryption_key, label }, aside })
@@ -73,9 +83,6 @@ impl Arrival {
 
     /// The key is listed: commands speak with it from now on.
     pub(super) fn done(self, own: &mut Own) -> Result<Speaker, Failure> {
-        if let Some(aside) = &self.aside {
-            note(&format!("the key that had this name here is in {} now", aside.display()));
-        }
         settle(&self.speaker, own)?;
         Ok(self.speaker)
     }
@@ -83,8 +90,9 @@ impl Arrival {
 
 /// Fails in a folder that knows no cluster, as that of a new device does at first.
 pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
-    let cure = "a new device needs the chat's committee file. `outvote committee fetch -o committee.toml` writes it at any \
-        terminal of the chat: put it into a folder here, and name that with --home";
+    let cure = "a new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
+        link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that file into a \
+        directory here, and pass the directory with --home";
     let usual = "start `outvote demo`, or name the right folder with --home";
     speaker.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
 }

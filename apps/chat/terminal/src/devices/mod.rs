@@ -1,10 +1,13 @@
 //! `outvote chat devices` and `outvote chat recover`: one name on several devices.
 //!
-//! `own` reads and changes one's lists, `adding` is both ends of adding a device, `recovery` the
-//! code on paper, `arrival` the key of a new device, and `notices` what is said unasked.
+//! `own` reads and changes the user's device list. `adding` and `joining` are the old and the new
+//! device's side of linking. `recovery` handles the recovery code, `arrival` the key of a new
+//! device, `input` standard input, and `notices` the warnings that follow other commands.
 
 mod adding;
 mod arrival;
+mod input;
+mod joining;
 mod listing;
 mod notices;
 mod own;
@@ -42,7 +45,7 @@ pub(crate) struct Devices {
 #[derive(Debug, Subcommand)]
 enum Change {
     Add(adding::Add),
-    Join(adding::Join),
+    Join(joining::Join),
     Remove(removing::Remove),
     Vote(removing::Vote),
     Code(recovery::Code),
@@ -63,10 +66,4 @@ impl Devices {
             (Some(Change::Code(command)), _) => command.run(speaker).await,
         }
     }
-}
-
-/// A line that somebody types, or that a script gives; empty at the end of the input.
-async fn typed_line() -> String {
-    let read = tokio::task::spawn_blocking(|| std::io::stdin().lines().next());
-    read.await.ok().flatten().and_then(Result::ok).unwrap_or_default()
 }

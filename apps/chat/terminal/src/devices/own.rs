@@ -47,14 +47,18 @@ impl Own {
         }
     }
 
-    /// K2: goes on from the lists that were checked here before, so that none is taken back.
+    /// K2: continues from the lists that were verified here before, so that replicas can neither
+    /// undo one nor assign this device to another person.
     pub(super) async fn checked(
         speaker: &Speaker,
         reader: &Reader,
         told: OwnDevices,
     ) -> Result<Self, Failure> {
-        let kept = kept(speaker).filter(|(chain, _)| chain.person() == told.person);
-        let (chain, seen) = kept.unwrap_or_else(|| (Chain::new(told.person), Seen::default()));
+        let (chain, seen) = kept(speaker).unwrap_or_else(|| (Chain::new(told.person), Seen::default()));
+        let pinned = speaker.keyring()?.and_then(|keyring| keyring.person());
+        if chain.person() != told.person || pinned.is_some_and(|person| person != told.person) {
+            return Err(lie("the replicas claim that this device belongs to somebody else"));
+        }
         let mut own = Self { told, chain, seen };
         if own.chain.number() != own.told.number {
             catch_up(speaker, reader, &mut own.chain, own.told.number).await?;
@@ -111,8 +115,16 @@ impl Own {
     }
 }
 
-/// What [`Own::keep`] left. What cannot be read is fetched and checked again.
-fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
+/// The error for a response that only more than `f` lying replicas can have signed.
+pub(super) fn lie(claim: impl std::fmt::Display) -> Failure {
+    Failure::failed(format!(
+        "{claim}. Too many replicas are lying: tell the people who run them, and change no devices until \
+         that is fixed"
+    ))
+}
+
+/// The lists that [`Own::keep`] stored. If they cannot be read, they are fetched and verified again.
+pub(super) fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
     decode(&std::fs::read(speaker.notes(DEVICES).ok()??).ok()?).ok()
 }
 
@@ -139,11 +151,7 @@ pub(super) async fn catch_up(
             Ok(()) if chain.number() >= least.max(told.number) => return Ok(()),
             Ok(()) if chain.number() > before => continue,
             Ok(()) | Err(Broken::Older) => sleep(LOOK_EVERY).await,
-            Err(broken) => {
-                return Err(Failure::failed(format!(
-                    "{broken}. Too many of them lie: trust nothing new here"
-                )));
-            }
+            Err(broken) => return Err(lie(broken)),
         }
         looks += 1;
     }

@@ -1,22 +1,23 @@
 //! The recovery code: making one, and getting one's name back with it.
 
 use super::arrival::{self, Arrival, Label, check_folder};
-use super::own::{DEVICE_RULES, Own, called, catch_up, is_listed, next_list};
+use super::own::{DEVICE_RULES, Own, called, catch_up, is_listed, kept, lie, next_list};
 use super::removing::still_voting;
-use super::{room_keys, typed_line};
+use super::{input, room_keys};
 use crate::answers::not_yet;
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
-use outvote_chat::devices::{Chain, DeviceRefusal, Known, Listed, RecoveryCode};
+use outvote_chat::devices::{Chain, CodeOwner, DeviceRefusal, Known, Listed, RecoveryCode};
 use outvote_chat::terminal::escape_name;
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
-use std::io::{IsTerminal as _, stdin};
 
 const NOT_YOURS: &str = "that is not your code: compare it with your paper. It has 28 letters and digits";
+pub(super) const OLDER_CODE: &str = "Your recovery code was made by an older version of Outvote. It works, but it cannot \
+    detect replicas that conspire to restore the wrong person. Replace it with `outvote chat devices code`.";
 
 /// Makes a recovery code, which brings back your name, rooms and messages when all else is lost.
 ///
@@ -27,7 +28,8 @@ pub(super) struct Code {}
 
 /// Gets your name back with your recovery code.
 ///
-/// The code is read from the input, so that no shell remembers it. All your devices are told.
+/// The code is read from standard input (at most 64 KiB), so that it stays out of your shell's
+/// history. It may span several lines. All your devices are notified.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat recover\n         outvote chat recover --alone < code.txt")]
 pub(crate) struct Recover {
@@ -41,17 +43,20 @@ pub(crate) struct Recover {
     label: Label,
 }
 
-fn listed(code: &RecoveryCode) -> Listed {
-    Listed {
-        encryption_key: code.decryption_key().encryption_key(),
-        ..Listed::again(code.keys().public_key())
-    }
-}
-
 fn in_words(code: &RecoveryCode) -> String {
     format!(
-        "{code}\nKeep this recovery code on paper. Whoever finds it could become you, so it is shown only now."
+        "{code}\nKeep this recovery code on paper. Anyone who finds it could become you, so it is shown only now."
     )
+}
+
+/// G40: warns if the new code cannot override a thief yet.
+fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
+    let is_ready = chain.key(&code.keys().public_key()).is_some_and(|known| known.votes_at_once);
+    (!is_ready).then(|| {
+        "The code restores your name from now on, but it protects you against a thief only after seven days. Until \
+         then, anyone who steals one of your devices can remove the code for good."
+            .into()
+    })
 }
 
 /// A list that waits is sent later, and its code stands nowhere else.
@@ -68,12 +73,16 @@ impl Code {
             own.chain.listed().filter(|(_, known)| known.is_code).map(|(key, _)| *key).collect();
         let code = RecoveryCode::generate();
         let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !known.is_code;
-        let next = |chain: &Chain| next_list((chain, me), stays, Vec::new(), vec![listed(&code)]);
+        let next =
+            |chain: &Chain| next_list((chain, me), stays, Vec::new(), vec![code.listed(&chain.person())]);
         if let Err(failure) = own.change(speaker, None, next).await {
             return shown_anyway(Some(&code), failure);
         }
         let key = code.keys().public_key();
-        let words = std::iter::once(in_words(&code)).chain(still_voting(&own.chain, &old));
+        let now = WallTime(speaker.cluster_now_us().await);
+        let words = std::iter::once(in_words(&code))
+            .chain(too_young(&own.chain, &code))
+            .chain(still_voting(&own.chain, &old, now));
         let told = Told::new(
             json!({"code": code.to_string(), "key": key.to_hex()}),
             words.collect::<Vec<_>>().join("\n"),
@@ -85,19 +94,19 @@ impl Code {
 impl Recover {
     pub(crate) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         check_folder(speaker)?;
-        if stdin().is_terminal() {
-            note("Type your recovery code:");
-        }
-        let code = RecoveryCode::parse(&typed_line().await).ok_or_else(|| Failure::usage(NOT_YOURS))?;
+        let code = input::recovery_code().await?.ok_or_else(|| Failure::usage(NOT_YOURS))?;
         let mut own = of_code(speaker, &code).await?;
         let here = Speaker::new(speaker.folder.clone(), Some(own.told.name.clone()));
+        if self.alone {
+            announce_removal(&here, &own.chain, &code);
+        }
         let fresh = self.new_code.then(RecoveryCode::generate);
         let codes = (&code, fresh.as_ref());
         let here = match self.list_old_key(&here, &mut own, codes).await {
             Ok(true) => arrival::settle(&here, &mut own).map(|()| here)?,
             Err(failure) => return shown_anyway(codes.1, failure),
             Ok(false) => {
-                let arrival = Arrival::new(speaker, &own.told.name, &self.label)?;
+                let arrival = Arrival::new(speaker, (&own.told.person, &own.told.name), &self.label)?;
                 match self.list(&arrival.speaker, &mut own, arrival.listed.clone(), codes).await {
                     Ok(()) => arrival.done(&mut own)?,
                     Err(failure) => return shown_anyway(codes.1, arrival.failed(failure)),
@@ -147,10 +156,11 @@ impl Recover {
         let paper = keys.public_key();
         let stays = |key: &PublicKey, known: &Known| !self.alone && is_listed(key, known) && *key != paper;
         let next = |chain: &Chain| {
-            let code = fresh.map_or_else(|| Listed::again(paper), listed);
+            let code = fresh.map_or_else(|| Listed::again(paper), |code| code.listed(&chain.person()));
             chain.next(stays, vec![device.clone()], vec![code]).map_err(|_| {
                 Failure::rejected(
-                    "your list of devices is full: `outvote chat recover --alone` removes all others",
+                    "you have reached the limit of 8 devices: remove one with `outvote chat devices remove` on another device, or \
+                     remove all others with `outvote chat recover --alone`",
                 )
             })
         };
@@ -158,7 +168,17 @@ impl Recover {
     }
 }
 
-/// Whose code it is, with their lists.
+/// Names the devices and codes that `--alone` is about to remove.
+fn announce_removal(here: &Speaker, chain: &Chain, code: &RecoveryCode) {
+    let staying = [Some(code.keys().public_key()), here.sender().ok().map(|sender| sender.key())];
+    let removed: Vec<_> =
+        chain.listed().map(|(key, _)| *key).filter(|key| !staying.contains(&Some(*key))).collect();
+    if !removed.is_empty() {
+        note(&format!("These will lose access to your name: {}", called(chain, &removed)));
+    }
+}
+
+/// Finds the code's owner, and verifies their device lists.
 async fn of_code(speaker: &Speaker, code: &RecoveryCode) -> Result<Own, Failure> {
     let reader = speaker.reader_with(&code.keys()).await?;
     let Some(told) = reader.own_devices().await? else {
@@ -169,8 +189,20 @@ async fn of_code(speaker: &Speaker, code: &RecoveryCode) -> Result<Own, Failure>
             Failure::rejected(format!("{NOT_YOURS}; or it is for another chat"))
         });
     };
-    let mut chain = Chain::new(told.person);
+    // K2: lists that were verified in this directory before are never undone.
+    let here = Speaker::new(speaker.folder.clone(), Some(told.name.clone()));
+    let known = kept(&here).map(|(chain, _)| chain).filter(|chain| chain.person() == told.person);
+    let mut chain = known.unwrap_or_else(|| Chain::new(told.person));
     catch_up(speaker, &reader, &mut chain, told.number).await?;
+    match code.owner(&chain) {
+        CodeOwner::Proven => {}
+        CodeOwner::Unproven => note(OLDER_CODE),
+        _ => {
+            return Err(lie(
+                "the replicas claim that this recovery code belongs to a person who did not make it",
+            ));
+        }
+    }
     Ok(Own { told, chain, seen: (0, 0) })
 }
 
@@ -185,6 +217,7 @@ fn welcome(Own { told, chain, .. }: &Own, me: PublicKey, fresh: Option<&Recovery
         ));
     }
     lines.extend(fresh.map(in_words));
+    lines.extend(fresh.and_then(|code| too_young(chain, code)));
     let code = fresh.map(ToString::to_string);
     Told::new(
         json!({"name": told.name, "person": told.person.to_hex(), "device": me.to_hex(), "code": code}),

@@ -1,12 +1,14 @@
-//! Striking devices and codes off, alone or by a vote of two devices.
+//! Revokes devices and recovery codes, from one device or by a recovery override of two.
 
+use super::input;
 use super::own::{Own, called, is_listed, next_list, no_list, short};
 use crate::speaker::Speaker;
 use crate::told::Told;
 use clap::Args;
 use outvote_chat::devices::{Chain, Known};
+use outvote_chat::terminal::escape_name;
 use outvote_command::failure::Failure;
-use outvote_command::time_words::now_us;
+use outvote_command::output::note;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
@@ -22,6 +24,9 @@ pub(super) struct Remove {
     /// Each by the digits that `outvote chat devices` shows, or by its label.
     #[arg(value_name = "DEVICE", required = true)]
     which: Vec<String>,
+    /// Does not ask before removing this device or your recovery code.
+    #[arg(long)]
+    yes: bool,
 }
 
 /// Votes for keeping just these devices and codes. It counts once a second device does the same.
@@ -33,6 +38,9 @@ pub(super) struct Vote {
     /// All that are to be listed, also removed ones, by their digits or labels.
     #[arg(value_name = "DEVICE", required = true)]
     which: Vec<String>,
+    /// Does not ask before leaving out this device or your recovery code.
+    #[arg(long)]
+    yes: bool,
 }
 
 /// The keys that were typed, out of those that are `meant`.
@@ -74,19 +82,45 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
 }
 
 /// What is to be said of codes that were struck off by one device.
-pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey]) -> Option<String> {
+pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
     let votes = |key: &&PublicKey| {
-        chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, WallTime(now_us()))
+        chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now)
     };
     let codes: Vec<_> = gone.iter().filter(votes).copied().collect();
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
         format!(
-            "{} still works for 90 days, in case a thief removed it. To end it now, say {command} on two devices that are older \
+            "{} still works for 90 days, in case a thief removed it. To end it now, run {command} on two devices that are older \
              than it, or use it yourself: `outvote chat recover --new-code`",
             called(chain, &codes)
         )
     })
+}
+
+/// Warns, and asks at a terminal, before a change that removes this device or the last recovery code.
+async fn confirm_loss(own: &Own, me: PublicKey, staying: &[PublicKey], yes: bool) -> Result<(), Failure> {
+    let (chain, name) = (&own.chain, escape_name(&own.told.name));
+    let is_code = |key: &PublicKey| chain.key(key).is_some_and(|known| known.is_code);
+    if staying.iter().all(is_code) {
+        return Err(Failure::usage(format!(
+            "this would remove every device of {name}, and a name needs at least one. Add another device first with \
+             `outvote chat devices add`"
+        )));
+    }
+    let warning = if !staying.contains(&me) {
+        format!(
+            "This removes the device that you are using. It will no longer read or write as {name}, and you will need \
+             one of these to get back in: {}.",
+            called(chain, staying)
+        )
+    } else if chain.listed().any(|(_, known)| known.is_code) && !staying.iter().any(is_code) {
+        format!(
+            "This removes your recovery code. Without one, losing your devices means losing the name {name}."
+        )
+    } else {
+        return Ok(());
+    };
+    input::confirm(&warning, yes).await
 }
 
 impl Remove {
@@ -94,6 +128,11 @@ impl Remove {
         let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
         let gone = find(&own.chain, &self.which, is_listed)?;
         let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !gone.contains(key);
+        if own.chain.listed().any(|(key, _)| *key == me) {
+            let staying: Vec<_> =
+                own.chain.keys().filter(|(key, known)| stays(key, known)).map(|(key, _)| *key).collect();
+            confirm_loss(&own, me, &staying, self.yes).await?;
+        }
         let next = |chain: &Chain| {
             if chain.key(&me).is_none_or(|known| known.struck.is_some()) {
                 return Err(Failure::rejected("a device that was removed removes no other"));
@@ -114,7 +153,7 @@ impl Remove {
         if !guests.is_empty() {
             lines.push(format!("it let in {}: remove what is not yours", called(chain, &guests)));
         }
-        lines.extend(still_voting(chain, &gone));
+        lines.extend(still_voting(chain, &gone, WallTime(speaker.cluster_now_us().await)));
         let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
         Ok(Told::new(
             json!({"removed": hex(&gone), "let_in": hex(&guests), "list": chain.number()}),
@@ -127,10 +166,17 @@ impl Vote {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
         let kept = find(&own.chain, &self.which, |_, _| true)?;
-        if !own.chain.has_vote(&me, WallTime(now_us())) {
+        let now = WallTime(speaker.cluster_now_us().await);
+        if !own.chain.has_vote(&me, now) {
             return Err(Failure::rejected(
                 "this device has no vote: it was listed for less than seven days, or removed for good. `outvote chat recover` may help",
             ));
+        }
+        confirm_loss(&own, me, &kept, self.yes).await?;
+        let removed: Vec<_> =
+            own.chain.listed().map(|(key, _)| *key).filter(|key| !kept.contains(key)).collect();
+        if !removed.is_empty() {
+            note(&format!("These will lose access to your name: {}", called(&own.chain, &removed)));
         }
         // No label of its own: both devices must sign the same bytes.
         let next = |chain: &Chain| {
@@ -140,7 +186,7 @@ impl Vote {
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> =
-            codes.filter(|key| own.chain.has_vote(key, WallTime(now_us()))).copied().collect();
+            codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
         // What this device may sign alone is no vote, so it does that first.
         if is_listed(&me)
             && kept.iter().all(is_listed)

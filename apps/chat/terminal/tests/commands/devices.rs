@@ -14,13 +14,13 @@ const FINDER: &str = "net/replica-2";
 const BEN: &str = "net/replica-3";
 
 /// A command that waits for somebody.
-struct Waiting {
+pub(super) struct Waiting {
     child: Option<Child>,
     said: PathBuf,
 }
 
 impl Waiting {
-    fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
+    pub(super) fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
         let said = stage.path(home).join("said.txt");
         let mut command = stage.command(&[&["chat"], arguments, &["--home", home]].concat());
         let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(&said).unwrap());
@@ -28,14 +28,14 @@ impl Waiting {
     }
 
     /// The rest of the line in which it says this.
-    fn says(&self, words: &str) -> String {
+    pub(super) fn says(&self, words: &str) -> String {
         until(words, PATIENCE, || {
             let said = fs::read_to_string(&self.said).unwrap();
             Some(said.split_once(words)?.1.split_once('\n')?.0.into())
         })
     }
 
-    fn end(mut self, typed: &str) -> Ended {
+    pub(super) fn end(mut self, typed: &str) -> Ended {
         let mut child = self.child.take().unwrap();
         // It may have ended without a question.
         let _ = writeln!(child.stdin.take().unwrap(), "{typed}");
@@ -134,22 +134,30 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
 
     let mistyped = friends.recover(FINDER, &code[1..], &[]);
     assert!(mistyped.code == 2 && mistyped.err.contains("compare it with your paper"), "{mistyped:?}");
-    let found = friends.recover(FINDER, &code, &["--label", "Finder"]);
+    let quoted = format!("> {}", code.replace(' ', "\r\n> "));
+    let found = friends.recover(FINDER, &quoted, &["--label", "Finder"]);
     assert!(found.out.starts_with("welcome back, ada\nyou also have Phone"), "{found:?}");
     assert!(friends.done(FINDER, &["history", "attic"]).out.contains("an old line"));
-    friends.done(FINDER, &["devices", "remove", "Finder"]);
+    let left = friends.done(FINDER, &["devices", "remove", "Finder"]);
+    assert!(left.err.contains("This removes the device that you are using"), "{left:?}");
     for home in [PHONE, LAPTOP] {
         friends.is_told(home, "was used by Finder");
     }
     assert!(friends.done(PHONE, &["devices"]).out.contains("Phone (this one): last used"));
     assert!(!friends.done(PHONE, &["rooms"]).err.contains("was used"));
+    let last = friends.run(PHONE, &["devices", "remove", "Phone"]);
+    assert!(last.code == 2 && last.err.contains("would remove every device of ada"), "{last:?}");
     let young = friends.run(PHONE, &["devices", "vote", "Phone"]);
     assert!(young.code == 3 && young.err.contains("seven days"), "{young:?}");
 
     let paper = friends.json(PHONE, &["devices"])["code_uses"][0]["code"].as_str().unwrap().to_string();
-    assert!(friends.done(PHONE, &["devices", "remove", &paper]).out.contains("still works for 90 days"));
+    let removed = friends.done(PHONE, &["devices", "remove", &paper]);
+    assert!(removed.err.contains("This removes your recovery code") && removed.out.contains("for 90 days"));
     let back = friends.recover(LAPTOP, &code, &["--alone", "--new-code"]);
     assert!(back.code == 0 && back.out.contains("Keep this recovery code"), "{back:?}");
+    assert!(
+        back.out.contains("only after seven days") && back.err.contains("lose access to your name: Phone")
+    );
     assert!(friends.done(LAPTOP, &["history", "attic"]).out.contains("from the phone"));
     assert_eq!((friends.recover(FINDER, &code, &[]).code, friends.run(PHONE, &["rooms"]).code), (3, 3));
 }

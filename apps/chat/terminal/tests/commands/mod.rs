@@ -3,6 +3,7 @@
 
 mod all_lie;
 mod devices;
+mod devices_all_lie;
 mod import;
 mod import_logs;
 mod invitations;

@@ -1,5 +1,6 @@
 //! Lists of devices and recovery codes.
 
+mod codes;
 mod home;
 mod model;
 mod rules;

@@ -2,20 +2,17 @@
 //! might show.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+use super::codes::{OFFER, RECOVERY, link_vector, owner_vectors, pasted_vectors};
 use super::home::{Home, cluster, list_of, new, set, signed, signed_for};
 use crate::rules::town::{DAY_US, person};
 use crate::views::kept;
 use outvote_chat::devices::{
-    Broken, Chain, DeviceList, Known, ListsAfter, OfferCode, OfferView, PersonDevices, Proposal,
-    RecoveryCode, SignedList,
+    Broken, Chain, DeviceList, Known, ListsAfter, OfferCode, PersonDevices, RecoveryCode, SignedList,
 };
 use outvote_chat::{ChatOperation, ChatQuestion, SignedOperation};
 use outvote_crypto::KeyPair;
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, encode};
 use serde_json::{Value, json};
-
-const OFFER: &str = "k7qm 2xwd 9htv";
-const RECOVERY: &str = "f3wn 8ktd q5rh x2ma 9vpc 7y0e 4za0";
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
@@ -295,26 +292,16 @@ fn exchanges(offer: &KeyPair) -> Vec<Value> {
 #[test]
 fn the_vectors_of_devices_hold() {
     let (offer, recovery) = (OfferCode::parse(OFFER).unwrap(), RecoveryCode::parse(RECOVERY).unwrap());
-    let [laptop, phone, ..] = keys().map(|keys| new(&keys));
-    let answer = Proposal { device: phone.key, encryption_key: phone.encryption_key, label: phone.label };
-    let view = OfferView {
-        person: PublicKey([3; 32]),
-        name: "ada".into(),
-        by: laptop.key,
-        until_us: 0,
-        answer: Some(answer),
-    };
     let chains = forged().into_iter().chain(votes()).chain(encryption_keys()).map(checked);
     let made = json!({
         "cluster": cluster().to_hex(),
-        "person": laptop.key.to_hex(),
+        "person": keys()[0].public_key().to_hex(),
         "offer": {
             "code": OFFER,
             "seed": hex(&*offer.keys().seed()),
             "key": offer.keys().public_key().to_hex(),
             "link": offer.link("https://chat.example.org/"),
-            "view": view,
-            "digits": view.digits(&offer.keys().public_key()),
+            "handshake": link_vector(),
         },
         "recovery": {
             "code": RECOVERY,
@@ -323,30 +310,10 @@ fn the_vectors_of_devices_hold() {
             "encryption_secret": hex(recovery.decryption_key().secret()),
             "encryption_key": hex(&recovery.decryption_key().encryption_key()),
         },
+        "code_owners": owner_vectors(),
+        "pasted": pasted_vectors(),
         "exchanges": exchanges(&offer.keys()),
         "chains": chains.collect::<Vec<_>>(),
     });
     assert_eq!(kept("devices.json", &made), made);
-}
-
-#[test]
-fn codes_are_read_as_people_type_them() {
-    let read = |typed: &str| RecoveryCode::parse(typed).map(|code| code.to_string());
-    for typed in [RECOVERY.to_uppercase(), RECOVERY.replace(' ', "-"), RECOVERY.replace('0', "O") + "\n"] {
-        assert_eq!(read(&typed).as_deref(), Some(RECOVERY));
-    }
-    for typed in [
-        "",
-        &RECOVERY[1..],
-        &RECOVERY.replace('f', "g"),
-        &RECOVERY.replace('f', "ü"),
-        &format!("{RECOVERY}0"),
-    ] {
-        assert_eq!(read(typed), None, "{typed}");
-    }
-    let made = RecoveryCode::generate().to_string();
-    assert!(read(&made) == Some(made.clone()) && made != RecoveryCode::generate().to_string());
-    let link = OfferCode::parse(OFFER).unwrap().link("http://localhost:1");
-    assert_eq!(OfferCode::parse(&link).unwrap().to_string(), OFFER);
-    assert!(OfferCode::parse(&OFFER[1..]).is_none() && OfferCode::parse(RECOVERY).is_none());
 }

@@ -1,0 +1,74 @@
+//! Reads codes and confirmations from standard input, up to a limit.
+
+use outvote_chat::devices::RecoveryCode;
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use std::io::{BufRead as _, IsTerminal as _, Read as _, stdin};
+use tokio::task::spawn_blocking;
+
+/// The most input that is read for one code or confirmation.
+const LIMIT_KIB: usize = 64;
+const LIMIT_BYTES: usize = LIMIT_KIB * 1024;
+
+/// Reads one line, in lower case and without white space. It is empty at the end of the input.
+pub(super) async fn reply() -> String {
+    let read = spawn_blocking(|| {
+        let mut line = Vec::new();
+        stdin().lock().take(LIMIT_BYTES as u64).read_until(b'\n', &mut line).map(|_| line)
+    });
+    let line = read.await.ok().and_then(Result::ok).unwrap_or_default();
+    String::from_utf8_lossy(&line).to_lowercase().replace(char::is_whitespace, "")
+}
+
+/// Prints the warning. At a terminal, and without `--yes`, it then asks whether to continue.
+pub(super) async fn confirm(warning: &str, yes: bool) -> Result<(), Failure> {
+    note(warning);
+    if yes || !stdin().is_terminal() {
+        return Ok(());
+    }
+    note("Continue? [y/N]");
+    if ["y", "yes"].contains(&&*reply().await) { Ok(()) } else { Err(Failure::failed("nothing was changed")) }
+}
+
+/// Reads until the input contains a recovery code. Returns `None` if the input ends without one.
+pub(super) async fn recovery_code() -> Result<Option<RecoveryCode>, Failure> {
+    spawn_blocking(read_recovery_code).await.map_err(cannot_read)?
+}
+
+fn read_recovery_code() -> Result<Option<RecoveryCode>, Failure> {
+    let (mut input, mut text) = (stdin().lock(), Vec::new());
+    let (is_typed, mut is_hinted) = (input.is_terminal(), false);
+    if is_typed {
+        note("Type or paste your recovery code:");
+    }
+    while text.len() <= LIMIT_BYTES {
+        let chunk = input.fill_buf().map_err(cannot_read)?.to_vec();
+        if chunk.is_empty() {
+            return Ok(None);
+        }
+        input.consume(chunk.len());
+        text.extend_from_slice(&chunk);
+        let parse = |bytes: &[u8]| RecoveryCode::parse(&String::from_utf8_lossy(bytes));
+        // At a terminal a chunk is a line, which may be a second attempt.
+        if let Some(code) = parse(&text).or_else(|| is_typed.then(|| parse(&chunk))?) {
+            return Ok(Some(code));
+        }
+        // A pasted code arrives in short lines, which need no comment.
+        let is_short = (1..=8).contains(&chunk.trim_ascii().len());
+        let is_overdue = !is_hinted && text.iter().filter(|byte| byte.is_ascii_alphanumeric()).count() >= 28;
+        if is_typed && (!is_short || is_overdue) {
+            note(
+                "That is not a complete, valid code yet. Type the rest, type it again, or stop with Ctrl-D:",
+            );
+            is_hinted = true;
+        }
+    }
+    Err(Failure::usage(format!(
+        "found no recovery code in the first {LIMIT_KIB} KiB of standard input, which is the limit. Pass only the \
+         code: it has 28 letters and digits"
+    )))
+}
+
+fn cannot_read(error: impl std::fmt::Display) -> Failure {
+    Failure::usage(format!("cannot read the recovery code from standard input: {error}"))
+}
