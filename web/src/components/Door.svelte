@@ -4,14 +4,15 @@
   import Hello from './Hello.svelte';
   import KeepingHint from './KeepingHint.svelte';
 
-  /** What somebody without a name and without a link sees. */
+  /** The screen for a visitor who has neither a name nor an invitation link. */
   const { arrival, devices, key } = getChat();
+  const isKnown = key.isStandIn || devices.lostNames.length > 0;
 </script>
 
 <Hello>
-  <h1>This chat is by invitation</h1>
-  <p class="lead" role="status">{escapeName(arrival.trouble) || 'Open the link that a friend sent you.'}</p>
-  {#if key.isStandIn}<KeepingHint />{/if}
+  <h1>{isKnown ? 'Welcome back' : 'This chat is by invitation'}</h1>
+  <p class="lead" role="status">{escapeName(arrival.trouble) || (isKnown ? '' : 'Open the link that a friend sent you.')}</p>
+  {#if isKnown}<KeepingHint />{/if}
   <div class="ways">
     <button class="btn" onclick={() => (devices.way = 'device')}>I have another device</button>
     <button class="btn" onclick={() => (devices.way = 'code')}>I lost everything</button>

@@ -1,11 +1,15 @@
 <script lang="ts">
+  import { VOTE_AFTER_US, wasListedLongEnough } from '../lib/devices/votes.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { dayName } from '../lib/times.ts';
+  import { forgetful } from '../lib/home-screen.ts';
+  import { dayName, fullDate } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Choice from './Choice.svelte';
   import DeviceRows from './devices/DeviceRows.svelte';
+  import SafariHint from './devices/SafariHint.svelte';
+  import SignOut from './devices/SignOut.svelte';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
   import Icon from './Icon.svelte';
@@ -16,6 +20,19 @@
   const { key } = chat;
   let code = $derived(chat.devices.listed.findLast(({ isCode }) => isCode));
 
+  let aboutCode = $derived.by(() => {
+    if (code === undefined) {
+      return 'None yet';
+    }
+    const since = `On paper since ${dayName(code.sinceUs).replace('Today', 'today')}`;
+    if (code.label === '') {
+      return `${since}. An older version made it: make a new one, which lying machines cannot misdirect`;
+    }
+    const isYoung = !wasListedLongEnough(code, chat.source.nowUs);
+    return isYoung ? `${since}. Protects against a thief from ${fullDate(code.sinceUs + VOTE_AFTER_US)}` : since;
+  });
+  let isSigningOut = $state(false);
+
   function becomeAnother() {
     view.dismiss();
     chat.devices.way = 'device';
@@ -24,7 +41,7 @@
   $effect(() => blocked.keys.forEach((one) => chat.people.hear(one, '')));
 </script>
 
-<Dialog title="Your profile">
+{#snippet profile()}
   <div class="person">
     <Face {name} size="l" />
     <div class="grow">
@@ -38,17 +55,13 @@
     <p>This window forgets your name when you close it.</p>
   {:else if !chat.hasDevices}
     <p>If you clear the data of this page, your name is gone.</p>
+  {:else if forgetful(navigator) !== null}
+    <p class="t13"><SafariHint /></p>
   {/if}
   {#if chat.hasDevices}<DeviceRows />{/if}
   <ul class="rows">
     {#if chat.hasDevices}
-      <Choice
-        icon="key"
-        words="Recovery code"
-        about={code === undefined ? 'None yet' : `On paper since ${dayName(code.sinceUs).replace('Today', 'today')}`}
-        asks
-        onclick={() => (view.dialog = { kind: 'recovery' })}
-      />
+      <Choice icon="key" words="Recovery code" about={aboutCode} asks onclick={() => (view.dialog = { kind: 'recovery' })} />
     {/if}
     <Choice
       icon="laptop"
@@ -57,6 +70,7 @@
       asks
       onclick={() => (view.dialog = { kind: 'machines' })}
     />
+    <Choice icon="leave" words="Sign out" about="For a borrowed or shared computer" asks onclick={() => (isSigningOut = true)} />
     {#each blocked.keys as one (one)}
       {@const who = chat.people.shown(one)}
       <!-- This browser may have blocked people in an earlier chat. -->
@@ -79,4 +93,8 @@
       </dd>
     </dl>
   </details>
+{/snippet}
+
+<Dialog title={isSigningOut ? 'Sign out of this browser?' : 'Your profile'} step={String(isSigningOut)}>
+  {#if isSigningOut}<SignOut oncancel={() => (isSigningOut = false)} />{:else}{@render profile()}{/if}
 </Dialog>

@@ -201,13 +201,23 @@
     </div>
   {/if}
   <small>
-    {#if isGuest && chat.arrival.isSealed}Only the people there will read what you write.{/if}
-    {isTrusting ? 'A machine that lies is believed.' : ''}
-    {isSecureContext ? '' : 'At this address, others in your network can read along.'}
+    {#if isGuest && chat.arrival.isSealed}
+      {isSecureContext
+        ? 'This room is end-to-end encrypted: only its members can read what you write.'
+        : 'This room is end-to-end encrypted. But this address has no HTTPS, so an attacker in your network could change the web app to read your messages.'}
+    {:else if !isSecureContext}
+      This address has no HTTPS, so others in your network can read public rooms and could change the web app.
+    {/if}
+    {isTrusting ? 'This chat does not detect a machine that lies.' : ''}
   </small>
   {#if chat.hasDevices && taken === ''}
     <small class="been">
-      Been here before?<br />
+      {#if isGuest && inviter !== ''}
+        Are you <bdi>{inviter}</bdi>, or already a member? Each address of this chat counts as another device.
+      {:else}
+        Been here before, or at another address of this chat?
+      {/if}
+      <br />
       <button class="link" onclick={() => (chat.devices.way = 'device')}>I have another device</button>
       <button class="link" onclick={() => (chat.devices.way = 'code')}>I lost everything</button>
     </small>

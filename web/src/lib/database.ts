@@ -10,7 +10,7 @@ export const STORES = ['keys', 'sessions', 'outbox'] as const;
 export type StoreName = (typeof STORES)[number];
 
 /** What the page does with a store. */
-export type Table = Pick<IDBObjectStore, 'get' | 'count' | 'put' | 'delete' | 'getAll'>;
+export type Table = Pick<IDBObjectStore, 'get' | 'count' | 'put' | 'delete' | 'getAll' | 'getAllKeys'>;
 type Wait = <T>(asked: IDBRequest<T>) => Promise<T>;
 
 /** The connection; `null` before the first one, and after the browser has closed it. */
@@ -77,6 +77,9 @@ class MemoryTable {
   delete(key: IDBValidKey) {
     return { result: void this.#rows.delete(JSON.stringify(key)) };
   }
+  getAllKeys() {
+    return { result: [...this.#rows.values()].map(({ key }) => key) };
+  }
   getAll(range: IDBKeyRange) {
     return { result: [...this.#rows.values()].filter(({ key }) => range.includes(key)).map(({ value }) => value) };
   }
@@ -102,7 +105,8 @@ export async function transact<T>(
     return done;
   }
   return connected(async (database) => {
-    const transaction = database.transaction(stores, mode);
+    // By default a browser reports a write before it is on disk, and a power cut would lose a key.
+    const transaction = database.transaction(stores, mode, { durability: stores.includes('keys') ? 'strict' : 'default' });
     const done = new Promise<void>((resolve, reject) => {
       transaction.oncomplete = () => resolve();
       transaction.onabort = () => reject(transaction.error ?? new Error('the browser could not keep the data'));

@@ -66,6 +66,10 @@ async function enter(description: Json, committee: Committee, isAnew: boolean): 
   } catch {
     // The next visit waits for its own replica.
   }
+  const signingOut = `outvote.signing-out.${toHex(committee.cluster)}`;
+  if (localStorage.getItem(signingOut) !== null) {
+    await (await import('../lib/devices/wipe.ts')).finishWipe(signingOut);
+  }
   return { kind: 'ready', chat: await Chat.open(description, committee, isAnew) };
 }
 

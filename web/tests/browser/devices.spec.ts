@@ -69,9 +69,11 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   const [seat = ''] = cluster.links;
   const mira = await visit(seat);
   await expect(heading(mira)).toHaveText('Your machine lets you in');
+  await expect(mira.locator('.hint')).toContainText('This link works only once. In a private window, your name is lost');
   await look(mira, 'owner');
   await register(mira, 'Mira');
   await expect(title(mira)).toHaveText('Lobby');
+  await expect(mira.getByRole('button', { name: 'Keep a code' })).toBeVisible();
   await post(mira, 'anybody here?');
 
   const stranger = await visit(`${cluster.url(1)}/#lobby`, PHONE);
@@ -145,7 +147,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   const field = phone.getByRole('textbox', { name: 'Code from your other device' });
   await field.fill('k7qm 2xwd 9htv');
   await press(phone, 'Go on');
-  await expect(phone.getByRole('status')).toContainText('This code is not good');
+  await expect(phone.getByRole('status')).toContainText('This code is wrong or has expired');
   await look(phone, 'use-name-phone');
   const refused = await offer(laptop);
   await look(laptop, 'add-device');
@@ -163,6 +165,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await phone.reload();
   await confirm(laptop, phone);
   await expect(row(phone)).toBeVisible();
+  await expect(phone.locator('.told')).toContainText('Safari forgets your name');
   await look(phone, 'device-done-phone');
   await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Add a device']);
   await look(laptop, 'profile');

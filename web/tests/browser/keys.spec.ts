@@ -132,7 +132,7 @@ test('a window that keeps nothing says so, and the chat works while it is open',
     };
   });
   await openPage(page, gateways.url(0));
-  await expect(page.locator('.hello')).toContainText('This window keeps nothing: with it your name is gone.');
+  await expect(page.locator('.hello')).toContainText('This window cannot store anything, so closing it loses your name.');
   await register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
@@ -153,6 +153,27 @@ test('a key that cannot be read today is kept, and gives its name back tomorrow'
   await page.goto(`${gateways.url(0)}/#lobby`);
   await expect(page.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
   await post(page, 'still me');
+});
+
+test('a browser that lost its database says whose key it lost', async ({ page }) => {
+  await page.addInitScript(() => {
+    const { put } = IDBObjectStore.prototype;
+    IDBObjectStore.prototype.put = function (...about) {
+      if (this.name === 'keys') {
+        localStorage.setItem(`durability ${this.transaction.durability}`, '');
+      }
+      return put.apply(this, about);
+    };
+  });
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  const durabilities = await page.evaluate(() => Object.keys(localStorage).filter((name) => name.startsWith('durability')));
+  expect(durabilities).toEqual(['durability strict']);
+  await page.goto('about:blank');
+  const session = await page.context().newCDPSession(page);
+  await session.send('Storage.clearDataForOrigin', { origin: gateways.url(0), storageTypes: 'indexeddb' });
+  await openPage(page, gateways.url(0));
+  await expect(page.locator('.hint')).toContainText('You were ada here, but this browser has deleted your key.');
 });
 
 test('a database that the browser closed in its sleep is opened again', async ({ page }) => {

@@ -12,21 +12,30 @@ import { speakerOf } from '../../src/lib/chat/titles.ts';
 import { type PersonDevices, readDevices, readMyDevices, readOffer, readPersonDevices } from '../../src/lib/devices/answers.ts';
 import * as codes from '../../src/lib/devices/codes.ts';
 import { labelOf } from '../../src/lib/devices/labels.ts';
+import { carriedBy, deadlineWith, Link } from '../../src/lib/devices/link.ts';
 import { bytesOf, NO_KEY } from '../../src/lib/devices/list.ts';
 import { type Known, Lists, ListsBroken } from '../../src/lib/devices/lists.ts';
-import { asBefore, letInBy, nextList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
+import { asBefore, letInBy, nextList, overrideList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
+import type { SignedOperation } from '../../src/lib/devices/signed.ts';
 import { DAY_US } from '../../src/lib/devices/votes.ts';
 import { pairOf } from '../../src/lib/sealed/hpke.ts';
 import { unblanked } from '../../src/lib/words.ts';
 import { CheckedLists } from '../../src/state/devices/lists.ts';
 
 type Chain = { name: string; answers: string[]; outcome: string; number: number; keys: object[]; code_uses: object[] };
+type Handshake = Record<'limit_us' | 'nonce' | 'second_until_us', number> &
+  Record<'commitment' | 'second_key' | 'digits', string> & {
+    first_offer: { person: string; by: string; name: string; until_us: number };
+    second_answer: Record<'device' | 'encryption_key' | 'label', string>;
+  };
 type Vectors = {
   cluster: string;
   person: string;
   chains: Chain[];
   exchanges: { name: string; bytes: string; answer: string }[];
-  offer: { code: string; key: string; digits: string; view: { person: string; by: string; answer: Record<string, string> } };
+  offer: { code: string; key: string; handshake: Handshake };
+  code_owners: Record<'name' | 'code' | 'lists' | 'outcome', string>[];
+  pasted: Record<'offer' | 'recovery' | 'neither', string[]>;
   recovery: Record<'code' | 'key' | 'encryption_secret' | 'encryption_key', string>;
 };
 
@@ -71,7 +80,7 @@ test('a device is added with the bytes that replicas take, and their answers are
   const first = new Lists(person);
   const made = {
     SetEncryptionKey: encodeOperation({ kind: 'set-encryption-key', key: new Uint8Array(32).fill(5), version: 1 }),
-    OfferDevice: encodeOperation({ kind: 'offer-device', key, isOpen: true }),
+    OfferDevice: encodeOperation({ kind: 'offer-device', key, untilUs: 2n ** 64n - 1n }),
     ProposeDevice: encodeOperation({ kind: 'propose-device', ...proposal }),
     SetDevices: encodeOperation({
       kind: 'set-devices',
@@ -91,12 +100,10 @@ test('a device is added with the bytes that replicas take, and their answers are
   assert.deepEqual([mine.person, mine.standing, mine.number, mine.usedUs.has(person)], [person, 'device', 1, true]);
 });
 
-test('codes give the same keys and digits, however they are typed, and a slip is noticed', async () => {
+test('codes give the same keys as in the command-line client, and a typing mistake is noticed', async () => {
   const { offer, recovery } = vectors;
   const { publicKey } = codes.offerKey(codes.readOfferCode(` ${offer.code.toUpperCase().replace(' ', '-')}\n`) ?? assert.fail());
   assert.equal(toHex(publicKey), offer.key);
-  const answer = { device: offer.view.answer['device'] ?? '', encryptionKey: bytesOf(offer.view.answer['encryption_key'] ?? '') };
-  assert.equal(codes.digitsOf(publicKey, offer.view, answer), offer.digits.replace(' ', ''));
   const { signer, secret } = codes.recoveryKeys(codes.readRecoveryCode(recovery.code.replaceAll('0', 'O')) ?? assert.fail());
   const keys = [signer.publicKey, secret, (await pairOf(secret)).publicKey].map(toHex);
   assert.deepEqual(keys, [recovery.key, recovery.encryption_secret, recovery.encryption_key]);
@@ -106,6 +113,54 @@ test('codes give the same keys and digits, however they are typed, and a slip is
   assert.equal(codes.readOfferCode('k7qm 2xwd 9htu'), null);
   const made = codes.newRecoveryCode();
   assert.equal(codes.readRecoveryCode(made), made);
+});
+
+test('the link handshake has the same values as in the command-line client', () => {
+  const [code, expected] = [vectors.offer.code.replaceAll(' ', ''), vectors.offer.handshake];
+  const link = new Link(code, expected.first_offer);
+  const device = { ...expected.second_answer, encryptionKey: bytesOf(expected.second_answer.encryption_key) };
+  assert.equal(deadlineWith(link.proof, expected.limit_us), BigInt(expected.first_offer.until_us));
+  assert.equal(toHex(link.commitment(device)), expected.commitment);
+  assert.equal(toHex(codes.secondOfferKey(code).publicKey), expected.second_key);
+  assert.equal(deadlineWith(expected.nonce, expected.limit_us), BigInt(expected.second_until_us));
+  assert.equal(link.digits(device, carriedBy(expected.second_until_us)), expected.digits.replace(' ', ''));
+});
+
+test('a recovery code recognises its owner, and nobody who copied its key', async () => {
+  assert.ok(vectors.code_owners.length > 5);
+  for (const { name, code, lists, outcome } of vectors.code_owners) {
+    const verified = await new Lists(told(lists).person).extend(told(lists), [cluster]);
+    assert.equal(await codes.ownerOf(codes.readRecoveryCode(code) ?? assert.fail(), verified), outcome, name);
+  }
+});
+
+test('codes survive editors, mail programs and messengers', () => {
+  const [offer = null, recovery = null] = [vectors.offer.code, vectors.recovery.code].map((code) => code.replaceAll(' ', ''));
+  const expected = { offer: [offer, null], recovery: [null, recovery], neither: [null, null] };
+  for (const kind of ['offer', 'recovery', 'neither'] as const) {
+    assert.ok(vectors.pasted[kind].length > 5);
+    for (const text of vectors.pasted[kind]) {
+      assert.deepEqual([codes.readOfferCode(text), codes.readRecoveryCode(text)], expected[kind], JSON.stringify(text));
+    }
+  }
+});
+
+test('a revoked device signs no list that the replicas made up', async () => {
+  const lists = await listsOf('the code outvotes a thief');
+  const [own, other] = [keyOf(lists, 12), lists.ever.get(person) ?? assert.fail()];
+  const ballot = (list: ReturnType<typeof nextList>, author = person) =>
+    ({ author, payload: encodeOperation({ kind: 'set-devices', ...list }) }) as SignedOperation;
+  const [fallback, asked] = [nextList(lists, asBefore(lists, own)), nextList(lists, [own, other])];
+  assert.notDeepEqual(asked, fallback);
+  assert.deepEqual(overrideList(lists, own, [ballot(asked)]), asked);
+  const intruder = { key: '07'.repeat(32), encryptionKey: NO_KEY, label: '' };
+  for (const forged of [
+    ballot(nextList(lists, [own, other], { devices: [intruder] })),
+    ballot({ ...asked, number: 3, previous: lists.idAt(2) ?? assert.fail() }),
+    ballot(asked, intruder.key),
+  ]) {
+    assert.deepEqual(overrideList(lists, own, [forged]), fallback);
+  }
 });
 
 test('who removes a device or a used code is shown what came by it', async () => {

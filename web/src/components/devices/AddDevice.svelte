@@ -45,6 +45,8 @@
         <button class="btn main" onclick={() => offering.begin()}>Show a new code</button>
       {/if}
     </div>
+  {:else if offering.isAnswered}
+    <p role="status">A device has answered. Keep the chat open on both devices until they show a number.</p>
   {:else}
     <div class="invite">
       {#if isLocal()}

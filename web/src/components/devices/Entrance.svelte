@@ -1,10 +1,15 @@
 <script lang="ts">
   import { untrack } from 'svelte';
+  import { readOfferCode } from '../../lib/devices/codes.ts';
+  import { called } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
+  import { fullTime } from '../../lib/times.ts';
+  import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
   import { Joining } from '../../state/devices/joining.svelte.ts';
   import Hello from '../Hello.svelte';
   import Signs from './Signs.svelte';
+  import StorageWarning from './StorageWarning.svelte';
   import StruckOff from './StruckOff.svelte';
 
   /** The ways to a name that exists: another device, or the recovery code. */
@@ -19,7 +24,7 @@
   // A code that was scanned needs no press.
   $effect(() => {
     void way;
-    typed = offered;
+    typed = readOfferCode(offered) ?? offered.replace(/^#device=/i, '');
     if (offered !== '') {
       void untrack(go);
     }
@@ -48,12 +53,49 @@
     <Signs signs={joining.shown.digits} kind="digits" />
     <p class="lead">Press “Yes” there, and you are <bdi>{escapeName(joining.shown.name)}</bdi> here, too.</p>
     <small>Another number? Press “No” there, and nobody gets in.</small>
+  {:else if joining.isWaiting}
+    <h1 tabindex="-1" {@attach focus}>Waiting for your other device</h1>
+    <p class="lead">Keep the chat open there. Both devices will then show a number.</p>
+    <small><button class="link" onclick={() => devices.turn(null)}>Cancel</button></small>
+  {:else if joining.removing?.isAll === true}
+    <h1 tabindex="-1" {@attach focus}>Remove all your other devices?</h1>
+    <p class="lead">
+      One of your devices removed this code, and it may have been stolen. If you continue, these lose access to your name:
+      <bdi>{list(joining.removing.devices.map(called))}</bdi>. Any other recovery code is removed, too.
+    </p>
+    <div class="ways">
+      <button class="btn" onclick={() => joining.stop()}>Cancel</button>
+      <button class="btn main" onclick={() => joining.byCode(typed, true, 'all')}>Remove them and continue</button>
+    </div>
+  {:else if joining.removing !== null}
+    <h1 tabindex="-1" {@attach focus}>Choose a device to remove</h1>
+    <p class="lead">
+      You have reached the limit of {joining.removing.devices.length} devices. The one that you remove loses access to your name, and
+      this browser takes its place.
+    </p>
+    <ul class="rows" aria-label="Devices">
+      {#each joining.removing.devices as one (one.key)}
+        <li>
+          <div class="grow">
+            <bdi>{called(one)}</bdi>
+            <div class="dim">Last used {fullTime(one.usedUs)}</div>
+          </div>
+          <button class="btn small" aria-label="Remove {called(one)}" onclick={() => joining.byCode(typed, true, one)}>
+            Remove
+          </button>
+        </li>
+      {/each}
+    </ul>
+    <small><button class="link" onclick={() => joining.stop()}>Cancel</button></small>
   {:else if joining.asking !== ''}
     {@const [now, then] = [escapeName(chat.name ?? ''), escapeName(joining.asking)]}
     <h1 tabindex="-1" {@attach focus}>Be <bdi>{then}</bdi> here, instead of <bdi>{now}</bdi>?</h1>
     <p class="lead">
       This browser then no longer reads or writes as <bdi>{now}</bdi>, and that name stays taken. Go on only if the code is your
       own.
+      {#if devices.listed.length <= 1}
+        <b>You have no other device and no recovery code for <bdi>{now}</bdi>, so you may lose that name for good.</b>
+      {/if}
     </p>
     <div class="ways">
       <button class="btn main" onclick={() => devices.turn(null)}><span class="cut">Stay <bdi>{now}</bdi></span></button>
@@ -61,7 +103,11 @@
     </div>
   {:else if way === 'device'}
     <h1>Bring your name to this device</h1>
-    <p class="lead">On your other device, press your picture, then “Add a device”. Type the code that it shows.</p>
+    <p class="lead">
+      On your other device, press your picture, then “Add a device”. Type the code that it shows. This chat at another address
+      counts as another device, even in the same browser.
+    </p>
+    <StorageWarning isReturning />
     <form onsubmit={submit}>
       <input
         class="field spell"
@@ -84,6 +130,7 @@
     </small>
   {:else}
     <h1>Type your recovery code</h1>
+    <StorageWarning isReturning />
     <form class="tall" onsubmit={submit}>
       <textarea
         class="field spell"
@@ -105,3 +152,12 @@
     </small>
   {/if}
 </Hello>
+
+<style>
+  .rows {
+    width: 100%;
+    max-width: 380px;
+    margin-bottom: var(--s4);
+    text-align: start;
+  }
+</style>

@@ -14,6 +14,8 @@
   /** It is made here, and never stored. It counts once the visitor has it on paper. */
   const code = newRecoveryCode();
   const old = devices.listed.find(({ isCode }) => isCode);
+  /** G40: only a code that a person's only device made can override a thief at once. */
+  let isYoung = $derived(devices.others.length > 0);
   let isAsking = $state(old !== undefined);
   let isBusy = $state(false);
   let trouble = $state('');
@@ -32,7 +34,7 @@
   {#if isAsking}
     <p>Your code was shown once, and is stored nowhere. A new one takes its place.</p>
     {#if devices.lists?.hasVote(old?.key ?? '', chat.source.nowUs) === true}
-      <p>The old one still works for 90 days, or a thief could simply replace it. If somebody uses it, you are told.</p>
+      <p>The old code still works for 90 days, so that a thief cannot simply replace it. You are told if somebody uses it.</p>
     {/if}
     <div class="ends">
       <button class="btn" onclick={() => view.dismiss()}>Cancel</button>
@@ -42,9 +44,18 @@
     <Signs signs={code} kind="long" />
     <p>Lost everything? This brings back your name, your rooms and your messages.</p>
     <p class="print">Open {home()}, and press “I lost everything”.</p>
-    <p class="screen">Keep it on paper. Whoever finds it could become you, so it is shown only now.</p>
+    <p class="screen">Keep it on paper. Anyone who finds it could become you, so it is shown only now.</p>
+    {#if isYoung}
+      <p class="screen">
+        It protects you against a thief only after seven days, because you have more than one device. Until then, anyone who
+        steals one of them can remove this code for good.
+      </p>
+    {/if}
     <p class="screen t13 dim" role="status">
-      {escapeName(trouble) || (isBusy ? 'One moment: it gets your rooms.' : 'It works once you press one of these.')}
+      {escapeName(trouble) ||
+        (isBusy
+          ? 'Please wait while the recovery code is given access to your rooms.'
+          : 'The code works once you press one of these buttons.')}
     </p>
     <div class="ends">
       <button class="btn" disabled={isBusy} onclick={() => keep(() => print())}>Print</button>

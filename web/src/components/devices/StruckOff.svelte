@@ -1,7 +1,7 @@
 <script lang="ts">
   import { called } from '../../lib/devices/labels.ts';
-  import { readList } from '../../lib/devices/list.ts';
-  import { asBefore, nextList } from '../../lib/devices/plans.ts';
+  import { overrideList } from '../../lib/devices/plans.ts';
+  import { holds, type SignedOperation } from '../../lib/devices/signed.ts';
   import { keysOf } from '../../lib/devices/votes.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullTime } from '../../lib/times.ts';
@@ -18,17 +18,17 @@
   let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(called)) || 'somebody');
   let name = $derived(escapeName(mine?.name ?? ''));
 
-  /** The list that undoes it: as another device has asked for it, or as things were before. */
-  let wish = $derived.by(() => {
-    if (lists === null || own === undefined) {
-      return null;
-    }
-    const asked = (mine?.ballots ?? []).flatMap(({ author, payload }) =>
-      author === by?.key || author === chat.device ? [] : (readList(payload) ?? []),
-    );
-    const fitting = asked.find((one) => keysOf(one).includes(chat.device) && !keysOf(one).includes(by?.key ?? ''));
-    return fitting ?? nextList(lists, asBefore(lists, own));
+  /** The ballots of other devices whose signatures are valid. */
+  let ballots = $state.raw<SignedOperation[]>([]);
+  $effect(() => {
+    const told = mine;
+    void Promise.all((told?.ballots ?? []).map(async (one) => ((await holds(one)) ? [one] : []))).then((valid) => {
+      ballots = told === mine ? valid.flat() : ballots;
+    });
   });
+
+  /** The list that undoes the revocation. It is built here, from keys that were verified. */
+  let wish = $derived(lists === null || own === undefined ? null : overrideList(lists, own, ballots));
   let staying = $derived(wish === null ? [] : keysOf(wish).flatMap((key) => lists?.ever.get(key) ?? []));
   /** Devices that can vote with this one. Against a code, both must be older than it. */
   let voters = $derived(staying.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));

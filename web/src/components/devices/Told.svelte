@@ -1,38 +1,5 @@
 <script lang="ts">
-  import { labelOf, nounOf } from '../../lib/devices/labels.ts';
-  import { escapeName } from '../../lib/escape.ts';
-  import { getChat } from '../../state/context.ts';
-  import { view } from '../../state/view.svelte.ts';
-
-  /** Below the rooms, once this browser has become somebody's device. */
-  const chat = getChat();
-  const { devices } = chat;
-  const TOLD_MS = 10_000;
-  let { came, others } = $derived(devices);
-  let name = $derived(escapeName(chat.name ?? ''));
-
-  $effect(() => {
-    const timer = came?.by === 'device' ? setTimeout(() => (devices.came = null), TOLD_MS) : undefined;
-    return () => clearTimeout(timer);
-  });
-
-  function remove() {
-    view.dialog = others.length === 1 ? { kind: 'remove-device', key: others[0]?.key ?? '' } : { kind: 'profile' };
-  }
+  import { later } from '../../state/later.svelte.ts';
 </script>
 
-{#if came !== null}
-  <p class="told" role="status">
-    {#if came.by === 'device'}
-      You are <bdi>{name}</bdi> on this {nounOf(labelOf(navigator))}, too.
-    {:else}
-      Welcome back, <bdi>{name}</bdi>.
-      {#if came.outvoted}
-        Somebody had removed this code, so all other devices are removed now.
-      {:else if others.length > 0}
-        {others.length === 1 ? `Is your old ${nounOf(others[0]?.label ?? '')} lost?` : 'Is one of your devices lost?'}
-        <button class="link" onclick={remove}>Remove it</button>
-      {/if}
-    {/if}
-  </p>
-{/if}
+{#if later.parts !== null}<later.parts.Arrived />{/if}

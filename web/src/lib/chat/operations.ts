@@ -33,7 +33,7 @@ export type Operation =
   | { kind: 'set-encryption-key'; key: Uint8Array; version: number }
   | ({ kind: 'set-devices' } & DeviceList)
   /** Lets one new device answer for ten minutes, or takes that back. */
-  | { kind: 'offer-device'; key: Uint8Array; isOpen: boolean }
+  | { kind: 'offer-device'; key: Uint8Array; untilUs: bigint }
   /** Written by the offer's key, in the session of the new device. */
   | { kind: 'propose-device'; encryptionKey: Uint8Array; label: string }
   | { kind: 'open-direct'; person: Uint8Array }
@@ -97,10 +97,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
     case 'set-devices':
       return writeList(writer, operation).bytes();
     case 'offer-device':
-      return writer
-        .fixed(operation.key, 32)
-        .u64(operation.isOpen ? 2n ** 64n - 1n : 0n)
-        .bytes();
+      return writer.fixed(operation.key, 32).u64(operation.untilUs).bytes();
     case 'propose-device':
       return writer.fixed(operation.encryptionKey, 32).string(operation.label).bytes();
     case 'open-direct':

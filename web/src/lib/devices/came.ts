@@ -5,7 +5,9 @@
 
 import { readKept } from '../kept.ts';
 
-export type Came = { by: 'device' } | { by: 'code'; code: string; secret: string; outvoted: boolean; sinceMs: number };
+/** The authenticated first offer, and the nonce of the second once this device has accepted one. */
+export type Linked = { by: 'device'; offer: string; oldDevice: string; name: string; nonce?: number };
+export type Came = Linked | { by: 'code'; code: string; secret: string; outvoted: boolean; sinceMs: number };
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -1,55 +1,90 @@
-/** What people read from one screen or a paper, and type; the mirror of `devices/codes.rs`. */
+/** The link code for a new device, and the recovery code; the mirror of `devices/codes.rs`. */
 
 import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { utf8 } from '../bytes.ts';
+import { areEqual, concat, toHex, utf8 } from '../bytes.ts';
 import { LETTERS, ticketOf } from '../chat/invitation.ts';
 import type { Signer } from '../request.ts';
+import { pairOf } from '../sealed/hpke.ts';
 import { digest } from '../verify/digest.ts';
-import type { Offer, Proposal } from './answers.ts';
-import { bytesOf } from './list.ts';
+import { bytesOf, type Listed, NO_KEY } from './list.ts';
+import type { Lists } from './lists.ts';
+import { after, normalized, whole, wordsOf } from './pasted.ts';
 
 const OFFER_LETTERS = 12;
-/** Of a recovery code. Two of a checksum follow. */
-const SECRET_LETTERS = 26;
+/** A recovery code has random letters, a marker and a checksum. These are the ends of the three. */
+const [RANDOM_LETTERS, SECRET_LETTERS, RECOVERY_LETTERS] = [22, 26, 28];
+const GROUP = 4;
 
 const letter = (byte: number) => LETTERS.charAt(byte % LETTERS.length);
 const random = (count: number) => Array.from(crypto.getRandomValues(new Uint8Array(count)), letter).join('');
-const derive = (letters: string, info: string) => hkdf(sha256, utf8(letters), undefined, utf8(info), 32);
-const checksum = (letters: string) => Array.from(digest(utf8(`outvote recovery code${letters}`)).slice(0, 2), letter).join('');
+const hashed = (text: string, count: number) => Array.from(digest(utf8(text)).slice(0, count), letter).join('');
+const checksum = (code: string) => hashed(`outvote recovery code${code.slice(0, SECRET_LETTERS)}`, 2);
+/** Says that a code is listed with an owner tag, so that replicas cannot pass it off as an older one. */
+const marker = (code: string) => hashed(`outvote tagged recovery code${code.slice(0, RANDOM_LETTERS)}`, 4);
 
-/** Blanks and capitals do not matter, nor letters that look like digits. */
-function lettersOf(typed: string, count: number): string | null {
-  const letters = typed.toLowerCase().replace(/[\s-]/g, '').replaceAll('o', '0').replace(/[il]/g, '1');
-  return letters.length === count && [...letters].every((one) => LETTERS.includes(one)) ? letters : null;
-}
+export const derive = (letters: string, info: string, ...more: Uint8Array[]): Uint8Array =>
+  hkdf(sha256, utf8(letters), undefined, concat(utf8(info), ...more), 32);
 
 export const newOfferCode = (): string => random(OFFER_LETTERS);
-export const readOfferCode = (typed: string): string | null => lettersOf(typed, OFFER_LETTERS);
 export const offerKey = (code: string): Signer => ticketOf(derive(code, 'outvote offer'));
+export const secondOfferKey = (code: string): Signer => ticketOf(derive(code, 'outvote second offer'));
 
-/** What both devices show. */
-export function digitsOf(key: Uint8Array, { person, by }: Pick<Offer, 'person' | 'by'>, answer: Omit<Proposal, 'label'>): string {
-  const all = digest(utf8('outvote digits'), key, ...[person, by, answer.device].map(bytesOf), answer.encryptionKey);
-  return String(new DataView(all.buffer, all.byteOffset).getBigUint64(0) % 1_000_000n).padStart(6, '0');
+/** Reads the code from typed or pasted text: the code itself, its link, or the `join` command. */
+export function readOfferCode(typed: string): string | null {
+  const text = normalized(typed);
+  const [words, fragments] = [wordsOf(text), text.split('#').slice(1).map(wordsOf)];
+  const candidates = [
+    // The source text of a mail has `=3D` for `=`.
+    ...fragments.flatMap((fragment) => ['device', 'device3d'].map((prefix) => after(prefix, fragment, OFFER_LETTERS))),
+    whole(words, OFFER_LETTERS),
+    ...words.map((_, at) => after('devicesjoin', words.slice(at, at + 2 * OFFER_LETTERS), OFFER_LETTERS)),
+  ];
+  return candidates.find((code) => code !== null) ?? null;
 }
 
 export function newRecoveryCode(): string {
-  const letters = random(SECRET_LETTERS);
-  return letters + checksum(letters);
+  const letters = random(RANDOM_LETTERS);
+  const secret = letters + marker(letters);
+  return secret + checksum(secret);
 }
 
-/** `null` if a sign is missing, or the checksum shows a wrong one. */
+/** Finds the code in typed or pasted text. Returns `null` if it is incomplete or mistyped. */
 export function readRecoveryCode(typed: string): string | null {
-  const letters = lettersOf(typed, SECRET_LETTERS + 2);
-  return letters?.slice(SECRET_LETTERS) === checksum(letters?.slice(0, SECRET_LETTERS) ?? '') ? letters : null;
+  const words = wordsOf(normalized(typed));
+  // Among other words, the code must be one word or its usual groups.
+  const windows = words.map((_, at) => words.slice(at, at + RECOVERY_LETTERS / GROUP));
+  const grouped = windows.filter((groups) => groups.every(({ length }) => length === GROUP));
+  const candidates = [words, ...words.map((word) => [word]), ...grouped].map((some) => whole(some, RECOVERY_LETTERS));
+  return candidates.find((code) => code?.endsWith(checksum(code))) ?? null;
 }
 
-/** What signs for a recovery code, and the secret with which it decrypts. */
+/** Returns the key that signs for a recovery code, and the secret with which it decrypts. */
 export function recoveryKeys(code: string): { signer: Signer; secret: Uint8Array } {
   const letters = code.slice(0, SECRET_LETTERS);
   return {
     signer: ticketOf(derive(letters, 'outvote recovery signing key')),
     secret: derive(letters, 'outvote recovery encryption key'),
   };
+}
+
+/** Returns the code's entry for this person's device list. Its label is the owner tag. */
+export async function listedCode(code: string, person: string): Promise<Listed> {
+  const { signer, secret } = recoveryKeys(code);
+  const label = toHex(derive(code.slice(0, SECRET_LETTERS), 'outvote recovery owner', bytesOf(person)));
+  return { key: toHex(signer.publicKey), encryptionKey: (await pairOf(secret)).publicKey, label };
+}
+
+/**
+ * Checks that the code belongs to the person with these lists. Finding its key there is not enough,
+ * because anybody can put any public key on their own list. An older program's code is `unproven`.
+ */
+export async function ownerOf(code: string, lists: Lists): Promise<'proven' | 'unproven' | 'forged'> {
+  const expected = await listedCode(code, lists.person);
+  const known = lists.ever.get(expected.key);
+  if (known?.isCode !== true || !areEqual(known.encryptionKey ?? NO_KEY, expected.encryptionKey)) {
+    return 'forged';
+  }
+  const isTagged = code.slice(RANDOM_LETTERS, SECRET_LETTERS) === marker(code);
+  return known.label === expected.label ? 'proven' : isTagged ? 'forged' : 'unproven';
 }

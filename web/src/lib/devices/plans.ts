@@ -1,8 +1,9 @@
 /** The lists that a person's wishes come to. */
 
-import { type DeviceList, type Listed, NO_KEY } from './list.ts';
+import { type DeviceList, type Listed, NO_KEY, readList } from './list.ts';
 import type { CodeUse, Known, Lists } from './lists.ts';
-import { VOTE_AFTER_US, wasListedLongEnough } from './votes.ts';
+import type { SignedOperation } from './signed.ts';
+import { keysOf, VOTE_AFTER_US, wasListedLongEnough } from './votes.ts';
 
 /** `name` is a key that has no label yet, and the one that it gets. */
 export type Additions = { devices?: Listed[]; codes?: Listed[]; name?: { key: string; label: string } };
@@ -53,4 +54,20 @@ export function withoutUse(lists: Lists, { code, list }: CodeUse): Known[] {
 export function asBefore(lists: Lists, { struck }: Known): Known[] {
   const before = [...(lists.at((struck?.list ?? 0) - 1) ?? [])].flatMap((key) => lists.ever.get(key) ?? []);
   return before.filter((known) => known.key !== struck?.by && wasListedLongEnough({ ...known, struck }, 0));
+}
+
+/**
+ * Returns the list with which a revoked device overrides its revocation: the keys that another of
+ * the person's devices has asked for, or else those from before. Ballots come from the replicas, so
+ * they only select among known keys, and the list always follows the newest verified one.
+ */
+export function overrideList(lists: Lists, own: Known, ballots: readonly SignedOperation[]): DeviceList {
+  const revoker = own.struck?.by ?? '';
+  const fitting = ballots
+    .filter(({ author }) => lists.ever.has(author) && author !== revoker && author !== own.key)
+    .flatMap(({ payload }) => readList(payload) ?? [])
+    .filter(({ previous }) => previous === lists.id)
+    .map(keysOf)
+    .find((keys) => keys.includes(own.key) && !keys.includes(revoker) && keys.every((key) => lists.ever.has(key)));
+  return nextList(lists, fitting?.flatMap((key) => lists.ever.get(key) ?? []) ?? asBefore(lists, own));
 }

@@ -1,13 +1,12 @@
 /** What a listed device does to its person's list. Each says why it was not done; else `''`. */
 
 import { toHex } from '../../lib/bytes.ts';
-import { readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
+import { listedCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
 import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
 import { letInBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
 import { keep } from '../../lib/kept.ts';
-import { pairOf } from '../../lib/sealed/hpke.ts';
 import { sentence } from '../../lib/words.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -16,7 +15,7 @@ import type { SendingState } from '../sending.svelte.ts';
 /** How often a list is made anew because another one came first. */
 const MOST_TRIES = 4;
 
-export const TOO_MANY = `You have ${MOST_DEVICES} devices, and more cannot be. Remove one first.`;
+export const TOO_MANY = `You have reached the limit of ${MOST_DEVICES} devices. Remove one first.`;
 
 export const NO_CODE = 'That is not your code. Compare it with your paper.';
 
@@ -97,8 +96,7 @@ export async function supplyCode(chat: Chat, key: string): Promise<string> {
 
 /** Lists a recovery code in place of earlier ones, and gives it the keys of all rooms. */
 export async function listCode(chat: Chat, code: string): Promise<string> {
-  const { signer, secret } = recoveryKeys(code);
-  const listed = { key: toHex(signer.publicKey), encryptionKey: (await pairOf(secret)).publicKey, label: '' };
+  const listed = await listedCode(code, chat.me);
   const devices = (lists: Lists) => lists.keys.filter(({ isCode }) => !isCode);
   const trouble = await changeList(chat, (lists) =>
     lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),

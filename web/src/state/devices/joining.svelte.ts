@@ -1,16 +1,17 @@
 /**
- * This browser becomes a device of somebody who has a name: by another device's code, or by the
- * recovery code. It does so with a new key, and is what it was until that key is listed.
+ * Makes this browser a device of an existing name, with another device's link code or with the
+ * recovery code. It uses a new key, and keeps its present identity until that key is listed.
  */
 
 import { Refused } from '../../lib/asker.ts';
-import { areEqual, toHex } from '../../lib/bytes.ts';
+import { toHex } from '../../lib/bytes.ts';
 import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/answers.ts';
-import { type Came, forgetCame } from '../../lib/devices/came.ts';
-import { digitsOf, offerKey, readOfferCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
+import { type Came, forgetCame, type Linked } from '../../lib/devices/came.ts';
+import { offerKey, ownerOf, readOfferCode, readRecoveryCode, recoveryKeys, secondOfferKey } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
+import { carriedBy, COMMITMENT_LABEL, Link } from '../../lib/devices/link.ts';
 import { bytesOf, MOST_DEVICES } from '../../lib/devices/list.ts';
-import type { Lists } from '../../lib/devices/lists.ts';
+import type { Known, Lists } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { keep, readKept } from '../../lib/kept.ts';
 import { makeNextKey, nextKey, type OwnKey, settleNextKey } from '../../lib/keys.ts';
@@ -24,11 +25,34 @@ import { Sender } from '../sender.svelte.ts';
 import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 
-const NO_OFFER = 'This code is not good, or not any more. Compare it, or let your other device show a new one.';
+const NO_OFFER = 'This code is wrong or has expired. Compare it, or let your other device show a new one.';
+const TAKEN = 'Another device has answered this code. If that was not yours, press “No” on your other device.';
+const UNPROVEN =
+  'This code cannot be verified, so nothing was linked. Your other device probably uses an older version of Outvote: upgrade it, or the machine whose address it opened, and try again. If it is up to date, too many machines are lying.';
+const NOT_ADDED = 'Your other device did not say yes. Let it show a new code.';
+const FORGED_OWNER =
+  'The machines claim that this code belongs to a person who did not make it. Too many of them are lying, so nothing was changed. Tell the people who run them.';
+/** How often in a row both offers must be missing: a lagging replica may not know the second yet. */
+const MOST_MISSES = 3;
+
+/** The devices that a recovery may remove: one of them by its key, or all. */
+export type Consent = { key: string } | 'all' | null;
 
 const clusterOf = (chat: Chat) => toHex(chat.committee.cluster);
 
-/** `null` for a key that belongs to nobody. */
+const cameOf = (chat: Chat, key: OwnKey) => readKept(chat.devices.place('came', toHex(key.publicKey))) as Came | null;
+
+function offerOf(chat: Chat, author: Signer): Promise<Offer | null> {
+  return chat.source.ask({ kind: 'offer', key: author.publicKey }, author).then(readOffer);
+}
+
+async function senderOf(chat: Chat, key: OwnKey): Promise<Sender> {
+  const sender = new Sender(key, chat.committee, chat.replicas, chat.cluster, ({ verdict }) => chat.reached(verdict));
+  await sender.resume();
+  return sender;
+}
+
+/** Returns `null` for a key that belongs to nobody. */
 async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
   try {
     return readMyDevices(await chat.source.ask({ kind: 'my-devices' }, key));
@@ -40,15 +64,18 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
   }
 }
 
-/** If a signed list has the key, the page begins anew with it. Says whether it does. */
+/** Reloads the web app with this key if the expected signer has listed it. Returns true if so. */
 async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
-  const device = toHex(key.publicKey);
+  const [device, came] = [toHex(key.publicKey), cameOf(chat, key)];
   const mine = await whose(chat, key);
-  if (mine?.standing !== 'device' || !(await chat.lists.freshAs(key, key.person)).ever.has(device)) {
+  const known = mine?.standing === 'device' ? (await chat.lists.freshAs(key, key.person)).ever.get(device) : undefined;
+  // That signature covers all earlier lists. Any other signer could be a revoked device, on a fork
+  // of the lists that hides its revocation.
+  const signer = came?.by === 'device' ? came.oldDevice : (came?.code ?? known?.broughtBy);
+  if (mine === null || known === undefined || known.broughtBy !== signer) {
     return false;
   }
   await settleNextKey(clusterOf(chat), device, true);
-  const came = readKept(chat.devices.place('came', device)) as Came | null;
   // Another device tells how far its person has read. After a loss nobody does, and all is old.
   clearSeen(clusterOf(chat), localStorage, came?.by === 'device');
   if (key.person !== chat.me) {
@@ -81,6 +108,10 @@ export class Joining {
   asking = $state('');
   /** What both devices show, and the name that it is about. */
   shown = $state.raw<{ digits: string; name: string } | null>(null);
+  /** The devices that a recovery would remove, all or one of them, while the user is asked. */
+  removing = $state.raw<{ devices: (Known & { usedUs: number })[]; isAll: boolean } | null>(null);
+  /** Whether this browser has answered a link code, and waits for the other device. */
+  isWaiting = $state(false);
   trouble = $state('');
   isBusy = $state(false);
   readonly #chat: Chat;
@@ -90,10 +121,11 @@ export class Joining {
     this.#chat = chat;
   }
 
-  /** Whatever was begun comes to nothing. */
+  /** Abandons the attempt that is under way. */
   stop(): void {
     this.#run += 1;
     [this.asking, this.shown, this.trouble, this.isBusy] = ['', null, '', false];
+    [this.removing, this.isWaiting] = [null, false];
   }
 
   async #attempt(work: (isWanted: () => boolean) => Promise<string>): Promise<void> {
@@ -102,7 +134,7 @@ export class Joining {
     this.isBusy = true;
     const trouble = await work(() => run === this.#run).catch(troubleOf);
     if (run === this.#run) {
-      [this.trouble, this.isBusy] = [trouble, false];
+      [this.trouble, this.isBusy, this.isWaiting] = [trouble, false, false];
       this.shown = trouble === '' ? this.shown : null;
     }
   }
@@ -124,13 +156,11 @@ export class Joining {
     const chat = this.#chat;
     const key = await makeNextKey(clusterOf(chat), person);
     if (key === null) {
-      throw new Error('this window keeps nothing: open the page in an ordinary window, and allow cookies for it');
+      throw new Error('this window cannot store a key: open the chat in an ordinary window, and allow cookies for it');
     }
     void navigator.storage?.persist().catch(() => false);
     keep(chat.devices.place('came', toHex(key.publicKey)), came);
-    const sender = new Sender(key, chat.committee, chat.replicas, chat.cluster, ({ verdict }) => chat.reached(verdict));
-    await sender.resume();
-    return { key, sender };
+    return { key, sender: await senderOf(chat, key) };
   }
 
   async #giveUp(key: OwnKey, why: string): Promise<string> {
@@ -142,101 +172,148 @@ export class Joining {
 
   /** Answers another device's offer. A browser that has a name asks first, unless it `isSure`. */
   byDevice(typed: string, isSure = false): Promise<void> {
+    const chat = this.#chat;
     return this.#attempt(async (isWanted) => {
       const code = readOfferCode(typed);
       if (code === null) {
-        return 'The code has twelve signs. Compare it with your other device.';
+        return 'The code has twelve letters and digits. Compare it with your other device.';
       }
       const author = offerKey(code);
-      const ask = () => this.#chat.source.ask({ kind: 'offer', key: author.publicKey }, author).then(readOffer);
-      const offer = await ask();
-      if (offer === null) {
-        return NO_OFFER;
+      // The web app may have been reloaded in the middle of the handshake.
+      const waiting = await nextKey(clusterOf(chat));
+      const before = waiting && cameOf(chat, waiting);
+      if (waiting !== null && before?.by === 'device' && before.offer === toHex(author.publicKey)) {
+        return this.#handshake(code, before, { key: waiting, sender: await senderOf(chat, waiting) }, isWanted);
       }
-      // The page may have been loaded anew while it showed the digits.
-      let key = await nextKey(clusterOf(this.#chat));
-      if (offer.answer !== null && (key === null || offer.answer.device !== toHex(key.publicKey))) {
-        return 'Another device has answered this code. If that was not yours, press “No” on your other device.';
+      const offer = await offerOf(chat, author);
+      if (offer === null || offer.answer !== null) {
+        return (offer ?? (await offerOf(chat, secondOfferKey(code)))) === null ? NO_OFFER : TAKEN;
       }
-      if (offer.answer === null || key === null) {
-        const why = this.#hesitate(offer, isSure);
-        if (why !== null || !isWanted()) {
-          return why ?? '';
-        }
-        const made = await this.#newDevice(offer.person, { by: 'device' });
-        key = made.key;
-        const proposal = { encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
-        const end = await made.sender.send({ kind: 'propose-device', ...proposal }, null, author).end;
-        if (end.kind !== 'agreed') {
-          return this.#giveUp(key, end.kind === 'rejected' && end.code === 'revoked' ? NO_OFFER : whyNot(end));
-        }
+      if (carriedBy(offer.untilUs) !== new Link(code, offer).proof) {
+        return UNPROVEN;
       }
-      history.replaceState(null, '', `#device=${code}`);
-      return this.#awaitList(key, author.publicKey, ask, isWanted);
+      const why = this.#hesitate(offer, isSure);
+      if (why !== null || !isWanted()) {
+        return why ?? '';
+      }
+      const linked: Linked = { by: 'device', offer: toHex(author.publicKey), oldDevice: offer.by, name: offer.name };
+      return this.#handshake(code, linked, await this.#newDevice(offer.person, linked), isWanted);
     });
   }
 
-  async #awaitList(key: OwnKey, offered: Uint8Array, ask: () => Promise<Offer | null>, isWanted: () => boolean): Promise<string> {
-    const own = { device: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey) };
-    while (isWanted()) {
-      const offer = await ask().catch(() => undefined);
+  /** Answers both offers, shows the digits, and waits for the list that adds this device. */
+  async #handshake(
+    code: string,
+    linked: Linked,
+    made: { key: OwnKey; sender: Sender },
+    isWanted: () => boolean,
+  ): Promise<string> {
+    const [chat, { key, sender }, first, second] = [this.#chat, made, offerKey(code), secondOfferKey(code)];
+    const link = new Link(code, { person: key.person, by: linked.oldDevice, name: linked.name });
+    const own = { device: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
+    const commitment = { encryptionKey: link.commitment(own), label: COMMITMENT_LABEL };
+    history.replaceState(null, '', `#device=${code}`);
+    this.isWaiting = isWanted();
+    for (let misses = 0; isWanted(); await new Promise((resolve) => setTimeout(resolve, ASK_MS))) {
+      const later = await offerOf(chat, second).catch(() => undefined);
+      const offer = later === null ? await offerOf(chat, first).catch(() => undefined) : later;
       if (offer === null) {
-        const isListed = await adopt(this.#chat, key).catch(() => undefined);
-        if (isListed !== undefined) {
-          return isListed ? '' : this.#giveUp(key, 'Your other device did not say yes. Let it show a new code.');
+        const isListed = await adopt(chat, key).catch(() => undefined);
+        misses += Number(isListed === false);
+        if (isListed === true || misses === MOST_MISSES) {
+          return isListed === true ? '' : this.#giveUp(key, NOT_ADDED);
         }
-      } else if (offer?.answer?.device === own.device && areEqual(offer.answer.encryptionKey, own.encryptionKey) && isWanted()) {
-        this.shown = { digits: digitsOf(offered, { person: key.person, by: offer.by }, own), name: offer.name };
+      } else if (offer !== undefined) {
+        misses = 0;
+        // The encryption key is revealed only once the nonce is fixed.
+        const nonce = later ? this.#fixNonce(key, linked, carriedBy(later.untilUs)) : null;
+        if (offer.answer === null) {
+          const [answer, author] = nonce === null ? [commitment, first] : [own, second];
+          const end = await sender.send({ kind: 'propose-device', ...answer }, null, author).end;
+          // After a reload the same answer may have been sent already. The next round shows whose won.
+          const isOver = end.kind === 'rejected' && end.code === 'revoked';
+          if (isOver ? await isOpen(chat, author) : whyNot(end) !== '') {
+            return this.#giveUp(key, isOver ? NO_OFFER : whyNot(end));
+          }
+        } else if (offer.answer.device !== own.device) {
+          return this.#giveUp(key, TAKEN);
+        }
+        if (nonce !== null && isWanted()) {
+          this.shown = { digits: link.digits(own, nonce), name: linked.name };
+        }
       }
-      await new Promise((resolve) => setTimeout(resolve, ASK_MS));
     }
     return '';
   }
 
-  /** Lets the recovery code list this browser. */
-  byCode(typed: string, isSure = false): Promise<void> {
+  /** Returns the first nonce that any tab accepted for this key. A later one could be chosen to fit. */
+  #fixNonce(key: OwnKey, linked: Linked, offered: number): number {
+    linked.nonce ??= (cameOf(this.#chat, key) as Linked | null)?.nonce;
+    if (linked.nonce === undefined) {
+      linked.nonce = offered;
+      keep(this.#chat.devices.place('came', toHex(key.publicKey)), linked);
+    }
+    return linked.nonce;
+  }
+
+  /** Lets the recovery code add this browser. It asks before it removes any device. */
+  byCode(typed: string, isSure = false, consent: Consent = null): Promise<void> {
     const chat = this.#chat;
     return this.#attempt(async () => {
       const code = readRecoveryCode(typed);
-      const keys = code === null ? null : recoveryKeys(code);
-      const mine = keys && (await whose(chat, keys.signer));
-      if (keys === null || mine === null) {
+      const mine = code === null ? null : await whose(chat, recoveryKeys(code).signer);
+      if (code === null || mine === null) {
         return NO_CODE;
       }
-      const [{ signer, secret }, fetch] = [keys, () => chat.lists.freshAs(keys.signer, mine.person)];
-      const [paper, outvoted] = [toHex(signer.publicKey), mine.standing === 'struck-off'];
-      if (outvoted && !(await fetch()).hasVote(paper, chat.source.nowUs)) {
+      const { signer, secret } = recoveryKeys(code);
+      const [paper, fetch] = [toHex(signer.publicKey), () => chat.lists.freshAs(signer, mine.person)];
+      const lists = await fetch();
+      if ((await ownerOf(code, lists)) === 'forged') {
+        return FORGED_OWNER;
+      }
+      const outvoted = isRevoked(lists, paper);
+      if (outvoted && !lists.hasVote(paper, chat.source.nowUs)) {
         return 'This code was removed, and works no more. Do you have a newer one?';
       }
       const why = this.#hesitate(mine, isSure);
       if (why !== null) {
         return why;
       }
+      const devices = lists.keys.filter(({ isCode }) => !isCode);
+      if (outvoted ? consent !== 'all' : consent === null && devices.length >= MOST_DEVICES) {
+        const used = devices.map((one) => ({ ...one, usedUs: mine.usedUs.get(one.key) ?? one.sinceUs }));
+        this.removing = { devices: used.sort((a, b) => a.usedUs - b.usedUs), isAll: outvoted };
+        return '';
+      }
       const came: Came = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
       const { key, sender } = await this.#newDevice(mine.person, came);
       const own = { key: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
       const trouble = await setDevices(
         fetch,
-        (lists) => nextList(lists, stayingWith(lists, paper, mine), { devices: [own] }),
+        (now) => nextList(now, stayingWith(now, paper, consent), { devices: [own] }),
         (list) => sender.send({ kind: 'set-devices', ...list }, null, signer).end,
       );
       if (trouble !== '') {
         return this.#giveUp(key, trouble);
       }
-      return (await adopt(chat, key)) ? '' : 'The machines do not show this device yet. Load the page anew.';
+      return (await adopt(chat, key)) ? '' : 'The machines do not show this device yet. Reload the page.';
     });
   }
 }
 
+const isOpen = async (chat: Chat, author: Signer) => (await offerOf(chat, author))?.answer === null;
+const isRevoked = (lists: Lists, key: string) => (lists.ever.get(key)?.struck ?? null) !== null;
+
 /**
- * Who stays when a code lists a device. One that was struck off trusts none of the present keys: a
- * thief may have done that. On a full list the device that was used longest ago makes room.
+ * Returns the keys that stay when a code adds a device. A revoked code trusts none of the present
+ * keys, because a thief may have revoked it.
  */
-function stayingWith(lists: Lists, code: string, { usedUs }: MyDevices) {
-  const known = lists.ever.get(code);
-  if (known?.struck) {
-    return [known];
+function stayingWith(lists: Lists, code: string, consent: Consent): Known[] {
+  if (consent === 'all') {
+    return [...lists.ever.values()].filter(({ key }) => key === code);
   }
-  const devices = lists.keys.filter(({ isCode }) => !isCode).sort((a, b) => (usedUs.get(b.key) ?? 0) - (usedUs.get(a.key) ?? 0));
-  return [...devices.slice(0, MOST_DEVICES - 1), ...lists.keys.filter(({ isCode }) => isCode)];
+  if (isRevoked(lists, code)) {
+    throw new Error('one of your devices has removed this code just now. Try again to override that');
+  }
+  return lists.keys.filter(({ key }) => key !== consent?.key);
 }

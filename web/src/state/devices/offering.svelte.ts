@@ -1,89 +1,132 @@
-/** The old device's half of adding one: it offers a code, and asks about who answers. */
+/** The old device's side of linking a new one. `lib/devices/link.ts` has the handshake's values. */
 
-import { type Proposal, readOffer } from '../../lib/devices/answers.ts';
-import { digitsOf, newOfferCode, offerKey } from '../../lib/devices/codes.ts';
+import { areEqual } from '../../lib/bytes.ts';
+import { type Offer, type Proposal, readOffer } from '../../lib/devices/answers.ts';
+import { newOfferCode, offerKey, secondOfferKey } from '../../lib/devices/codes.ts';
+import { COMMITMENT_LABEL, deadlineWith, Link, newNonce } from '../../lib/devices/link.ts';
 import { MOST_DEVICES } from '../../lib/devices/list.ts';
 import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { addDevice, shareWith, TOO_MANY } from './changes.ts';
+import { addDevice, shareWith, TOO_MANY, troubleOf } from './changes.ts';
 
 export const ASK_MS = 500;
 /** How long an offer lasts. */
 const OFFER_MS = 600_000;
+const NO_DEADLINE = 2n ** 64n - 1n;
+
+const EXPIRED = 'This code has expired.';
+const OLDER_PROGRAM =
+  'The new device uses an older version of Outvote, which cannot be linked safely, so it was not added. Upgrade it, or the machine whose address it opened, and try again. If it is up to date, the machines have changed its answer.';
+const FORGED =
+  'The answer was forged or changed on its way, so no device was added. Either somebody else has seen the code, or too many machines are lying.';
 
 export class Offering {
-  /** `''` until the machines have it. */
+  /** The link code; `''` until the replicas have the offer. */
   code = $state('');
+  /** Whether a device has answered, and the handshake is under way. */
+  isAnswered = $state(false);
   asking = $state.raw<(Proposal & { digits: string }) | null>(null);
   trouble = $state('');
   isBusy = $state(false);
   readonly #chat: Chat;
-  /** The key of the offer that stands, or is on its way. */
-  #key: Uint8Array | null = null;
+  /** The code of the attempt that is under way. */
+  #attempt: string | null = null;
 
   constructor(chat: Chat) {
     this.#chat = chat;
   }
 
   async begin(): Promise<void> {
-    const chat = this.#chat;
-    [this.code, this.asking, this.trouble] = ['', null, chat.devices.others.length + 1 >= MOST_DEVICES ? TOO_MANY : ''];
-    if (this.trouble !== '') {
+    const isFull = this.#chat.devices.others.length + 1 >= MOST_DEVICES;
+    [this.code, this.isAnswered, this.asking, this.trouble] = ['', false, null, isFull ? TOO_MANY : ''];
+    if (isFull) {
       return;
     }
-    const code = newOfferCode();
-    const key = (this.#key = offerKey(code).publicKey);
-    this.trouble = whyNot(await chat.order({ kind: 'offer-device', key, isOpen: true }));
-    if (this.trouble === '') {
-      this.code = code;
-      await this.#await(key);
+    const code = (this.#attempt = newOfferCode());
+    try {
+      this.asking = await this.#handshake(code);
+    } catch (error) {
+      if (this.#attempt === code) {
+        this.trouble = troubleOf(error);
+        this.end();
+      }
     }
   }
 
-  async #await(key: Uint8Array): Promise<void> {
+  async #handshake(code: string): Promise<Proposal & { digits: string }> {
+    const { me, device, name } = this.#chat;
+    const link = new Link(code, { person: me, by: device, name: name ?? '' });
+    // An offer that nobody can answer tells the latest deadline by the replicas' clock.
+    const unused = offerKey(newOfferCode()).publicKey;
+    await this.#offer(code, unused, NO_DEADLINE);
+    const limitUs = await this.#wait(code, unused, ({ untilUs }) => untilUs);
+
+    const [first, second] = [offerKey(code).publicKey, secondOfferKey(code).publicKey];
+    await this.#offer(code, first, deadlineWith(link.proof, limitUs));
+    this.code = code;
+    const commitment = await this.#wait(code, first, ({ answer }) => answer);
+    if (commitment.label !== COMMITMENT_LABEL) {
+      throw new Error(OLDER_PROGRAM);
+    }
+    this.isAnswered = true;
+
+    const nonce = newNonce();
+    await this.#offer(code, second, deadlineWith(nonce, limitUs));
+    const answer = await this.#wait(code, second, (offer) => offer.answer);
+    if (!areEqual(link.commitment(answer), commitment.encryptionKey)) {
+      throw new Error(FORGED);
+    }
+    return { ...answer, digits: link.digits(answer, nonce) };
+  }
+
+  /** Replaces the person's offer. */
+  async #offer(code: string, key: Uint8Array, untilUs: bigint): Promise<void> {
+    const trouble = whyNot(await this.#chat.order({ kind: 'offer-device', key, untilUs }));
+    if (trouble !== '' || this.#attempt !== code) {
+      throw new Error(trouble);
+    }
+  }
+
+  /** Polls an offer until `pick` finds something in it. Throws once the offer or the attempt ends. */
+  async #wait<T>(code: string, key: Uint8Array, pick: (offer: Offer) => T | null): Promise<T> {
     // The chat's time stands still while nobody writes.
     const endMs = Date.now() + OFFER_MS;
-    while (this.#key === key) {
+    for (;;) {
       const offer = await this.#chat.source.ask({ kind: 'offer', key }).then(readOffer, () => undefined);
-      if (this.#key !== key) {
-        return;
+      const found = offer ? pick(offer) : null;
+      if (this.#attempt !== code || offer === null || (found === null && Date.now() > endMs)) {
+        throw new Error(EXPIRED);
       }
-      if (offer?.answer) {
-        const { me, device } = this.#chat;
-        this.asking = { ...offer.answer, digits: digitsOf(key, { person: me, by: device }, offer.answer) };
-        return;
-      }
-      if (offer === null || Date.now() > endMs) {
-        this.trouble = 'This code is not good any more.';
-        return this.end();
+      if (found !== null) {
+        return found;
       }
       await new Promise((resolve) => setTimeout(resolve, ASK_MS));
     }
   }
 
-  /** Both show the same number. Says whether the device is listed. */
+  /** The user has confirmed the digits. Returns true if the device was added. */
   async confirm(): Promise<boolean> {
     if (this.asking === null) {
       return false;
     }
     const { device, encryptionKey, label } = this.asking;
-    const key = this.#key;
-    // Closing the dialog now takes nothing back.
-    [this.isBusy, this.#key] = [true, null];
+    const attempt = this.#attempt;
+    // From here on, closing the dialog does not withdraw the offer.
+    [this.isBusy, this.#attempt] = [true, null];
     this.trouble = await addDevice(this.#chat, { key: device, encryptionKey, label });
-    [this.isBusy, this.#key] = [false, this.trouble === '' ? null : key];
+    [this.isBusy, this.#attempt] = [false, this.trouble === '' ? null : attempt];
     if (this.trouble === '') {
-      // The new device asks for what does not reach it.
+      // The new device requests any room keys that do not reach it.
       void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).tellAll());
     }
     return this.trouble === '';
   }
 
-  /** Takes the offer back, which tells whoever answered it. */
+  /** Withdraws the offer, which tells the device that answered it. */
   end(): void {
-    if (this.#key !== null) {
-      void this.#chat.order({ kind: 'offer-device', key: this.#key, isOpen: false });
+    if (this.#attempt !== null) {
+      void this.#chat.order({ kind: 'offer-device', key: offerKey(this.#attempt).publicKey, untilUs: 0n });
     }
-    this.#key = null;
+    this.#attempt = null;
   }
 }

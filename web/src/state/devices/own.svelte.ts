@@ -1,6 +1,7 @@
 /** The visitor's own devices: how they stand, and what there is to tell of them. */
 
 import { toHex } from '../../lib/bytes.ts';
+import { LOBBY } from '../../lib/chat/rooms.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/answers.ts';
 import { type Came, dropOldSecrets } from '../../lib/devices/came.ts';
 import { type CodeUse, type Known, Lists } from '../../lib/devices/lists.ts';
@@ -16,7 +17,8 @@ import type { Notebook } from './notebook.ts';
 const SLEEP_US = 90 * DAY_US;
 /** Who has no recovery code is offered one so often. */
 const OFFER_US = 30 * DAY_US;
-const OFFER_ADDRESS = /^#device=([0-9a-z]{0,12})$/i;
+/** A link code in the address. Messengers may escape the `=`, or append punctuation. */
+const OFFER_ADDRESS = /^#device(?:=|%3D(?=[0-9a-z]{12}))/i;
 /** A page that stays open looks so often for a recovery code's secret that has grown old. */
 const SWEEP_MS = 600_000;
 
@@ -29,6 +31,8 @@ export class OwnDevices {
   lists = $state.raw<Lists | null>(null);
   /** How this browser came, while that is told. */
   came = $state.raw<Came | null>(null);
+  /** Whether the browser has promised not to delete the key. A private window never does. */
+  isPersistent = $state(false);
   /** What is known holds for this block or a later one. */
   block = -1;
   readonly #chat: Chat;
@@ -37,7 +41,8 @@ export class OwnDevices {
   #putOff = $state.raw<readonly number[]>([]);
   /** When the visitor last wished to keep each device that sleeps. */
   #keptUs = $state.raw<Record<string, number>>({});
-  #isCodeDue = false;
+  /** Whether this is the first visit with a name, or a later one at which a code is offered. */
+  #visit: string | null = null;
   #notified = 0;
   #notebook: Promise<Notebook> | null = null;
 
@@ -55,7 +60,11 @@ export class OwnDevices {
     this.read();
     this.readAddress();
     this.came = readKept(this.place('came')) as Came | null;
-    this.#isCodeDue = this.#countVisit();
+    this.#visit = this.#countVisit();
+    void navigator.storage?.persisted().then(
+      (isPersistent) => (this.isPersistent = isPersistent),
+      () => undefined,
+    );
     void this.look();
     // What fails is left for the next visit. An old secret gets this last try, also where the page
     // is loaded anew for it.
@@ -83,17 +92,20 @@ export class OwnDevices {
 
   /** Takes what another tab may have changed. */
   read(): void {
+    if (readKept(this.place('replaced')) === 'signed-out') {
+      sessionStorage.clear();
+    }
     this.#answered = this.#readAnswered();
     this.#keptUs = (readKept(this.place('sleepers')) as Record<string, number> | null) ?? {};
   }
 
-  /** Says whether the address is another device's code. */
+  /** Returns true if the address contains another device's link code. */
   readAddress(): boolean {
-    const code = OFFER_ADDRESS.exec(location.hash)?.[1];
-    if (code !== undefined) {
-      [this.way, this.offered] = ['device', code];
+    const isOffer = OFFER_ADDRESS.test(location.hash);
+    if (isOffer) {
+      [this.way, this.offered] = ['device', location.hash];
     }
-    return code !== undefined;
+    return isOffer;
   }
 
   /** The visitor turns back, or to the other way. */
@@ -107,17 +119,27 @@ export class OwnDevices {
     }
   }
 
-  /** Says whether a code is to be offered at this visit: from the second on, once a month. */
-  #countVisit(): boolean {
-    const [place, { nowUs }] = [this.place('code-offered'), this.#chat.source];
-    if (sessionStorage.getItem(place) === null) {
-      const lastUs = readKept(place) as number | null;
-      const isDue = lastUs === null ? forgetful(navigator) !== null : nowUs - lastUs >= OFFER_US;
-      // A visit without a name is none.
-      keep(place, isDue && this.#chat.name !== null ? nowUs : (lastUs ?? 0));
-      sessionStorage.setItem(place, String(isDue && (this.#chat.name !== null || forgetful(navigator) !== null)));
+  /** Returns `first` for a visit that begins without a name, and then `true` once a month. */
+  #countVisit(): string | null {
+    const [place, { name, source }] = [this.place('code-offered'), this.#chat];
+    if (name === null) {
+      sessionStorage.setItem(place, 'first');
+    } else if (sessionStorage.getItem(place) === null) {
+      const isDue = source.nowUs - Number(readKept(place)) >= OFFER_US;
+      if (isDue) {
+        keep(place, source.nowUs);
+      }
+      sessionStorage.setItem(place, String(isDue));
     }
-    return sessionStorage.getItem(place) === 'true';
+    return sessionStorage.getItem(place);
+  }
+
+  /** The names for which this browser had a key in this chat, if it has no name now. */
+  get lostNames(): string[] {
+    const { name, key, me } = this.#chat;
+    const isOthers = (slot: string) => slot.startsWith(this.#chat.nameSlotOf('')) && !slot.endsWith(me);
+    const slots = name === null && !key.isStandIn ? Object.keys(localStorage).filter(isOthers) : [];
+    return slots.map((slot) => localStorage.getItem(slot) ?? '');
   }
 
   readonly look = coalesced(async () => {
@@ -221,8 +243,14 @@ export class OwnDevices {
     keep(this.place('sleepers'), this.#keptUs);
   }
 
-  /** Whether a lost device would cost the name, and it is time to say so. */
+  /** Whether to offer a recovery code. Owners are always asked, since others depend on their name. */
   get wantsCode(): boolean {
-    return this.#isCodeDue && !this.#chat.committee.demo && this.listed.length === 1;
+    const { committee, rooms, ownMachine } = this.#chat;
+    if (committee.demo || this.lists === null || this.listed.some(({ isCode }) => isCode)) {
+      return false;
+    }
+    const isAtRisk = !this.isPersistent || forgetful(navigator) !== null;
+    const isDue = this.#visit === 'true' || (this.#visit === 'first' && isAtRisk);
+    return ownMachine !== null || rooms.info(LOBBY)?.role === 'owner' || (isDue && this.listed.length === 1);
   }
 }

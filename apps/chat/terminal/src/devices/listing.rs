@@ -54,8 +54,7 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
     let line = |(key, known): &(&PublicKey, &Known)| {
         let state = match (known.struck, used(key)) {
             (Some(struck), _) => {
-                let votes =
-                    if chain.has_vote(key, now) { "; it still has a vote" } else { "" };
+                let votes = if chain.has_vote(key, now) { "; it still has a vote" } else { "" };
                 format!(
                     "removed {} UTC by {}{votes}",
                     LogTime::of_agreed(struck.time.0),

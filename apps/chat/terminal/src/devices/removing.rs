@@ -83,9 +83,8 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
 
 /// What is to be said of codes that were struck off by one device.
 pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
-    let votes = |key: &&PublicKey| {
-        chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now)
-    };
+    let votes =
+        |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
     let codes: Vec<_> = gone.iter().filter(votes).copied().collect();
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
@@ -185,8 +184,7 @@ impl Vote {
         let is_listed = |key: &PublicKey| own.chain.key(key).is_some_and(|known| known.struck.is_none());
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
-        let left_out: Vec<_> =
-            codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
+        let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
         // What this device may sign alone is no vote, so it does that first.
         if is_listed(&me)
             && kept.iter().all(is_listed)

@@ -1,0 +1,20 @@
+<script lang="ts">
+  import { called } from '../../lib/devices/labels.ts';
+  import { dayName } from '../../lib/times.ts';
+  import { getChat } from '../../state/context.ts';
+  import { view } from '../../state/view.svelte.ts';
+
+  /** What the status line asks about devices, while it has nothing else to say. */
+  const { devices } = getChat();
+  let { sleeper } = $derived(devices);
+</script>
+
+{#if sleeper !== undefined}
+  {@const { key } = sleeper}
+  <span class="cut"><bdi>{called(sleeper)}</bdi> was not used since {dayName(devices.usedUs(sleeper))}.</span>
+  <button class="link" onclick={() => (view.dialog = { kind: 'remove-device', key })}>Remove it</button>
+  <button class="link wide" onclick={() => devices.keepSleeper(key)}>Keep</button>
+{:else if devices.wantsCode}
+  <span>{devices.others.length === 0 ? 'If this device is lost, so is your name.' : 'You have no recovery code yet.'}</span>
+  <button class="link" onclick={() => (view.dialog = { kind: 'recovery' })}>Keep a code</button>
+{/if}

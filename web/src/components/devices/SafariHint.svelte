@@ -1,0 +1,12 @@
+<script lang="ts">
+  import { forgetful } from '../../lib/home-screen.ts';
+  import Icon from '../Icon.svelte';
+
+  /** Tells Safari users that it deletes their key, and how to prevent that. */
+  const browser = forgetful(navigator);
+</script>
+
+{#if browser !== null}
+  {browser.who} forgets your name if you stay away for a week. Your {browser.isDock ? 'Dock' : 'home screen'} keeps it: press
+  <span role="img" aria-label="Share"><Icon name="share" small /></span>, then “Add to {browser.isDock ? 'Dock' : 'Home Screen'}”.
+{/if}

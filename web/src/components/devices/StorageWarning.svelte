@@ -1,0 +1,40 @@
+<script lang="ts">
+  import { escapeName } from '../../lib/escape.ts';
+  import { forgetful } from '../../lib/home-screen.ts';
+  import { list } from '../../lib/words.ts';
+  import { getChat } from '../../state/context.ts';
+  import SafariHint from './SafariHint.svelte';
+
+  /** Warns that the browser has lost a name, or may lose one. `isReturning` shows only the latter. */
+  let { isReturning = false }: { isReturning?: boolean } = $props();
+  const { key, devices, committee, arrival } = getChat();
+  const lost = list(devices.lostNames.map(escapeName));
+  const isForgetful = forgetful(navigator) !== null;
+  // A page cannot tell whether its window is private, only that its storage is not guaranteed.
+  let mayBePrivate = $derived(!devices.isPersistent && !committee.demo && (!isReturning || isForgetful));
+</script>
+
+{#if key.isStandIn && !isReturning}
+  <p class="hint">
+    You were here before, but this browser cannot read your key now. The key is kept: close the browser, and come back. A new name
+    serves only until your old key can be read again.
+  </p>
+{:else if !key.isLasting}
+  <p class="hint">
+    This window cannot store anything, so closing it loses your name. Open the chat in an ordinary window, and allow cookies for
+    it.
+  </p>
+{:else if lost !== '' && !isReturning}
+  <p class="hint">
+    You were <bdi>{lost}</bdi> here, but this browser has deleted your key. Get your name back from another device, or press “I lost
+    everything” and use your recovery code. Without either, you need a new name.
+  </p>
+{:else if isForgetful || mayBePrivate}
+  <p class="hint">
+    {#if mayBePrivate}
+      {#if arrival.isSeat}This link works only once.{/if}
+      In a private window, your name is lost when you close it: use an ordinary window.
+    {/if}
+    <SafariHint />
+  </p>
+{/if}
