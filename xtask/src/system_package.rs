@@ -1,4 +1,4 @@
-//! Programs that tests need from the operating system, installed with `apt-get` if they are missing.
+//! Programs that tests need from the operating system. Missing ones are installed with `apt-get`.
 
 use crate::process::{run, run_with};
 use crate::tree::Tree;

@@ -3,6 +3,7 @@
   import { until } from '../lib/chat/moderation.ts';
   import type { Operation } from '../lib/chat/operations.ts';
   import type { Person } from '../lib/chat/rooms.ts';
+  import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
   import { plural, sentence } from '../lib/words.ts';
   import { act } from '../state/actions.ts';
@@ -42,8 +43,8 @@
     const tags = [
       key === me && 'you',
       blocked.has(key) && 'blocked',
-      bannedUntilUs / 1_000 > Date.now() && `put out${until(bannedUntilUs)}`,
-      mutedUntilUs / 1_000 > Date.now() ? `cannot write${until(mutedUntilUs)}` : isGroup && role !== 'member' && role,
+      bannedUntilUs / 1_000 > clusterNowMs() && `put out${until(bannedUntilUs)}`,
+      mutedUntilUs / 1_000 > clusterNowMs() ? `cannot write${until(mutedUntilUs)}` : isGroup && role !== 'member' && role,
     ];
     return tags.filter(Boolean).join(', ');
   }
