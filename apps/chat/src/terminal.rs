@@ -1,5 +1,5 @@
-//! Showing what strangers wrote on a terminal: nothing in it may move the cursor, change colours,
-//! ring, or turn the order of characters around.
+//! Escaping untrusted text for a terminal, so that it cannot move the cursor, change colours, ring
+//! the bell or reorder the text around it.
 
 use crate::joiners::{is_joiner_needed, picture as picture_in};
 use crate::names::MAX_NAME_BYTES;
@@ -8,23 +8,90 @@ use std::fmt::Write as _;
 use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::is_nfc;
 
-/// The text on one line, with every character that does something instead of showing something
-/// written out as `\u{..}`; line feeds and tabs as `\n` and `\t`.
+/// The flags of England, Scotland and Wales are this emoji followed by invisible tags.
+const BLACK_FLAG: char = '\u{1f3f4}';
+
+/// The text on one line, with control characters and direction overrides written as `\u{..}`, and
+/// line feeds and tabs as `\n` and `\t`. Invisible characters that ordinary writing needs are kept,
+/// such as the tags of Scotland's flag and the direction marks of Hebrew and Arabic.
 #[must_use]
 pub fn escape(text: &str) -> Cow<'_, str> {
     if !text.contains(is_hidden) {
         return Cow::Borrowed(text);
     }
     let mut shown = String::with_capacity(text.len() + 16);
-    for character in text.chars() {
+    let (mut at, mut closing_at) = (0, None);
+    while let Some(character) = text[at..].chars().next() {
+        let (before, after) = (&text[..at], &text[at + character.len_utf8()..]);
+        let flag = if character == BLACK_FLAG { picture_in(&text[at..]) } else { "" };
         match character {
+            _ if !flag.is_empty() => shown.push_str(flag),
             '\n' => shown.push_str("\\n"),
             '\t' => shown.push_str("\\t"),
-            character if is_hidden(character) => write_out(character, &mut shown),
-            character => shown.push(character),
+            _ if !is_hidden(character) || closing_at == Some(at) => shown.push(character),
+            _ if is_part_of_writing(before, character, after) => shown.push(character),
+            _ => match closing_offset(character, after) {
+                Some(offset) => {
+                    closing_at = Some(text.len() - after.len() + offset);
+                    shown.push(character);
+                }
+                None => write_out(character, &mut shown),
+            },
         }
+        at += flag.len().max(character.len_utf8());
     }
     Cow::Owned(shown)
+}
+
+/// Returns true if an invisible character has an ordinary use between these neighbours.
+fn is_part_of_writing(before: &str, character: char, after: &str) -> bool {
+    let (previous, next) = (before.chars().next_back(), after.chars().next());
+    match character {
+        // A direction mark affects the layout no more than a visible Hebrew or Latin letter does.
+        '\u{61c}' | '\u{200e}' | '\u{200f}' => true,
+        // Thai, Khmer and Burmese separate words with these, and Mongolian separates vowels.
+        '\u{180e}' | '\u{200b}' | '\u{2060}' => {
+            previous.is_some_and(|previous| previous >= '\u{e00}' && !is_hidden(previous))
+        }
+        _ => {
+            character == '\u{ad}' && [previous, next].iter().all(|side| side.is_some_and(char::is_alphabetic))
+        }
+    }
+}
+
+/// Finds the character that ends a direction embedding or isolate, which phones put around names,
+/// phone numbers and right-to-left sentences. A pair that is closed on the same line and contains
+/// no other such character cannot reorder the text around it. Overrides are never accepted.
+fn closing_offset(opening: char, after: &str) -> Option<usize> {
+    let closing = match opening {
+        '\u{202a}' | '\u{202b}' => '\u{202c}',
+        '\u{2066}'..='\u{2068}' => '\u{2069}',
+        _ => return None,
+    };
+    let ends_pair =
+        |next: char| next.is_control() || matches!(next, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    after.find(ends_pair).filter(|offset| after[*offset..].starts_with(closing))
+}
+
+/// Restores the invisible characters that earlier versions wrote as `\u{..}` and [`escape`] now
+/// keeps. A text in plain ASCII is left alone, because there the code was typed by its author.
+pub(crate) fn restore_escaped(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() || !text.contains("\\u{") {
+        return Cow::Borrowed(text);
+    }
+    let mut parts = text.split("\\u{");
+    let mut restored = parts.next().unwrap_or_default().to_string();
+    for part in parts {
+        let code = part.split_once('}').and_then(|(digits, rest)| {
+            let character = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
+            (is_hidden(character) && !character.is_control()).then_some((character, rest))
+        });
+        match code {
+            Some((character, rest)) => restored.extend([character].into_iter().chain(rest.chars())),
+            None => restored.extend(["\\u{", part]),
+        }
+    }
+    if escape_lines(&restored, 0) == restored { Cow::Owned(restored) } else { Cow::Borrowed(text) }
 }
 
 /// The text with its tabs and line feeds, each line after the first indented by `indent` blanks, so

@@ -17,6 +17,10 @@ fn plain_text_is_shown_as_it_is() {
         "می\u{200c}خواهم",
         "C:\\temp",
         "a\u{301}",
+        "🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f} won",
+        "נצחנו 3:1\u{200f}! \u{200e}مرحبا\u{61c}",
+        "call \u{202a}+49 170\u{202c} or @\u{2068}נועה\u{2069}",
+        "สวัสดี\u{200b}ครับ Donau\u{ad}schiff",
     ] {
         assert_eq!(escape(text), text);
     }
@@ -28,6 +32,10 @@ fn escape_sequences_and_turned_text_are_written_out() {
     assert_eq!(escape("\u{1b}]0;owned\u{7}"), "\\u{1b}]0;owned\\u{7}");
     assert_eq!(escape("\u{9b}31m"), "\\u{9b}31m");
     assert_eq!(escape("invoice\u{202e}fdp.exe"), "invoice\\u{202e}fdp.exe");
+    assert_eq!(escape("\u{202e}closed\u{202c}"), "\\u{202e}closed\\u{202c}");
+    assert_eq!(escape("\u{2067}unclosed \u{2066}a\u{2069}"), "\\u{2067}unclosed \u{2066}a\u{2069}");
+    assert_eq!(escape("🏴\u{e0068}\u{e0069}\u{e007f}"), "🏴\\u{e0068}\\u{e0069}\\u{e007f}");
+    assert_eq!(escape("pay\u{200b}pal"), "pay\\u{200b}pal");
     assert_eq!(escape("a\r\nb\tc"), "a\\u{d}\\nb\\tc");
 }
 
@@ -115,7 +123,7 @@ proptest! {
     #[test]
     fn nothing_shown_controls_anything(text in any::<String>()) {
         let controls = |character: char| {
-            character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+            character.is_control() || matches!(character, '\u{202d}' | '\u{202e}')
         };
         prop_assert!(!escape(&text).chars().any(controls));
     }

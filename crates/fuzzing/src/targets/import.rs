@@ -4,9 +4,15 @@ use outvote_chat::import::{ImportError, LogLines, MAX_LINE_BYTES, Posted, decode
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{MAX_TEXT_BYTES, is_name};
 
-/// Nothing that a terminal obeys, that turns text around, or that cannot be seen.
+/// Returns true if the text has no control characters, line separators or direction overrides.
 fn is_shown(text: &str) -> bool {
-    !text.chars().any(|c| c.is_control() || matches!(c, '\u{200b}' | '\u{200e}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}'))
+    !text.chars().any(|c| {
+        c.is_control()
+            || matches!(
+                c,
+                '\u{2028}' | '\u{2029}' | '\u{202d}' | '\u{202e}' | '\u{206a}'..='\u{206f}' | '\u{feff}'
+            )
+    })
 }
 
 pub(crate) fn run(input: &[u8]) {

@@ -48,8 +48,11 @@ export function messageJson(
   };
 }
 
-/** What would move the cursor of a terminal that shows the file, or turn its text around. */
-const CONTROL = /(?![\t\n])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
+/**
+ * Characters that would move a terminal's cursor or reorder its text. The direction marks of Hebrew
+ * and Arabic do neither, so they are kept.
+ */
+const CONTROL = /(?![\t\n\u061c\u200e\u200f])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
 
 /** `messages.txt`. Times are in UTC, or as the log had them from which a message came. */
