@@ -50,6 +50,8 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
     match key.code {
         KeyCode::Esc => return Some(Wish::Leave),
         KeyCode::Char('c' | 'd') if with_control => return Some(Wish::Leave),
+        // In the middle of a message, an arrow key is more likely meant to move the cursor.
+        KeyCode::Up | KeyCode::Down if !state.input.text().is_empty() => {}
         KeyCode::Tab | KeyCode::Down => return go(state, 1),
         KeyCode::BackTab | KeyCode::Up => return go(state, -1),
         // What Alt-Enter and Ctrl-J are in most programs.

@@ -76,6 +76,7 @@ impl Tui {
         let mut state = State::new(sender.name().into(), me, speaker.read_marks()?, room.clone());
         let drafts = speaker.drafts()?;
         state.names = speaker.names();
+        state.people = reader.known_people();
         state.take_drafts(drafts.clone());
         let worker = Worker::start(Arc::clone(&speaker), reader, room, updates.clone());
         // Before the terminal is taken: a command that is told to end gives it back.

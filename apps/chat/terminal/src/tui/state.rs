@@ -9,7 +9,7 @@ use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
 use outvote_types::PublicKey;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 /// Entries of a room that are kept at most while its end is shown.
@@ -60,6 +60,8 @@ pub(super) struct State {
     pub(super) typed_at: Option<Instant>,
     pub(super) people: People,
     pub(super) names: Names,
+    /// The rooms that this device knows to be end-to-end encrypted.
+    pub(super) encrypted: BTreeSet<String>,
     /// The index behind the last entry that was heard of, for each room.
     heard: BTreeMap<String, u64>,
     /// What came since this was looked at last.
@@ -97,6 +99,7 @@ impl State {
             typed_at: None,
             people: People::default(),
             names: Names::default(),
+            encrypted: BTreeSet::new(),
             heard: BTreeMap::new(),
             news: Vec::new(),
             link: None,
@@ -113,8 +116,9 @@ impl State {
     /// Takes in what the worker found. Gives the room that is to be followed now, if that changes.
     pub(super) fn learn(&mut self, update: Update) -> Option<String> {
         match update {
-            Update::Rooms(rooms, names) => {
+            Update::Rooms { rooms, names, encrypted } => {
                 self.names = names;
+                self.encrypted.extend(encrypted);
                 rooms.iter().for_each(|room| self.people.note_room(room));
                 self.compare(&rooms);
                 self.rooms.replace(rooms);
@@ -156,8 +160,15 @@ impl State {
                 if link.is_some() {
                     words.push_str("\nEsc leaves the chat and prints the link, so that you can copy it");
                 }
+                // The answer may arrive in the middle of the next sentence, which is meant for the
+                // room that is on the screen.
+                let is_typing = self.room.is_some() && !self.input.text().is_empty();
+                if is_typing && room.is_some() && room != self.room {
+                    words.push_str("\nYou are typing, so the room was not changed. Press Tab to change it");
+                }
                 self.notice = Some(Notice { words, is_bad });
                 self.link = link.or(self.link.take());
+                let room = room.filter(|_| !is_typing);
                 return room.inspect(|room| self.enter(room));
             }
         }

@@ -29,6 +29,7 @@ const TAB_COLUMNS: usize = 8;
 const CURSOR: char = '\u{258f}';
 /// Before each further line of a message, so that none passes for the beginning of another one.
 const INDENT: &str = "           ";
+const ENCRYPTED: &str = "end-to-end encrypted";
 const GREY: Style = Style::new().fg(Color::DarkGray);
 /// What names the reader.
 const TO_ME: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
@@ -149,7 +150,16 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     shown.truncate(height);
     shown.reverse();
     (state.back, state.is_near_first) = (back, is_near_first);
-    let title = match state.title() {
+    let is_encrypted = state.room.as_ref().is_some_and(|room| state.encrypted.contains(room));
+    // A title is cut short rather than allowed to push the label out of sight.
+    let label = |title: String| {
+        if is_encrypted {
+            format!("{} ─ {ENCRYPTED}", beginning_of(&title, width.saturating_sub(ENCRYPTED.len() + 5)))
+        } else {
+            title
+        }
+    };
+    let title = match state.title().map(label) {
         Some(room) if back > 0 => format!(" {room}, further back (PageDown returns) "),
         Some(room) => format!(" {room} "),
         None => " no room ".to_string(),

@@ -24,8 +24,15 @@ const PROMPT: Duration = Duration::from_secs(2);
 
 /// News for the screen.
 pub(super) enum Update {
-    /// The rooms that may be entered, and what the sealed ones are called.
-    Rooms(Vec<RoomSummary>, Names),
+    /// The list of rooms.
+    Rooms {
+        /// The rooms that the user may enter.
+        rooms: Vec<RoomSummary>,
+        /// The titles of the encrypted rooms.
+        names: Names,
+        /// The ids of the encrypted rooms.
+        encrypted: Vec<String>,
+    },
     /// Entries of a room, new ones or earlier ones.
     Entries {
         /// Which room.
@@ -263,7 +270,11 @@ async fn gather(
             if let Some(device) = Device::of(&reader) {
                 device.look_at_all().await?;
             }
-            Ok(Update::Rooms(rooms::all(&reader, &marks).await?, reader.names()))
+            let rooms = rooms::all(&reader, &marks).await?;
+            let is_encrypted =
+                |room: &String| reader.keyring.as_ref().is_some_and(|keyring| keyring.is_sealed(room));
+            let encrypted = rooms.iter().map(|room| room.room.clone()).filter(is_encrypted).collect();
+            Ok(Update::Rooms { rooms, names: reader.names(), encrypted })
         };
         let news = [listing.await, status.map(Update::Status)];
         for update in news {
