@@ -1,6 +1,9 @@
 //! What was said elsewhere, brought in.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+#[path = "imports/messengers.rs"]
+mod messengers;
+
 use outvote_chat::import::{
     Envelope, ImportError, ImportPlan, LogDay, LogLines, LogTime, MAX_LINE_BYTES, Message, Posted, Why,
     decoded, log_name, parse_line, read_stamp,

@@ -9,6 +9,7 @@ use super::twelve_hours::TwelveHours;
 use crate::content::Attachment;
 use crate::names::is_name;
 use crate::operation::MAX_TEXT_BYTES;
+use crate::terminal::restore_escaped;
 use crate::view::UNKNOWN_KIND;
 use std::collections::VecDeque;
 use std::io::BufRead;
@@ -51,10 +52,10 @@ pub struct LoggedFile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Why {
     /// Another form.
-    #[error("it has no form that is known, such as `[HH:MM] <nick> text`")]
+    #[error("its format is not recognised (an IRC log has lines like `[HH:MM] <nick> text`)")]
     Form,
     /// No name.
-    #[error("its nick is no name: 1 to 64 bytes, no control characters, not only white space")]
+    #[error("the sender's name must have 1 to 64 bytes and no control characters")]
     Nick,
     /// Nothing was said.
     #[error("it has no text")]
@@ -63,7 +64,7 @@ pub enum Why {
     #[error("it is longer than a message may be (16 KiB)")]
     TooLong,
     /// Said again too often.
-    #[error("no log repeats so much")]
+    #[error("it repeats the previous message too many times")]
     Repeated,
 }
 
@@ -270,7 +271,9 @@ impl<R: BufRead> LogLines<R> {
             {
                 self.events += 1
             }
-            Some(TranscriptMessage { time, name, text, line, .. }) => self.say(time, &name, text, line),
+            Some(TranscriptMessage { time, name, text, line, .. }) => {
+                self.say(time, &name, restore_escaped(&text).into_owned(), line);
+            }
             None => {}
         }
     }

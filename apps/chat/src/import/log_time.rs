@@ -52,7 +52,7 @@ pub struct LogTime {
 
 impl LogDay {
     /// A day that exists.
-    fn new(year: Option<i32>, month: u8, day: u8) -> Option<Self> {
+    pub(super) fn new(year: Option<i32>, month: u8, day: u8) -> Option<Self> {
         let date = Date::from_calendar_date(year.unwrap_or(LEAP_YEAR), Month::try_from(month).ok()?, day);
         date.is_ok().then_some(Self { year, month, day })
     }
@@ -231,6 +231,17 @@ impl LogTime {
         self.minutes() == other.minutes()
             && agree(self.second, other.second, u8::eq)
             && agree(self.day, other.day, |one, other| one.agrees(*other))
+    }
+}
+
+impl FromStr for LogTime {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match Self::read(text) {
+            Some((time, "")) if time.day.is_some() => Ok(time),
+            _ => Err("expected a date and time like 2026-12-14T20:01:07".into()),
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use super::lines::Message;
 use super::log_time::LogTime;
 use super::stamp::read_stamp;
 use crate::names::composed;
-use crate::terminal::escape;
+use crate::terminal::{escape, restore_escaped};
 use std::collections::BTreeMap;
 
 /// What is added to a name that somebody else has.
@@ -114,7 +114,7 @@ fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
 
 /// Person and text, without what editors, terminals and earlier imports change.
 fn key(name: &str, text: &str) -> (String, String) {
-    let text = without_formatting(text.into());
+    let text = without_formatting(restore_escaped(text).into_owned());
     let text: Vec<_> = text.lines().map(|line| escape(line.trim_end())).collect();
     (
         composed(without_signs(nick_of(without_importer(name)))),

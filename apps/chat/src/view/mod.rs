@@ -14,5 +14,7 @@ pub use mentions::{after_mention_marks, name_at};
 pub use outbox::{Outbox, Outgoing, Sending};
 pub use people::{People, look_of, split_tag};
 pub use room_list::RoomList;
-pub use timeline::{ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline};
+pub use timeline::{
+    ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, is_about_another, subject_of,
+};
 pub(crate) use words::UNKNOWN_KIND;

@@ -1,6 +1,7 @@
 //! A room as people read it: messages with their replies, reactions, edits and deletions.
 
 use crate::content::{Attachment, Change, Content, Nick, Reported};
+use crate::sealed::Sealed;
 use crate::views::{EntryView, hex_key};
 use outvote_types::PublicKey;
 use serde::{Serialize, Serializer};
@@ -342,6 +343,18 @@ impl Timeline {
 /// A sign without the selectors that ask for colour or for none: keyboards differ in them.
 fn plain_sign(symbol: &str) -> String {
     symbol.replace(['\u{fe0e}', '\u{fe0f}'], "")
+}
+
+/// Returns true if an entry is an edit, a reaction or a deletion, or may be one when decrypted.
+#[must_use]
+pub fn is_about_another(entry: &EntryView) -> bool {
+    Sealed::is_about(&entry.content) || subject_of(entry).is_some()
+}
+
+/// The index of the entry that a decrypted edit, reaction or deletion refers to.
+#[must_use]
+pub fn subject_of(entry: &EntryView) -> Option<u64> {
+    if entry.is_message() { None } else { subject(&Content::read(&entry.content)?) }
 }
 
 /// The entry that a content is about.

@@ -1,26 +1,28 @@
 //! `outvote chat export`: a room as a folder.
 
 use crate::fetch::{bytes_of, free_name};
+use crate::pages::{Page, Pages};
 use crate::reader::Reader;
-use crate::shown;
+use crate::shown::Shown;
 use crate::speaker::Speaker;
 use crate::told::{Told, counted};
 use crate::transcript::Transcript;
 use clap::Args;
-use outvote_chat::view::Timeline;
-use outvote_chat::{EntryView, MAX_PAGE};
+use outvote_chat::{Access, ChatAnswer, ChatQuestion, EntryView};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::note;
+use outvote_command::progress::bar;
 use outvote_types::Digest;
-use serde_json::json;
-use std::fs;
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
-/// Writes a room into a folder, which `import` reads.
+/// Saves a room in a folder that `chat import` can read.
 ///
-/// It holds what people read (`messages.txt`), what programs do (`messages.json`), and the room's
-/// files.
+/// The folder contains the messages as text (`messages.txt`) and as JSON (`messages.json`), and the
+/// room's files. It is not encrypted.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat export garden -o garden --receipts")]
 pub(super) struct Export {
@@ -42,79 +44,114 @@ impl Export {
             let shown = folder.display();
             return Err(Failure::usage(format!("{shown} is there already: name another folder with -o")));
         }
-        let stored = all_stored(&reader, &room).await?;
-        let entries = reader.open(&room, stored.clone()).await?;
-        let mut timeline = Timeline::default();
-        entries.iter().cloned().for_each(|entry| timeline.take(entry));
-        let messages = shown::messages(&timeline, &room, u64::MAX);
-        let mut transcript = Transcript::for_a_file();
-        let lines: Vec<String> = timeline.items().map(|item| transcript.tell(&item)).collect();
+        let (answer, _) = reader.ask(&ChatQuestion::Room { room: room.clone() }).await?;
+        let is_public = matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public);
+        let mut pages = Pages::latest(&reader, &room, None, u64::MAX).await?;
+        // `chat import` uses this field to keep private messages out of public rooms.
+        let access = if is_public && !speaker.is_sealed(&room) { "public" } else { "invite-only" };
         files::create_private_folder(&folder)?;
-        write(&folder.join("messages.txt"), format!("{}\n", lines.join("\n")).as_bytes())?;
-        let mut json = json!({"messages": messages});
-        speaker.names().in_json(&mut json);
-        for (place, message) in messages.iter().enumerate() {
-            let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else { continue };
-            if let Some(secret) = reader.secret(&room, &stored[at]) {
-                json["messages"][place]["secret"] = hex::encode(secret.0).into();
-            }
-            let Some(file) = &message.file else { continue };
-            match bytes_of(&reader, &room, &entries[at], file).await {
-                Ok(bytes) => {
-                    // The message of a sealed file has the digest of what replicas store.
-                    let digest = Digest::of(&bytes).to_hex();
-                    files::create_private_folder(&folder.join("files"))?;
-                    write(&folder.join("files").join(&digest), &bytes)?;
-                    json["messages"][place]["file"]["file"] = digest.into();
-                }
-                Err(why) => note(&format!("the file of message {} is left out: {why}", message.index)),
-            }
-        }
-        write(&folder.join("messages.json"), format!("{json:#}").as_bytes())?;
-        let (mut receipts, mut earlier) = (0, 0);
         if self.receipts {
             files::create_private_folder(&folder.join("receipts"))?;
-            for (entry, stored) in
-                entries.iter().zip(&stored).filter(|(entry, _)| entry.is_message() && !entry.hidden)
-            {
-                let said = stored.payloads(&room);
-                let Some(block) = reader.block(entry.sequence) else {
-                    earlier += 1;
+        }
+        let (mut text, mut json) =
+            (Draft::create(&folder, "messages.txt")?, Draft::create(&folder, "messages.json")?);
+        json.append(&format!("{{\n  \"access\": \"{access}\",\n  \"messages\": ["))?;
+        let (mut transcript, progress) = (Transcript::for_a_file(), bar(0, "{pos} messages exported"));
+        let (mut count, mut receipts, mut earlier) = (0, 0, 0);
+        while let Some(Page { stored, entries, items }) = pages.next().await? {
+            let names = speaker.names();
+            for item in items {
+                text.append(&format!("{}\n", transcript.tell(&item)))?;
+                let Some(message) = Shown::of(&room, item) else { continue };
+                let mut value = message.to_json(&names)?;
+                let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
                     continue;
                 };
-                let receipt = reader.client.receipt_of(block, entry.position, said).await?;
-                let path = folder.join(format!("receipts/{}.json", entry.index));
-                write(&path, receipt.to_json().as_bytes())?;
-                receipts += 1;
+                if let Some(secret) = reader.secret(&room, &stored[at]) {
+                    value["secret"] = hex::encode(secret.0).into();
+                }
+                save_attachment(&reader, (&room, &folder), (&message, &entries[at]), &mut value).await?;
+                let separator = if count == 0 { "" } else { "," };
+                json.append(&format!("{separator}\n{value:#}").replace('\n', "\n    "))?;
+                count += 1;
+                if self.receipts && !entries[at].hidden {
+                    let is_saved = save_receipt(&reader, (&room, &folder), &stored[at]).await?;
+                    *(if is_saved { &mut receipts } else { &mut earlier }) += 1;
+                }
             }
+            progress.set_position(count);
         }
+        progress.finish_and_clear();
+        json.append(if count == 0 { "]\n}" } else { "\n  ]\n}" })?;
+        text.finish()?;
+        json.finish()?;
         if earlier > 0 {
             let earlier = counted(earlier, "message");
             note(&format!("{earlier} without a receipt here: the committee before this one agreed on them"));
         }
-        let count = messages.len();
         let value = json!({"folder": folder.to_string_lossy(), "messages": count, "receipts": receipts});
-        Ok(Told::new(value, format!("{} in {}", counted(count as u64, "message"), folder.display())))
+        Ok(Told::new(value, format!("{} in {}", counted(count, "message"), folder.display())))
     }
 }
 
-/// A plain file: nothing depends on it, so it is not flushed.
+/// Saves the message's file, if it has one, and records the file's digest in `value`.
+async fn save_attachment(
+    reader: &Reader,
+    (room, folder): (&str, &Path),
+    (message, entry): (&Shown, &EntryView),
+    value: &mut Value,
+) -> Result<(), Failure> {
+    let Some(file) = &message.file else { return Ok(()) };
+    match bytes_of(reader, room, entry, file).await {
+        Ok(bytes) => {
+            // In an encrypted room, the message has the digest of the ciphertext.
+            let digest = Digest::of(&bytes).to_hex();
+            files::create_private_folder(&folder.join("files"))?;
+            write(&folder.join("files").join(&digest), &bytes)?;
+            value["file"]["file"] = digest.into();
+        }
+        Err(why) => note(&format!("the file of message {} is left out: {why}", message.index)),
+    }
+    Ok(())
+}
+
+/// Saves the receipt of a stored entry. Returns false if an earlier committee ordered the entry.
+async fn save_receipt(
+    reader: &Reader,
+    (room, folder): (&str, &Path),
+    stored: &EntryView,
+) -> Result<bool, Failure> {
+    let Some(block) = reader.block(stored.sequence) else { return Ok(false) };
+    let receipt = reader.client.receipt_of(block, stored.position, stored.payloads(room)).await?;
+    write(&folder.join(format!("receipts/{}.json", stored.index)), receipt.to_json().as_bytes())?;
+    Ok(true)
+}
+
+/// Writes a file without syncing it, because nothing depends on it.
 fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
     fs::write(path, content).map_err(|error| files::cannot("write", path, &error))
 }
 
-/// All entries of a room, oldest first.
-pub(super) async fn all(reader: &Reader, room: &str) -> Result<Vec<EntryView>, Failure> {
-    reader.open(room, all_stored(reader, room).await?).await
+/// A file that gets its name only when it is complete, so that an interrupted export cannot be
+/// mistaken for the whole room.
+struct Draft {
+    writer: BufWriter<File>,
+    path: PathBuf,
 }
 
-async fn all_stored(reader: &Reader, room: &str) -> Result<Vec<EntryView>, Failure> {
-    // The place before the first entry is the largest number.
-    let (mut found, mut after) = (Vec::new(), u64::MAX);
-    loop {
-        let (entries, ..) = reader.stored_entries(room, (None, Some(after)), MAX_PAGE).await?;
-        let Some(last) = entries.last() else { return Ok(found) };
-        after = last.index;
-        found.extend(entries);
+impl Draft {
+    fn create(folder: &Path, name: &str) -> Result<Self, Failure> {
+        let path = folder.join(format!("{name}.incomplete"));
+        let file = File::create(&path).map_err(|error| files::cannot("write", &path, &error))?;
+        Ok(Self { writer: BufWriter::new(file), path })
+    }
+
+    fn append(&mut self, text: &str) -> Result<(), Failure> {
+        self.writer.write_all(text.as_bytes()).map_err(|error| files::cannot("write", &self.path, &error))
+    }
+
+    fn finish(mut self) -> Result<(), Failure> {
+        let renamed = self.writer.flush().and_then(|()| fs::rename(&self.path, self.path.with_extension("")));
+        renamed.map_err(|error| files::cannot("write", &self.path, &error))
     }
 }

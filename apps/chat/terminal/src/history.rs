@@ -1,20 +1,21 @@
-//! `outvote chat history`: what was said in a room.
+//! `outvote chat history`: prints a room's messages, one page at a time.
 
 use crate::answers::misfit;
-use crate::shown;
+use crate::pages::Pages;
+use crate::shown::Shown;
 use crate::speaker::Speaker;
 use crate::transcript::Transcript;
 use clap::Args;
-use outvote_chat::view::Timeline;
+use outvote_chat::terminal::escape_lines;
 use outvote_chat::{ChatAnswer, ChatQuestion};
 use outvote_command::failure::Failure;
-use outvote_command::output::Output;
+use outvote_command::output::{self, Output};
 use outvote_types::Sequence;
-use serde_json::json;
+use std::io::{ErrorKind, Write as _, stdout};
 
-/// Shows what was said in a room, oldest first.
+/// Shows the messages of a room, oldest first.
 ///
-/// At a terminal each message has its number, by which other commands know it.
+/// At a terminal, each message is shown with the number that other commands use to refer to it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat history lobby --limit 20 --output json")]
 pub(super) struct History {
@@ -42,13 +43,47 @@ impl History {
                 Some(next_index)
             }
         };
-        let timeline = match self.limit {
-            0 => Timeline::default(),
-            limit => shown::latest(&reader, &room, before, limit).await?.0,
+        let mut pages = Pages::latest(&reader, &room, before, self.limit).await?;
+        let mut transcript = Transcript::knowing(reader.known_people());
+        pages.authors.iter().for_each(|(key, name)| transcript.introduce(*key, name));
+        let (mut pending, between, ending) = match output {
+            Output::Text => (String::new(), "\n", "\n"),
+            Output::Json => ("{\"messages\":[".into(), ",", "]}\n"),
         };
-        let messages = shown::messages(&timeline, &room, self.limit);
-        let mut value = json!({"messages": messages});
-        speaker.names().in_json(&mut value);
-        output.print(&value, |_| Transcript::default().tell_all(&shown::lines(&timeline, self.limit)))
+        let mut separator = "";
+        while let Some(page) = pages.next().await? {
+            let names = speaker.names();
+            page.items.iter().for_each(|item| transcript.meet(item));
+            for item in page.items {
+                let text = match output {
+                    Output::Text => escape_lines(&transcript.tell(&item), 0),
+                    Output::Json => match Shown::of(&room, item) {
+                        Some(message) => output::json(&message.to_json(&names)?)?,
+                        None => continue,
+                    },
+                };
+                pending.extend([std::mem::replace(&mut separator, between), &text]);
+            }
+            // Only whole lines are printed, so that a warning on stderr cannot split one.
+            let complete = if output == Output::Text {
+                pending.rfind('\n').map_or(0, |at| at + 1)
+            } else {
+                pending.len()
+            };
+            if !print(pending.drain(..complete).as_str())? {
+                return Ok(());
+            }
+        }
+        print(&(pending + ending)).map(drop)
+    }
+}
+
+/// Writes to standard output. Returns false if the reader has gone, as `head` does.
+fn print(text: &str) -> Result<bool, Failure> {
+    let mut stdout = stdout().lock();
+    match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
+        Err(error) => Err(Failure::failed(format!("cannot write the result to standard output: {error}"))),
     }
 }

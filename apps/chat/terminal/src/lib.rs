@@ -20,6 +20,7 @@ mod members;
 mod mentions;
 mod naming;
 mod notify;
+mod pages;
 mod picture;
 mod reader;
 mod register;
@@ -41,6 +42,7 @@ mod told;
 mod transcript;
 mod tui;
 mod typed;
+mod unread;
 mod waited;
 
 pub use commands::Chat;

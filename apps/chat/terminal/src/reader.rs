@@ -11,6 +11,7 @@ use outvote_chat::{
 };
 use outvote_command::failure::Failure;
 use outvote_types::{Digest, Domain, Origin, PublicKey, Sequence, WallTime};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -30,6 +31,8 @@ pub(super) struct Reader {
     /// What opens sealed rooms.
     pub(super) keyring: Option<Arc<Keyring>>,
     pub(super) met: Arc<Mutex<Met>>,
+    /// Where the unread messages begin in each room that has no read mark yet.
+    pub(super) first_unread: Arc<Mutex<BTreeMap<String, u64>>>,
     /// This cluster, and those from which it went on.
     pub(super) clusters: Arc<[Digest]>,
     clients: Domain,
@@ -40,7 +43,17 @@ impl Reader {
     pub(super) fn new(client: Client, keys: Option<Arc<KeyPair>>, origin: Origin) -> Self {
         let cluster = client.committee().committee.cluster_id();
         let (clients, clusters) = (Domain::clients(&cluster), [cluster].into());
-        Self { client, keys, machine: None, keyring: None, met: Arc::default(), clusters, clients, origin }
+        Self {
+            client,
+            keys,
+            machine: None,
+            keyring: None,
+            met: Arc::default(),
+            first_unread: Arc::default(),
+            clusters,
+            clients,
+            origin,
+        }
     }
 
     /// Where the reader has no name and the chat takes one, a machine in this folder asks.

@@ -109,12 +109,9 @@ async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Fa
         return Ok(Vec::new());
     }
     let mut rooms = counted_from(reader, marks).await?;
-    let is_new = |room: &&RoomSummary| marks.iter().all(|mark| mark.room != room.room);
-    let new: Vec<ReadMark> =
-        rooms.iter().filter(is_new).map(|room| ReadMark { room: room.room.clone(), next: 0 }).collect();
-    // Who reads here for the first time has nothing to catch up with.
-    if !marks.is_empty() && !new.is_empty() {
-        rooms = counted_from(reader, &[&new, marks].concat()).await?;
+    let completed = crate::unread::with_first_marks(reader, &rooms, marks).await?;
+    if completed != marks {
+        rooms = counted_from(reader, &completed).await?;
     }
     if let Some(device) = Device::of(reader) {
         device.open_latest(&mut rooms).await?;

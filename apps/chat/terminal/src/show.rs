@@ -11,23 +11,28 @@ use clap::Args;
 use outvote_chat::import::LogTime;
 use outvote_chat::sealed::Secret;
 use outvote_chat::terminal::{escape_lines, escape_name};
-use outvote_chat::view::{Item, People, Timeline};
-use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE};
+use outvote_chat::view::{Item, People, Timeline, is_about_another, subject_of};
+use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_crypto::shell::shell_word;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::PathBuf;
 
+/// How many entries after a message, and how many at the end of its room, are searched for edits
+/// and reactions by default.
+const SEARCHED_AFTER: u64 = 1000;
+const SEARCHED_LATEST: u64 = 500;
 /// Before the further lines of a text.
 const INDENT: usize = 2;
 const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas have no receipt for it. One that was saved then \
                            holds, with the committee file of that time";
 
-/// Shows all about a message: its first text, who put signs under it, its receipt.
+/// Shows the details of a message: its original text, its reactions and its receipt.
 ///
-/// Also what it answers, and whom it names.
+/// Also shows the message that it replies to, and the people whom it mentions.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat show lobby 12")]
 pub(super) struct Show {
@@ -36,6 +41,10 @@ pub(super) struct Show {
     /// Keeps its receipt in this file: a proof for anybody that the message stands where it stands.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
+    /// Searches the whole rest of a long room for edits and reactions, which takes longer. By
+    /// default, only the entries after the message and the room's latest entries are searched.
+    #[arg(long)]
+    all: bool,
 }
 
 impl Show {
@@ -56,18 +65,11 @@ impl Show {
             (None, None) => FROM_BEFORE.into(),
         };
         let proof = report::proof(&reader, &entry).await;
-        let (mut timeline, mut names, mut after) = (Timeline::default(), BTreeMap::new(), index);
-        names.insert(entry.key, entry.author.clone());
-        timeline.take(entry);
-        // What is said about it may stand anywhere behind it.
-        loop {
-            let (entries, ..) = reader.entries(&room, (None, Some(after)), MAX_PAGE).await?;
-            let Some(last) = entries.last() else { break };
-            after = last.index;
-            for entry in entries {
-                names.insert(entry.key, entry.author.clone());
-                timeline.take(entry);
-            }
+        let (remarks, skipped) = remarks_after(&reader, &room, index, self.all).await?;
+        let (mut timeline, mut names) = (Timeline::default(), BTreeMap::new());
+        for entry in remarks.into_iter().chain([entry]) {
+            names.insert(entry.key, entry.author.clone());
+            timeline.take(entry);
         }
         let Some(message) = timeline.item(index).and_then(|item| Shown::of(&room, item)) else {
             return Err(misfit());
@@ -80,13 +82,48 @@ impl Show {
                 names.insert(*key, identity.name);
             }
         }
-        let mut words = in_words(&message, &names, answered(&reader, &room, &message).await);
+        let mut words =
+            in_words(&message, (reader.known_people(), &names), answered(&reader, &room, &message).await);
         words.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(Failure::failed)?;
+        value["complete"] = skipped.is_empty().into();
+        if !skipped.is_empty() {
+            words.push_str(&format!(
+                "\nedits and reactions in entries {} to {} were not searched for; pass --all to include them",
+                skipped.start,
+                skipped.end - 1
+            ));
+        }
         if let Some(secret) = secret {
             value["secret"] = hex::encode(secret.0).into();
         }
         Ok(Told::new(value, format!("{words}\n{receipt}")))
+    }
+}
+
+/// Finds the edits and reactions for the message at `index`, and the range of entries that was not
+/// searched. Replicas cannot look them up by message, because they are encrypted in private rooms.
+/// Most come soon after their message, so the middle of a long room is skipped unless `is_all`.
+async fn remarks_after(
+    reader: &Reader,
+    room: &str,
+    index: u64,
+    is_all: bool,
+) -> Result<(Vec<EntryView>, Range<u64>), Failure> {
+    let (mut remarks, mut next, mut skipped) = (Vec::new(), index + 1, 0..0);
+    loop {
+        let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
+        next = page.last().map_or(end, |last| last.index + 1);
+        page.retain(is_about_another);
+        let opened = reader.open(room, page).await?;
+        remarks.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
+        if next >= end {
+            return Ok((remarks, skipped));
+        }
+        let latest = end.saturating_sub(SEARCHED_LATEST);
+        if !is_all && skipped.is_empty() && next > index + SEARCHED_AFTER && next < latest {
+            (skipped, next) = (next..latest, latest);
+        }
     }
 }
 
@@ -114,8 +151,11 @@ async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String
     }
 }
 
-fn in_words(message: &Shown, names: &BTreeMap<PublicKey, String>, answered: Option<String>) -> String {
-    let mut people = People::default();
+fn in_words(
+    message: &Shown,
+    (mut people, names): (People, &BTreeMap<PublicKey, String>),
+    answered: Option<String>,
+) -> String {
     names.iter().for_each(|(key, name)| people.note(*key, name));
     let called = |keys: &[PublicKey]| {
         let names = keys.iter().filter_map(|key| Some(people.shown(key, names.get(key)?)));

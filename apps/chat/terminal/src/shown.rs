@@ -2,13 +2,14 @@
 
 use crate::answers::misfit;
 use crate::reader::Reader;
-use crate::sealing::NOTHING;
+use crate::sealing::{NOTHING, Names};
 use crate::transcript::Transcript;
-use outvote_chat::view::{Item, MessageItem, Timeline};
-use outvote_chat::{Content, EntryView, MAX_PAGE};
+use outvote_chat::view::{Item, MessageItem, Timeline, subject_of};
+use outvote_chat::{EntryView, MAX_PAGE};
 use outvote_command::failure::Failure;
 use outvote_types::Sequence;
 use serde::Serialize;
+use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
@@ -35,6 +36,13 @@ impl Shown {
         let Item::Message(message) = item else { return None };
         let (edited, deleted) = (message.is_edited, message.is_deleted);
         Some(Self { room: room.into(), edited, deleted, message: *message })
+    }
+
+    /// The message as JSON, with the title of an encrypted room in place of its id.
+    pub(super) fn to_json(&self, names: &Names) -> Result<Value, Failure> {
+        let mut value = serde_json::to_value(self).map_err(Failure::failed)?;
+        names.in_json(&mut value);
+        Ok(value)
     }
 }
 
@@ -98,12 +106,7 @@ pub(super) async fn message(reader: &Reader, room: &str, index: u64) -> Result<E
 /// Takes new entries, and gives the lines that they are or about which they say something, each as
 /// it is now.
 pub(super) fn changed(timeline: &mut Timeline, entries: Vec<EntryView>) -> Vec<Item> {
-    let about = |entry: &EntryView| match Content::read(&entry.content) {
-        Some(Content::Edit { index, .. } | Content::Reaction { index, .. } | Content::Hidden { index }) => {
-            index
-        }
-        _ => entry.index,
-    };
+    let about = |entry: &EntryView| subject_of(entry).unwrap_or(entry.index);
     let changed: BTreeSet<u64> = entries.iter().map(about).collect();
     entries.into_iter().for_each(|entry| timeline.take(entry));
     changed.into_iter().filter_map(|index| timeline.item(index)).collect()

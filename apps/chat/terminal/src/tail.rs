@@ -45,7 +45,8 @@ impl Tail {
         let reader = speaker.reader().await?;
         let room = speaker.room(&self.room).await?;
         let (mut timeline, mut next, _) = shown::latest(&reader, &room, None, self.limit.max(1)).await?;
-        let (mut transcript, called) = (Transcript::default(), speaker.names().of(&room));
+        let (mut transcript, called) =
+            (Transcript::knowing(reader.known_people()), speaker.names().of(&room));
         for item in shown::lines(&timeline, self.limit) {
             if !show(output, &called, item, &mut transcript)? {
                 return Ok(());

@@ -20,7 +20,7 @@ pub(super) fn read(argument: &str) -> Result<String, Failure> {
 
 fn too_long(bytes: &str) -> Failure {
     Failure::usage(format!(
-        "the text has {bytes} bytes and at most {MAX_TEXT_BYTES} are taken: send it in parts"
+        "the text has {bytes} bytes, but a message is limited to {MAX_TEXT_BYTES}. Send it in parts"
     ))
 }
 

@@ -5,7 +5,7 @@ use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_command::output::note;
 use outvote_command::time_words::{DAY_US, is_to_come};
-use outvote_types::WallTime;
+use outvote_types::{PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 
@@ -48,13 +48,18 @@ impl Transcript {
         Self { is_numbered: false, ..Self::default() }
     }
 
-    /// The next lines.
-    pub(super) fn tell_all(&mut self, items: &[Item]) -> String {
-        items.iter().for_each(|item| self.meet(item));
-        items.iter().map(|item| self.tell(item)).collect::<Vec<_>>().join("\n")
+    /// A transcript in which look-alikes of these people are tagged.
+    pub(super) fn knowing(people: People) -> Self {
+        Self { people, ..Self::default() }
     }
 
-    fn meet(&mut self, item: &Item) {
+    /// Records a name in advance, so that look-alike names are told apart from the first line on.
+    pub(super) fn introduce(&mut self, key: PublicKey, name: &str) {
+        self.people.note(key, name);
+    }
+
+    /// Records the name in an item.
+    pub(super) fn meet(&mut self, item: &Item) {
         match item {
             Item::Message(message) => self.people.note(message.key, &message.author),
             Item::Change(change) => self.people.note(change.person, &change.name),

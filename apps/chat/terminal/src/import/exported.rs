@@ -1,29 +1,91 @@
-//! Messages as `--output json` prints them, and as `chat export` and the page write them.
+//! The JSON that `chat history`, `chat tail`, `chat export` and the web app write.
 
+use super::capped::{Capped, MESSAGES_MAX};
+use super::logs::Parsed;
+use super::source::Source;
 use outvote_chat::import::{LogTime, LoggedFile, Message, read_stamp};
 use outvote_chat::view::file_name;
 use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, Nick, is_name};
+use outvote_command::failure::Failure;
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Characters of a media type that are taken at most.
+/// Media types are cut to this many characters.
 const MEDIA_CHARACTERS: usize = 120;
+/// The total size of the attachments in one import, in bytes. They are held in memory.
+const ATTACHED_BYTES_MAX: usize = 512 << 20;
+/// The folder beside `messages.json` that holds the attachments.
+const FILES: &str = "files";
 
-/// One value of such a file: of `chat history`, or of `chat tail`.
+/// Tells the output of `chat history` from that of `chat tail`, which has one message per line.
 #[derive(Deserialize)]
-#[serde(untagged)]
-pub(super) enum Export {
-    Room { messages: Vec<Exported> },
-    Message(Box<Exported>),
+struct Outline {
+    messages: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+struct Room {
+    /// Only `chat export` records this.
+    access: Option<String>,
+    messages: Capped<Exported>,
+}
+
+/// Reads a file. A truncated file is refused, because nobody would notice what is missing.
+/// `attached_bytes` counts the attachments of the whole import.
+pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed, Failure> {
+    let (name, files) = (&source.name, source.path.with_file_name(FILES));
+    let invalid = |error: serde_json::Error| {
+        Failure::failed(format!(
+            "cannot read {name} as the JSON of `chat export` or `chat history`: {error}; nothing was sent"
+        ))
+    };
+    let values = || serde_json::Deserializer::from_slice(&source.bytes);
+    let outline = values().into_iter::<Outline>().next().transpose().map_err(invalid)?;
+    let rooms: Box<dyn Iterator<Item = serde_json::Result<Room>>> = match outline {
+        Some(Outline { messages: Some(_) }) => Box::new(values().into_iter()),
+        _ => {
+            Box::new(values().into_iter().map(|one| Ok(Room { access: None, messages: Capped(vec![one?]) })))
+        }
+    };
+    let (mut parsed, mut number) = (Parsed { is_public: true, ..Parsed::default() }, 0);
+    for room in rooms {
+        let Room { access, messages } = room.map_err(invalid)?;
+        parsed.is_public &= access.as_deref() == Some("public");
+        for exported in messages.0 {
+            number += 1;
+            match exported.read(&files, number) {
+                _ if exported.deleted => parsed.events += 1,
+                Some(message) => {
+                    *attached_bytes += message.file.as_ref().map_or(0, |file| file.bytes.len());
+                    parsed.messages.push(message);
+                }
+                None => parsed
+                    .add_unreadable(|| format!("{name}, message {number}: its name or text is not valid")),
+            }
+            if *attached_bytes > ATTACHED_BYTES_MAX {
+                return Err(Failure::usage(format!(
+                    "the attachments of one import are limited to {} MiB, and nothing was sent. Split {name}, or move \
+                     some files out of {} to import only their names",
+                    ATTACHED_BYTES_MAX >> 20,
+                    files.display()
+                )));
+            }
+        }
+        if parsed.messages.len() > MESSAGES_MAX {
+            break;
+        }
+    }
+    Ok(parsed)
 }
 
 /// A message.
 #[derive(Deserialize)]
-pub(super) struct Exported {
+struct Exported {
     author: String,
     /// Who said it where its author brought it from.
     #[serde(default)]
@@ -31,7 +93,7 @@ pub(super) struct Exported {
     text: String,
     time_us: u64,
     #[serde(default)]
-    pub(super) deleted: bool,
+    deleted: bool,
     /// When it was said elsewhere.
     #[serde(default)]
     said_us: Option<u64>,
@@ -52,18 +114,9 @@ struct ExportedFile {
     height: u16,
 }
 
-impl Export {
-    pub(super) fn messages(self) -> Vec<Exported> {
-        match self {
-            Self::Room { messages } => messages,
-            Self::Message(message) => vec![*message],
-        }
-    }
-}
-
 impl Exported {
-    /// The message, if the chat takes it. Its file may lie in this folder, under its digest.
-    pub(super) fn read(&self, files: &Path, line: u64) -> Option<Message> {
+    /// Converts the message, if it is valid. Its attachment may be in `files`, named by its digest.
+    fn read(&self, files: &Path, line: u64) -> Option<Message> {
         let bytes = hex::decode(&self.content).unwrap_or_default();
         let (content, nick) = (Content::read(&bytes), Nick::read(&bytes).map(|nick| nick.0));
         let nick = nick.or_else(|| self.nick.clone()).unwrap_or_else(|| self.author.clone());

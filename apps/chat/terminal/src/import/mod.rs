@@ -1,9 +1,11 @@
-//! `outvote chat import`: real chat from logs, in the files' order, at speed. The importer posts
-//! each line with its nick; in a demonstration each nick becomes a person with a key of their own.
+//! `outvote chat import`: posts the messages of other chats in their order. The importer posts each
+//! message with its original sender's nick. In a demo, each nick becomes a user with its own key.
 //!
-//! The room itself says what was imported before: its messages are read and compared first, whoever
-//! posted them. So the same command goes on after an interruption, and again when a log has grown.
+//! The room's messages are read first and compared with the files, so the same command continues
+//! after an interruption and adds only the new part of a file that has grown.
 
+mod audience;
+mod capped;
 mod exported;
 mod keys;
 mod logs;
@@ -13,18 +15,24 @@ mod room;
 mod run;
 mod sealed;
 mod session;
+mod source;
+mod telegram;
+mod whatsapp;
 
 use crate::answers::not_invited;
 use crate::reader::Reader;
 use crate::register::name_of;
+use crate::sealing::Device;
 use crate::speaker::Speaker;
+use crate::told::counted;
+use audience::{Audience, Privacy};
 use clap::Args;
 use keys::NickKeys;
 pub(super) use keys::adopt;
-use logs::Logs;
+use logs::{Logs, Reading};
 use names::Names;
 use outvote::{KeyPair, Nonce};
-use outvote_chat::import::{ImportPlan, LogDay, Message, without_importer};
+use outvote_chat::import::{ImportPlan, Message, Posted, without_importer};
 use outvote_chat::{composed, is_name};
 use outvote_command::failure::Failure;
 use outvote_command::files;
@@ -41,47 +49,51 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// What `--help` says behind the options.
+/// The text after the options in `--help`.
 const HELP: &str = "\
-Reads the logs of irssi, WeeChat, ZNC, HexChat, mIRC, Textual and Eggdrop, lines `[HH:MM] <nick> text`, and what `chat history`, \
-`tail` and `export` write, as text or JSON. Each message keeps its time.
+Reads WhatsApp's text export, Telegram's JSON export, IRC logs (irssi, WeeChat, ZNC, HexChat, mIRC, Textual, Eggdrop), and the output \
+of `chat history`, `tail` and `export`. Each message keeps its time. One import reads up to 256 MiB and 500,000 messages.
 
-What stands in the room already is left out: run the same command again when a log has grown, or after an interruption. An import cannot \
-be taken back, so look with --dry-run first.
+An import cannot be undone, so check it with --dry-run first, which also shows who will be able to read the room. IRC logs and exports \
+of public rooms create a public room. Everything else creates an end-to-end encrypted room, unless you pass --public.
 
-Example: outvote chat import logs/*.log --room ubuntu --dry-run
-         outvote chat import today.log --room garden --date 2026-12-14
-You post each line, with its nick. In a demonstration each nick becomes a person, whose key stays in client/import of the home.";
+Messages that are already in the room are skipped, so you can run the same command again after an interruption. You post each message, \
+labelled with its original sender. In a demo's public rooms, each sender becomes a user whose key is kept in client/import.
 
-/// Brings in logs of other chats.
+Example: outvote chat import _chat.txt --room family --dry-run
+         outvote chat import today.log --room garden --date 2026-12-14";
+
+/// Imports messages from WhatsApp, Telegram, IRC or another room.
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(super) struct Import {
-    /// The logs, in this order, or the folders that `chat export` wrote; `-` is standard input.
+    /// The files or exported folders, in order. `-` is standard input.
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// Into which room; opened if there is none.
+    /// The room to post in. It is created if it does not exist.
     #[arg(long)]
     room: String,
-    /// Only says what would be posted, and under which names.
+    /// Shows what would be posted and who could read it, without posting anything.
     #[arg(long)]
     dry_run: bool,
-    /// Posts without asking first, as it does where there is no terminal.
+    /// Posts without asking first. This is the default when there is no terminal.
     #[arg(long)]
     yes: bool,
-    /// The day of the first line, for one log whose lines and name do not tell it.
-    #[arg(long, value_name = "YYYY-MM-DD")]
-    date: Option<LogDay>,
-    /// The encoding of old logs, such as koi8-r; UTF-8, UTF-16 and Latin-1 are recognised.
-    #[arg(long, value_name = "NAME")]
-    encoding: Option<String>,
-    /// The clock of logs whose times say neither AM nor PM; a 12-hour one is mostly recognised.
+    /// Allows messages that may be private in a room that is not encrypted. A new room is public.
+    #[arg(long, conflicts_with = "invite_only")]
+    public: bool,
+    /// Treats the files as private even if they are IRC logs. A new room is end-to-end encrypted.
     #[arg(long)]
-    clock: Option<logs::Clock>,
-    /// Messages that travel in one signed envelope.
+    invite_only: bool,
+    /// Posts the readable messages even if parts of a file cannot be read.
+    #[arg(long)]
+    skip_unreadable: bool,
+    #[command(flatten)]
+    reading: Reading,
+    /// The number of messages in one signed request.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u16).range(1..=1024))]
     envelope: u16,
-    /// Envelopes in flight at most.
+    /// The maximum number of requests in flight.
     #[arg(long, default_value_t = 48, value_parser = clap::value_parser!(u16).range(1..=64))]
     in_flight: u16,
 }
@@ -100,54 +112,47 @@ impl Import {
     async fn import(mut self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
         let started = Instant::now();
         let folder = speaker.folder_for_keys()?;
-        let committee = folder.committee()?.committee;
         self.check()?;
+        let logs = Logs::read(&self.files, &self.reading)?;
         self.room = speaker.room(&self.room).await?;
-        let logs = Logs::read(&self.files, self.date, self.encoding.as_deref(), self.clock)?;
         let imports = folder.path().join("client/import");
-        // Two imports at once would both make keys.
+        // Two imports at once would both generate keys.
         let _lock = if self.dry_run { None } else { Some(lock(&imports)?) };
         let mut keys = NickKeys::load(&keys::file(folder))?;
         let mut unfinished = Unfinished::load(&imports.join("unfinished.json"))?;
         let resumed = unfinished.is_there();
 
         let reader = speaker.reader().await?;
+        if let Some(device) = Device::of(&reader).filter(|_| speaker.is_unplaced(&self.room)) {
+            // The first lookup got no answer, and the name may be the title of an encrypted room.
+            self.room = device.find_room(&self.room).await?.unwrap_or(self.room);
+        }
         if !self.dry_run {
             unfinished.settle(&reader.client, &self.room).await?;
         }
-        let device = sealed::device(&reader, &self.room).await?;
-        let Planned { mut plan, names, summary, inviter } =
-            self.plan(speaker, &reader, &keys, (logs, device.is_some())).await?;
+        let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
+        let audience = Audience::of(speaker, &reader, &self.room, is_private).await?;
+        let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
+        let mut planned = self.plan(speaker, &reader, &keys, (logs, &audience)).await?;
+        let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
         if self.dry_run {
+            warnings.iter().filter(|_| has_work).for_each(|warning| note(warning));
             return summary.print(output, None);
         }
         note(&summary.plan());
         let mut run = Run { resumed, ..Run::default() };
-        if plan.messages() > 0 {
-            self.ask_whether_to_post()?;
-            // Before anything is sent: a key that is lost is a name that is lost.
-            keys.make(plan.new_nicks().iter().filter(|name| !names.own.contains_key(*name)))?;
-            let new_names = plan.new_nicks().to_vec();
+        if has_work {
+            self.ask_whether_to_post(&warnings)?;
+            let device = Device::of(&reader).filter(|_| audience.privacy == Privacy::Encrypted);
+            if device.is_some() && audience.is_new {
+                self.room = audience::create_encrypted(speaker, &self.room).await?;
+            }
+            let new_names = planned.plan.new_nicks().to_vec();
+            // The keys are saved before anything is sent, because a name is lost with its key.
+            keys.make(new_names.iter().filter(|name| !planned.names.own.contains_key(*name)))?;
             let session = unfinished.begin()?;
             run.session = Some(session.public_key().to_hex());
-            let mut signers = keys.signers();
-            signers.extend(names.own);
-            if let Some((inviter, pair)) = inviter {
-                let people = names.of_nicks.values().filter_map(|name| signers.get(name));
-                plan.invite(
-                    &inviter,
-                    people.map(|pair| pair.public_key()).filter(|key| *key != pair.public_key()),
-                );
-                signers.insert(inviter, pair);
-            }
-            let running = Running {
-                client: reader.client.open(session.clone(), Some(Nonce(1))).await?,
-                session,
-                domain: Domain::clients(&committee.cluster_id()),
-                envelopes: Arc::new(plan.envelopes().collect()),
-                keys: Arc::new(signers),
-                in_flight: usize::from(self.in_flight),
-            };
+            let running = self.prepare(&reader, planned, &keys, session).await?;
             run.outcome = running.run_sealing(output, (speaker, device), &self.room).await?;
             seen::note(folder, reader.client.committee(), run.outcome.reached);
             unfinished.end()?;
@@ -166,27 +171,76 @@ impl Import {
         }
     }
 
-    /// What can be seen to be wrong before any file is read.
+    /// Packs the plan into requests for this session.
+    async fn prepare(
+        &self,
+        reader: &Reader,
+        Planned { mut plan, names, inviter, .. }: Planned,
+        keys: &NickKeys,
+        session: Arc<KeyPair>,
+    ) -> Result<Running, Failure> {
+        let mut signers = keys.signers();
+        signers.extend(names.own);
+        if let Some((inviter, pair)) = inviter {
+            let people = names.of_nicks.values().filter_map(|name| signers.get(name));
+            plan.invite(
+                &inviter,
+                people.map(|pair| pair.public_key()).filter(|key| *key != pair.public_key()),
+            );
+            signers.insert(inviter, pair);
+        }
+        Ok(Running {
+            client: reader.client.open(session.clone(), Some(Nonce(1))).await?,
+            session,
+            domain: Domain::clients(&reader.client.committee().committee.cluster_id()),
+            envelopes: Arc::new(plan.envelopes().collect()),
+            keys: Arc::new(signers),
+            in_flight: usize::from(self.in_flight),
+        })
+    }
+
+    /// Checks the arguments before any file is read.
     fn check(&self) -> Result<(), Failure> {
         if !is_name(&self.room) {
             return Err(Failure::usage(
-                "that is no name for a room: it takes 1 to 64 bytes, no control characters, not only white space",
+                "the room name must have 1 to 64 bytes, no control characters, and more than white space",
             ));
         }
-        if self.date.is_some() && self.files.len() > 1 {
-            return Err(Failure::usage("--date is the day of one log: import the others by themselves"));
+        if self.reading.date.is_some() && self.files.len() > 1 {
+            return Err(Failure::usage("--date applies to a single log. Import the other files separately"));
         }
         Ok(())
     }
 
-    /// What is new in the logs, under which names it is posted, and all that in numbers.
+    /// The reasons why the import needs explicit consent, each with the flag that gives it.
+    fn warnings(&self, logs: &Logs, exposes_private: bool) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if exposes_private {
+            warnings.push(format!(
+                "{} may contain private messages, and this room is not end-to-end encrypted. Give --room a new name to \
+                 create an encrypted room, or pass --public to post them here anyway",
+                logs.private_file.as_deref().unwrap_or("the import")
+            ));
+        }
+        if logs.unreadable > 0 && !self.skip_unreadable {
+            warnings.push(format!(
+                "{} could not be read, so the import would be incomplete and may be misread. Correct the file, or pass \
+                 --skip-unreadable to post the rest",
+                counted(logs.unreadable, "line")
+            ));
+        }
+        warnings
+    }
+
+    /// Works out which messages are new and under which names they are posted.
     async fn plan(
         &self,
         speaker: &Speaker,
         reader: &Reader,
         keys: &NickKeys,
-        (logs, is_sealed): (Logs, bool),
+        (logs, audience): (Logs, &Audience),
     ) -> Result<Planned, Failure> {
+        let (is_new_room, is_sealed) = (audience.is_new, audience.privacy == Privacy::Encrypted);
         let identities = Identities::of(&speaker.folder);
         let importer = identities.key_if_any(speaker.name.as_deref())?;
         let poster = match is_sealed || reader.is_by_invitation().await? {
@@ -194,25 +248,21 @@ impl Import {
             false => None,
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
-        let found = room::read(reader, &self.room, &keys.used_by_imports(&identities), posters_name).await?;
-        let is_new_room = found.is_none();
-        let mut summary = Summary::new(&speaker.names().of(&self.room), &logs);
-        let Found { mut posted, is_closed, deleted } = found.unwrap_or_default();
-        // One person, however the nick was typed.
-        let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };
-        let new_of = |(file, messages)| {
-            let is_on_dial = logs.twelve_hours.contains(&file);
-            let new = if is_on_dial { posted.new_of_twelve_hours(messages) } else { posted.new_of(messages) };
-            new.into_iter().map(named).collect()
+        let mut summary = Summary::new(&speaker.names().of(&self.room), audience, &logs);
+        let Found { posted, is_closed, deleted } = if is_new_room {
+            Found::default()
+        } else {
+            let room = (&*self.room, audience.privacy != Privacy::Public);
+            room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
         };
-        let new: Vec<Vec<Message>> = logs.messages.into_iter().enumerate().map(new_of).collect();
+        let new = new_messages(logs, posted);
 
         if let Some((name, (_, key))) = poster {
             let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), []);
             plan.keep_times_as_fields();
             plan.post_as(&name);
             summary.owner = is_new_room.then(|| name.clone());
-            summary.owner.iter().for_each(|owner| plan.open_room(owner));
+            summary.owner.iter().filter(|_| !is_sealed).for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
             if is_sealed {
                 sealed::note_deleted(deleted.len());
@@ -250,12 +300,15 @@ impl Import {
         Ok(Planned { plan, names, summary, inviter: importer.filter(|_| is_closed) })
     }
 
-    /// A person is asked; a script said what it wants.
-    fn ask_whether_to_post(&self) -> Result<(), Failure> {
-        if !self.yes && confirm("Post this? It cannot be taken back.") == Some(false) {
-            return Err(Failure::failed("nothing was sent"));
+    /// Asks at a terminal. Elsewhere, and with `--yes`, any warning ends the import.
+    fn ask_whether_to_post(&self, warnings: &[String]) -> Result<(), Failure> {
+        let listed: String = warnings.iter().map(|warning| format!("{warning}.\n")).collect();
+        let question = format!("{listed}Post these messages? This cannot be undone.");
+        match if self.yes { None } else { confirm(&question) } {
+            Some(false) => Err(Failure::failed("nothing was sent")),
+            None if !warnings.is_empty() => Err(Failure::usage(format!("{listed}Nothing was sent"))),
+            _ => Ok(()),
         }
-        Ok(())
     }
 }
 
@@ -266,6 +319,19 @@ struct Planned {
     summary: Summary,
     /// Who lets the nicks in, if the room is a closed one.
     inviter: Option<(String, Arc<KeyPair>)>,
+}
+
+/// The messages of each file that are not in the room yet.
+fn new_messages(logs: Logs, mut posted: Posted) -> Vec<Vec<Message>> {
+    // A nick is the same person however its accents were typed.
+    let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };
+    let new_of = |(file, messages)| {
+        let has_twelve_hours = logs.twelve_hours.contains(&file);
+        let new =
+            if has_twelve_hours { posted.new_of_twelve_hours(messages) } else { posted.new_of(messages) };
+        new.into_iter().map(named).collect()
+    };
+    logs.messages.into_iter().enumerate().map(new_of).collect()
 }
 
 fn lock(folder: &Path) -> Result<File, Failure> {

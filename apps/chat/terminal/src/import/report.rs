@@ -1,5 +1,6 @@
 //! What an import is about to do, and what it did.
 
+use super::audience::Audience;
 use super::logs::Logs;
 use super::names::Names;
 use super::run::Outcome;
@@ -18,6 +19,7 @@ const NAMES_SHOWN: usize = 10;
 #[derive(Default)]
 pub(super) struct Summary {
     room: String,
+    audience: Audience,
     /// Who opens the room, if there is none.
     pub(super) owner: Option<String>,
     /// Who posts all lines, if the nicks do not.
@@ -35,14 +37,15 @@ pub(super) struct Summary {
 
 impl Summary {
     /// What the logs hold.
-    pub(super) fn new(room: &str, logs: &Logs) -> Self {
+    pub(super) fn new(room: &str, audience: &Audience, logs: &Logs) -> Self {
         let messages = || logs.messages.iter().flatten();
         Self {
             room: room.into(),
+            audience: audience.clone(),
             messages: messages().count() as u64,
             nicks: messages().map(|message| &message.nick).collect::<BTreeSet<_>>().len(),
             events: logs.events,
-            unread: logs.unread,
+            unread: logs.unreadable,
             ..Self::default()
         }
     }
@@ -67,33 +70,36 @@ impl Summary {
         )];
         if self.events + self.unread > 0 {
             lines.push(format!(
-                "left out: {} that no person says (joins, notices, days), {} that could not be read",
-                counted(self.events, "line"),
-                self.unread
+                "left out: {} (joins, system notices, deleted messages), {} that could not be read",
+                counted(self.events, "event"),
+                counted(self.unread, "line")
             ));
         }
         if let Some(owner) = &self.owner {
             lines.push(format!("{room} is a new room; it belongs to {}", escape_name(owner)));
         }
+        lines.push(self.audience.description(room, &list(self.audience.members.iter().cloned())));
         if let Some(importer) = &self.importer {
-            lines.push(format!("{} posts each line, with its nick", escape_name(importer)));
+            lines.push(format!(
+                "{} posts each message, labelled with its original sender",
+                escape_name(importer)
+            ));
         }
         if !self.renamed.is_empty() {
             let pairs = self
                 .renamed
                 .iter()
                 .map(|(nick, name)| format!("{} is `{}`", escape_name(nick), escape_name(name)));
-            lines
-                .push(format!("names that others have here, and those that stand for them: {}", list(pairs)));
+            lines.push(format!("names that are already taken, and their replacements: {}", list(pairs)));
         }
         if !self.new_names.is_empty() {
             let names = self.new_names.iter().map(|name| escape_name(name).into_owned());
-            lines.push(format!("names that are registered now, for good: {}", list(names)));
+            lines.push(format!("names that will be registered permanently: {}", list(names)));
         }
         lines.join("\n")
     }
 
-    /// Prints the result: of a trial without an outcome.
+    /// Prints the result. A dry run has no `run`.
     pub(super) fn print(&self, output: Output, run: Option<&Run>) -> Result<(), Failure> {
         let nothing = Outcome::default();
         let outcome = run.map_or(&nothing, |run| &run.outcome);
@@ -106,10 +112,11 @@ impl Summary {
             "seconds": run.map_or(0.0, |run| run.seconds), "session": run.and_then(|run| run.session.as_ref()),
             "dry_run": run.is_none(), "new": self.new, "posted": outcome.posted, "already_there": already, "events": self.events,
             "renamed": self.renamed, "new_names": self.new_names,
+            "readers": self.audience.privacy.code(), "members": self.audience.members, "new_room": self.audience.is_new,
         });
         output.print(&result, |_| {
             let Some(run) = run else {
-                return format!("{}\nnothing was sent: this was a trial", self.plan());
+                return format!("{}\nnothing was sent: this was a dry run", self.plan());
             };
             let mut text = format!(
                 "{} posted in {}, {already} already there, {:.1} s",

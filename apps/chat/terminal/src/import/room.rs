@@ -1,13 +1,12 @@
 //! What stands in the room that is imported into.
 
-use crate::answers::misfit;
-use crate::export::all;
+use crate::pages::Pages;
 use crate::reader::Reader;
 use crate::told::counted;
 use outvote_chat::import::{ImportPlan, Posted};
 use outvote_chat::terminal::escape_name;
-use outvote_chat::view::{Item, MessageItem, Timeline};
-use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
+use outvote_chat::view::{Item, MessageItem};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
 use outvote_types::{PublicKey, Sequence};
@@ -40,21 +39,15 @@ pub(super) fn is_for_others(room: &str) -> Failure {
     ))
 }
 
-/// The room with its messages; `None` if there is no such room yet. `imports` are the keys with
-/// which imports spoke, and until when. `importer` posts everything, if somebody does.
+/// Reads the messages of an existing room. `imports` are the keys that earlier imports used, and
+/// until when. `importer` is the user who posts all messages, if the nicks get no keys.
 pub(super) async fn read(
     reader: &Reader,
-    room: &str,
+    (room, is_closed): (&str, bool),
     imports: &BTreeMap<PublicKey, u64>,
     importer: Option<&str>,
-) -> Result<Option<Found>, Failure> {
+) -> Result<Found, Failure> {
     let mark = ReadMark { room: room.into(), next: u64::MAX };
-    let is_closed = match reader.ask(&ChatQuestion::Room { room: room.into() }).await {
-        Ok((ChatAnswer::Room { room }, _)) => room.access == Access::InviteOnly,
-        Ok(_) => return Err(misfit()),
-        Err(failure) if failure.is_rejection() => return Ok(None),
-        Err(failure) => return Err(failure),
-    };
     if is_closed && importer.is_none() {
         let role = match reader.ask(&ChatQuestion::Summary { mark }).await? {
             (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
@@ -65,34 +58,35 @@ pub(super) async fn read(
             return Err(is_for_others(room));
         }
     }
-    let mut timeline = Timeline::default();
-    all(reader, room).await?.into_iter().for_each(|entry| timeline.take(entry));
     let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Vec::new(), 0);
-    for item in timeline.items() {
-        let Item::Message(message) = item else { continue };
-        let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
-        let is_shown = message.is_deleted && importer.is_none();
-        let hidden = if is_shown { words_of_hidden(reader, &message).await } else { None };
-        if message.is_deleted && importer == Some(&message.author) {
-            deleted.extend(reader.block(message.sequence).map(|block| (block, message.position)));
-        }
-        let nick = message.nick.as_ref().unwrap_or(&message.author);
-        forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
-        // A log has the first text or the present one.
-        for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
-            match message.said_us {
-                Some(said_us) => posted.add_said(nick, text, said_us),
-                None => posted.add(nick, text, message.time_us, is_import),
+    let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
+    while let Some(page) = pages.next().await? {
+        for item in page.items {
+            let Item::Message(message) = item else { continue };
+            let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
+            let is_shown = message.is_deleted && importer.is_none();
+            let hidden = if is_shown { words_of_hidden(reader, &message).await } else { None };
+            if message.is_deleted && importer == Some(&message.author) {
+                deleted.extend(reader.block(message.sequence).map(|block| (block, message.position)));
+            }
+            let nick = message.nick.as_ref().unwrap_or(&message.author);
+            forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
+            // A log may contain the original text or the edited one.
+            for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
+                match message.said_us {
+                    Some(said_us) => posted.add_said(nick, text, said_us),
+                    None => posted.add(nick, text, message.time_us, is_import),
+                }
             }
         }
     }
     if forgotten > 0 {
         let count = counted(forgotten, "deleted message");
         note(&format!(
-            "{count} of an earlier committee cannot be compared: a log that has one says it again"
+            "{count} of an earlier committee cannot be compared. If the files contain them, they are posted again"
         ));
     }
-    Ok(Some(Found { posted, is_closed, deleted }))
+    Ok(Found { posted, is_closed, deleted })
 }
 
 /// Takes out of the plan what was posted at these places and deleted since. Replicas do not say

@@ -65,10 +65,7 @@ impl Import {
         let mut stop = Stop::listen()?;
         let mut outcome = Outcome::default();
         let total = self.envelopes.iter().map(|envelope| envelope.operations.len() as u64).sum();
-        let bar = match output {
-            Output::Json => ProgressBar::hidden(),
-            Output::Text => bar(total, "{bar:40} {pos}/{len} {per_sec} {eta} left"),
-        };
+        let bar = progress_bar(output, total);
         let mut flying: VecDeque<Submission> = VecDeque::new();
         let mut to_start = self.envelopes.len();
         while to_start > 0 || !flying.is_empty() {
@@ -189,6 +186,13 @@ impl Import {
             finished = self.client.ask_again(ticket).await;
         }
         Err(Failure::pending("the cluster does not answer; run the same command again later to go on"))
+    }
+}
+
+pub(super) fn progress_bar(output: Output, operations: u64) -> ProgressBar {
+    match output {
+        Output::Json => ProgressBar::hidden(),
+        Output::Text => bar(operations, "{bar:40} {pos}/{len} {per_sec} {eta} left"),
     }
 }
 

@@ -1,9 +1,8 @@
-//! An import into a sealed room. K8: each envelope is sealed right before it leaves.
+//! Importing into an encrypted room. K8: each request is encrypted just before it is sent.
 
-use super::run::{Import, Outcome};
+use super::run::{Import, Outcome, progress_bar};
 use crate::answers::misfit;
 use crate::file;
-use crate::reader::Reader;
 use crate::sealing::Device;
 use crate::speaker::Speaker;
 use crate::told::counted;
@@ -19,20 +18,11 @@ use std::collections::VecDeque;
 /// Bytes that a request takes for each of its operations besides the payload, and for itself.
 const AROUND_BYTES: usize = 256;
 
-/// What seals, if the room is a sealed one.
-pub(super) async fn device(reader: &Reader, room: &str) -> Result<Option<Device>, Failure> {
-    let Some(device) = Device::of(reader) else { return Ok(None) };
-    match device.takes_sealed(room).await {
-        Err(failure) if failure.is_rejection() => Ok(None),
-        is_sealed => Ok(is_sealed?.then_some(device)),
-    }
-}
-
 pub(super) fn note_deleted(count: usize) {
     if count > 0 {
         let count = counted(count as u64, "deleted message");
         note(&format!(
-            "{count} of yours in this sealed room cannot be compared: a log that has one says it again"
+            "{count} of yours in this encrypted room cannot be compared. If the files contain them, they are posted again"
         ));
     }
 }
@@ -46,16 +36,23 @@ impl Import {
         room: &str,
     ) -> Result<Outcome, Failure> {
         match device {
-            Some(device) => run(self, speaker, &device, room).await,
+            Some(device) => run(self, output, (speaker, &device), room).await,
             None => self.run(output).await,
         }
     }
 }
 
-async fn run(import: &Import, speaker: &Speaker, device: &Device, room: &str) -> Result<Outcome, Failure> {
+async fn run(
+    import: &Import,
+    output: Output,
+    (speaker, device): (&Speaker, &Device),
+    room: &str,
+) -> Result<Outcome, Failure> {
     let planned = import.envelopes.iter().flat_map(|envelope| envelope.operations.iter().cloned());
     let (mut left, mut outcome) = (with_sealed_files(planned, room)?, Outcome::default());
+    let (total, bar) = (left.len(), progress_bar(output, left.len() as u64));
     while !left.is_empty() {
+        bar.set_position((total - left.len()) as u64);
         let look = match device.look_to_seal(speaker, room).await {
             Err(failure)
                 if ["roster-changed", "key-outdated", "expired"]
@@ -90,6 +87,7 @@ async fn run(import: &Import, speaker: &Speaker, device: &Device, room: &str) ->
         }
         outcome.done += 1;
     }
+    bar.finish_and_clear();
     Ok(outcome)
 }
 

@@ -106,7 +106,7 @@ fn a_log_is_posted_once_however_it_was_saved_and_a_transcript_is_a_log() {
     write(&demo, "room.json", demo.done(&["chat", "history", "lobby", "--output", "json"]).out);
     for export in ["room.txt", "room.json"] {
         assert_eq!(counts(&import(&demo, "lobby", &[export])), [4, 0, 0], "{export}");
-        assert_eq!(counts(&import(&demo, export, &[export])), [4, 4, 0], "{export}");
+        assert_eq!(counts(&import(&demo, export, &[export, "--public"])), [4, 4, 0], "{export}");
         assert_eq!(transcript(&demo, export), transcript(&demo, "lobby"), "{export}");
     }
     assert_eq!(counts(&import(&demo, "room.txt", &["room.json"])), [4, 0, 0], "both tell the same");

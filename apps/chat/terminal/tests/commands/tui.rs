@@ -369,3 +369,40 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
         terminal.has_received(b"an edit in shed names you").then_some(())
     });
 }
+
+#[test]
+fn a_sentence_begun_in_an_encrypted_room_never_goes_to_another_room() {
+    let demo = demo_with_a_lobby();
+    demo.done(&["chat", "create", "attic", "--invite-only", "--as", "ben"]);
+    demo.done(&["chat", "invite", "attic", "ada", "--as", "ben"]);
+    let terminal = tui(&demo, Some((30, 140)), &["--as", "ada", "--room", "attic"]);
+    terminal.until_shown("attic ─ end-to-end encrypted");
+    // Neither a command that finishes late nor an arrow key leaves the room.
+    terminal.type_in("/direct ben\rthe key\u{1b}[A lies");
+    terminal.until_shown("the room was not changed");
+    demo.done(&["chat", "remove", "attic", "ada", "--as", "ben"]);
+    terminal.until_screen("a list without the room", |shown| !shown.contains("\u{2502}attic"));
+    terminal.type_in(" under the stone\r");
+    let shown = terminal.until_shown("the key lies under the stone [rejected");
+    assert!(shown.contains("attic ─ end-to-end encrypted"), "{shown}");
+    for room in ["lobby", "kitchen", "@ben"] {
+        assert!(history(&demo, room).is_empty(), "{room}");
+    }
+    only_new_messages_are_unread(&demo, terminal);
+}
+
+/// Reactions, edits and the messages from before an invitation are not unread.
+fn only_new_messages_are_unread(demo: &Demo, mut terminal: Terminal) {
+    // The read marks are saved when the program ends.
+    terminal.signal("TERM");
+    assert_eq!(terminal.ended(), Some(0));
+    let ben = |arguments: &[&str]| demo.json(&[&["chat"], arguments, &["--as", "ben"]].concat());
+    ben(&["create", "cellar", "--invite-only"]);
+    ben(&["send", "cellar", "before the invitation"]);
+    ben(&["invite", "cellar", "ada"]);
+    let index = ben(&["send", "cellar", "welcome"])["index"].to_string();
+    ben(&["react", "cellar", &index, "+1"]);
+    ben(&["edit", "cellar", &index, "welcome!"]);
+    let rooms = demo.done(&["chat", "rooms", "--as", "ada"]).out;
+    assert!(row(&rooms, "cellar").is_some_and(|row| row.contains("(1 new, ")), "{rooms}");
+}

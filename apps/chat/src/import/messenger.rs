@@ -1,0 +1,30 @@
+//! Fitting another messenger's names and texts into this chat's limits.
+
+use super::lines::{Message, Why};
+use super::log_time::LogTime;
+use crate::names::{MAX_NAME_BYTES, composed, is_name};
+use crate::operation::MAX_TEXT_BYTES;
+
+/// Converts one message of another messenger. A name that is too long is shortened, and a text that
+/// is too long becomes several consecutive messages.
+///
+/// # Errors
+/// If the sender has no usable name.
+pub fn messenger_messages(sender: &str, text: &str, time: LogTime, line: u64) -> Result<Vec<Message>, Why> {
+    let name = composed(sender.replace(char::is_control, " ").trim());
+    let nick = name[..name.floor_char_boundary(MAX_NAME_BYTES)].trim_end();
+    if !is_name(nick) {
+        return Err(Why::Nick);
+    }
+    let (mut messages, mut rest) = (Vec::new(), text);
+    while !rest.is_empty() {
+        let mut end = rest.floor_char_boundary(MAX_TEXT_BYTES);
+        if end < rest.len() {
+            let space = rest[..end].rfind(['\n', ' ']).filter(|space| *space > end / 2);
+            end = space.map_or(end, |space| space + 1);
+        }
+        messages.push(Message { nick: nick.into(), text: rest[..end].into(), time, line, file: None });
+        rest = &rest[end..];
+    }
+    Ok(messages)
+}

@@ -1,0 +1,79 @@
+//! The texts that WhatsApp itself writes into messages. In a language that is not listed here they
+//! are imported as part of the message, so nothing is lost.
+
+use super::header::is_direction_mark;
+
+/// The whole text of a deleted message, without the final dot.
+const DELETED: [&str; 18] = [
+    "This message was deleted",
+    "You deleted this message",
+    "Diese Nachricht wurde gelöscht",
+    "Du hast diese Nachricht gelöscht",
+    "Se eliminó este mensaje",
+    "Eliminaste este mensaje",
+    "Ce message a été supprimé",
+    "Vous avez supprimé ce message",
+    "Mensagem apagada",
+    "Você apagou esta mensagem",
+    "Questo messaggio è stato eliminato",
+    "Hai eliminato questo messaggio",
+    "Dit bericht is verwijderd",
+    "Je hebt dit bericht verwijderd",
+    "Данное сообщение удалено",
+    "Вы удалили данное сообщение",
+    "Bu mesaj silindi",
+    "Pesan ini dihapus",
+];
+/// The endings of edited messages.
+const EDITED: [&str; 10] = [
+    "<This message was edited>",
+    "<Diese Nachricht wurde bearbeitet.>",
+    "<Se editó este mensaje.>",
+    "<Ce message a été modifié>",
+    "<Mensagem editada>",
+    "<Questo messaggio è stato modificato>",
+    "<Dit bericht is bewerkt>",
+    "<Сообщение изменено>",
+    "<Bu mesaj düzenlendi>",
+    "<Pesan ini diedit>",
+];
+/// How the notices begin that an iPhone attributes to a contact.
+const NOTICES: [&str; 5] = [
+    "Messages and calls are end-to-end encrypted.",
+    "Messages to this chat and calls are now secured",
+    "Messages to this group are now secured",
+    "Nachrichten und Anrufe sind Ende-zu-Ende-verschlüsselt.",
+    "Your security code with ",
+];
+/// An iPhone puts this mark before every text that the sender did not type.
+pub(super) const GENERATED: char = '\u{200e}';
+
+pub(super) fn is_deleted(text: &str) -> bool {
+    DELETED.contains(&text.trim_matches(is_direction_mark).trim_end_matches('.'))
+}
+
+pub(super) fn is_known_notice(text: &str) -> bool {
+    NOTICES.iter().any(|notice| text.trim_start_matches(is_direction_mark).starts_with(notice))
+}
+
+/// The text without the "edited" marker and the invisible characters that WhatsApp added.
+pub(super) fn cleaned(text: &str) -> String {
+    let text = text.trim_end();
+    let unedited = EDITED.iter().find_map(|marker| text.strip_suffix(marker));
+    let text = unedited.map_or(text, |text| text.trim_end_matches(is_direction_mark).trim_end());
+    // Mentions are written as `@`, U+2068, the name and U+2069.
+    let text =
+        if text.contains("@\u{2068}") { text.replace(['\u{2068}', '\u{2069}'], "") } else { text.into() };
+    if text.starts_with(GENERATED) { text.replace(GENERATED, "") } else { text }
+}
+
+/// A sender's name or phone number as people would type it.
+pub(super) fn sender_name(sender: &str) -> String {
+    let name = sender.replace(is_direction_mark, "").replace('\u{2011}', "-");
+    let words: Vec<&str> = name.split_whitespace().collect();
+    // A tilde marks a sender who is not in the phone's contacts.
+    match &words[..] {
+        ["~", name @ ..] if !name.is_empty() => name.join(" "),
+        name => name.join(" "),
+    }
+}

@@ -1,0 +1,133 @@
+//! Opening the files of an import, within the limits on their size, and refusing other formats.
+
+use outvote_chat::import::{DETECTION_BYTES, Format, decoded};
+use outvote_command::failure::Failure;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The total size of the files in one import, in bytes. They are held in memory.
+const BYTES_MAX: u64 = 256 << 20;
+/// The files that hold the messages in a folder from `chat export`, Telegram, WhatsApp or Signal.
+const IN_FOLDER: [&str; 7] = [
+    "messages.json",
+    "result.json",
+    "_chat.txt",
+    "messages.html",
+    "export_results.html",
+    "chat.md",
+    "main.jsonl",
+];
+const SUPPORTED: &str = "Supported formats are WhatsApp's text export, Telegram's JSON export, IRC logs, and \
+                         the output of `chat export` and `chat history`";
+
+/// A file in a supported format.
+pub(super) struct Source {
+    pub(super) path: PathBuf,
+    /// The path as it is shown in messages.
+    pub(super) name: String,
+    pub(super) format: Format,
+    /// The contents, converted to UTF-8 if the encoding is known.
+    pub(super) bytes: Vec<u8>,
+}
+
+impl Source {
+    /// Reads a file, a folder's message file, or standard input. `used` is the size of the files
+    /// that this import has read already.
+    pub(super) fn read(path: &Path, encoding: Option<&str>, used: u64) -> Result<Self, Failure> {
+        let path = if path.is_dir() { file_in(path)? } else { path.into() };
+        let is_stdin = path == Path::new("-");
+        let name = if is_stdin { "standard input".into() } else { path.display().to_string() };
+        let cannot =
+            |error: io::Error| Failure::usage(format!("cannot read {name}: {error}: check the path"));
+        let (file, size): (Box<dyn Read>, u64) = if is_stdin {
+            (Box::new(io::stdin()), 0)
+        } else {
+            let file = File::open(&path).map_err(cannot)?;
+            let size = file.metadata().map_err(cannot)?.len();
+            (Box::new(file), size)
+        };
+        let mut reader = decoded(file, encoding).map_err(|encoding| {
+            Failure::usage(format!("the encoding `{encoding}` is unknown. Use a name like --encoding koi8-r"))
+        })?;
+        let mut bytes = Vec::new();
+        reader.by_ref().take(DETECTION_BYTES as u64).read_to_end(&mut bytes).map_err(cannot)?;
+        let format = Format::detect(&path.file_name().unwrap_or_default().to_string_lossy(), &bytes);
+        check_supported(format, &name, &bytes)?;
+        let available = BYTES_MAX.saturating_sub(used);
+        if size <= available {
+            let rest = (available + 1).saturating_sub(bytes.len() as u64);
+            bytes.reserve_exact(usize::try_from(if size > 0 { size } else { rest }).unwrap_or(0));
+            reader.take(rest).read_to_end(&mut bytes).map_err(cannot)?;
+        }
+        if size.max(bytes.len() as u64) > available {
+            return Err(Failure::usage(format!(
+                "{name} is too large: the files of one import are limited to {} MiB in total, and nothing was \
+                 sent. Import fewer files at once, split the file, or export a shorter period or a single chat",
+                BYTES_MAX >> 20
+            )));
+        }
+        Ok(Self { path, name, format, bytes })
+    }
+}
+
+/// The file that holds the messages of an exported folder.
+fn file_in(folder: &Path) -> Result<PathBuf, Failure> {
+    let name = folder.display();
+    if let Some(file) = IN_FOLDER.iter().map(|file| folder.join(file)).find(|file| file.is_file()) {
+        return Ok(file);
+    }
+    if folder.join("channels.json").is_file() {
+        return Err(unsupported(&name.to_string(), "a Slack export"));
+    }
+    // Android names the file after the chat, in the phone's language.
+    let is_whatsapp = |path: &PathBuf| {
+        path.extension().is_some_and(|extension| extension == "txt")
+            && path.file_name().is_some_and(|name| name.to_string_lossy().contains("WhatsApp"))
+    };
+    let files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    match <[PathBuf; 1]>::try_from(files.filter(is_whatsapp).take(2).collect::<Vec<_>>()) {
+        Ok([file]) => Ok(file),
+        Err(_) => Err(Failure::usage(format!(
+            "{name} is a folder that contains no known export. Name the files in it, as in {name}/*.log"
+        ))),
+    }
+}
+
+fn check_supported(format: Format, name: &str, start: &[u8]) -> Result<(), Failure> {
+    let problem = match format {
+        Format::Unsupported(kind) => return Err(unsupported(name, kind)),
+        Format::Zip => format!(
+            "is a compressed ZIP archive{}. Unpack it with `unzip` and import the folder",
+            origin_of_archive(name, start)
+        ),
+        Format::Gzip => "is compressed. Unpack it with `gunzip` first".into(),
+        Format::TelegramHtml => {
+            "is Telegram's HTML export, which cannot be imported. Export the chat again in \
+                                 Telegram Desktop and choose the format \"Machine-readable JSON\""
+                .into()
+        }
+        Format::Binary => "is not a text file. If it is UTF-16 without a byte order mark, pass --encoding \
+                           utf-16le"
+            .into(),
+        _ => return Ok(()),
+    };
+    Err(Failure::usage(format!("{name} {problem}. Nothing was sent")))
+}
+
+/// A ZIP archive stores the names of its files uncompressed.
+fn origin_of_archive(name: &str, start: &[u8]) -> &'static str {
+    let names = format!("{name} {}", String::from_utf8_lossy(start));
+    let has = |marks: &[&str]| marks.iter().any(|mark| names.contains(mark));
+    match () {
+        () if has(&["WhatsApp", "_chat.txt"]) => ", apparently from WhatsApp",
+        () if has(&["Slack", "channels.json"]) => ", apparently from Slack, whose exports are not supported",
+        () => "",
+    }
+}
+
+fn unsupported(name: &str, kind: &str) -> Failure {
+    Failure::usage(format!(
+        "{name} looks like {kind}, which cannot be imported. Nothing was sent. {SUPPORTED}"
+    ))
+}

@@ -1,0 +1,135 @@
+//! Importing private conversations: they arrive whole, and never become public unasked.
+
+use crate::common::demo::{Demo, history};
+use crate::common::until_is;
+use serde_json::{Value, json};
+use std::fs;
+
+const WHATSAPP: &str =
+    "14.12.26, 20:01 - Rose Oak: who comes?\n14.12.26, 20:02 - Tom: the plan\n09:00 Meeting: station\n";
+const TELEGRAM: &str = include_str!("../../../tests/fixtures/telegram-account.json");
+
+fn write(demo: &Demo, name: &str, content: &str) {
+    fs::write(demo.stage.path(name), content).unwrap();
+}
+
+fn import(demo: &Demo, arguments: &[&str]) -> Value {
+    demo.json(&[&["chat", "import"], arguments].concat())
+}
+
+/// Expects a refusal that contains these words and leaves the rooms unchanged.
+fn assert_refused(demo: &Demo, arguments: &[&str], words: &[&str]) {
+    let rooms = || {
+        let rooms = demo.json(&["chat", "rooms"])["rooms"].as_array().unwrap().clone();
+        rooms.iter().map(|room| (room["room"].clone(), room["next_index"].clone())).collect::<Vec<_>>()
+    };
+    let before = rooms();
+    let done = demo.run(&[&["chat", "import", "--yes"], arguments].concat());
+    assert!([1, 2].contains(&done.code) && words.iter().all(|word| done.err.contains(word)), "{done:?}");
+    assert_eq!(rooms(), before);
+}
+
+/// Each message of a room as `nick: text`.
+fn conversation(demo: &Demo, room: &str) -> Vec<String> {
+    let line = |one: &Value| format!("{}: {}", one["nick"].as_str().unwrap(), one["text"].as_str().unwrap());
+    demo.json(&["chat", "history", room])["messages"].as_array().unwrap().iter().map(line).collect()
+}
+
+#[test]
+fn private_conversations_are_imported_whole_and_stay_private() {
+    let demo = Demo::start(&[]);
+    write(&demo, "chat.txt", WHATSAPP);
+    let unregistered = demo.run(&["chat", "import", "chat.txt", "--room", "hut"]);
+    assert!(unregistered.code == 2 && unregistered.err.contains("--public"), "{unregistered:?}");
+    for name in ["ben", "ada"] {
+        demo.done(&["chat", "register", name]);
+    }
+    demo.done_at_last(&["chat", "join", "lobby"]);
+    whatsapp_creates_an_encrypted_room(&demo);
+    exports_of_an_encrypted_room_stay_private(&demo);
+    one_chat_of_a_telegram_account_is_imported(&demo);
+    files_that_are_not_fully_understood_are_refused(&demo);
+    flags_and_direction_marks_survive_a_transcript(&demo);
+}
+
+fn whatsapp_creates_an_encrypted_room(demo: &Demo) {
+    let dry_run = demo.done(&["chat", "import", "chat.txt", "--room", "hut", "--dry-run"]).out;
+    assert!(dry_run.contains("hut will be end-to-end encrypted: only you can read it"), "{dry_run}");
+    assert_eq!(import(demo, &["chat.txt", "--room", "hut"])["readers"], "members");
+    until_is(&["Rose Oak: who comes?", "Tom: the plan\n09:00 Meeting: station"], || {
+        conversation(demo, "hut")
+    });
+    assert_eq!(demo.run(&["chat", "history", "hut", "--as", "ben"]).code, 3);
+    demo.done(&["chat", "invite", "hut", "ben"]);
+    let again = import(demo, &["chat.txt", "--room", "hut", "--dry-run"]);
+    assert_eq!((&again["new"], &again["members"]), (&json!(0), &json!(["ada", "ben"])));
+}
+
+fn exports_of_an_encrypted_room_stay_private(demo: &Demo) {
+    demo.done(&["chat", "export", "hut", "-o", "saved"]);
+    write(demo, "history.json", &demo.done(&["chat", "history", "hut", "--output", "json"]).out);
+    for file in ["saved", "saved/messages.txt", "history.json", "chat.txt"] {
+        assert_eq!(import(demo, &[file, "--room", "archive", "--dry-run"])["readers"], "members", "{file}");
+        assert_refused(demo, &[file, "--room", "lobby"], &["lobby is public", "--public"]);
+    }
+    assert_eq!(import(demo, &["saved", "--room", "archive"])["posted"], 2);
+    assert_eq!(demo.run(&["chat", "history", "archive", "--as", "ben"]).code, 3);
+
+    assert_eq!(import(demo, &["saved", "--room", "lobby", "--public"])["readers"], "everyone");
+    demo.done(&["chat", "export", "lobby", "-o", "public"]);
+    assert_eq!(import(demo, &["public", "--room", "copy", "--dry-run"])["readers"], "everyone");
+    assert_eq!(
+        import(demo, &["public", "--room", "copy", "--dry-run", "--invite-only"])["readers"],
+        "members"
+    );
+}
+
+fn one_chat_of_a_telegram_account_is_imported(demo: &Demo) {
+    fs::create_dir(demo.stage.path("telegram")).unwrap();
+    write(demo, "telegram/result.json", TELEGRAM);
+    assert_refused(demo, &["telegram", "--room", "trip"], &["2 chats", "--chat", "Hut (id 77"]);
+    let report = import(demo, &["telegram", "--room", "trip", "--chat", "Hut"]);
+    assert_eq!([&report["events"], &report["readers"]], [&json!(1), &json!("members")]);
+    let expected = [
+        "Rose Oak: Who comes on Saturday?\nSee the map (https://maps.example/hut)",
+        "Deleted Account: I do",
+        "Тома: [photo] the view",
+        "Тома: [sticker 👍]",
+        "Тома: [forwarded from Weather] [file forecast.pdf]",
+        "Rose Oak: [location 47.5, 11]",
+        "Rose Oak: [poll] Soup?\n- Yes (2 votes)\n- No (1 vote)",
+    ];
+    until_is(&expected, || conversation(demo, "trip"));
+    let first = &demo.json(&["chat", "history", "trip"])["messages"][0];
+    assert_eq!(first["said_us"], 1_797_278_467_000_000_u64);
+}
+
+fn files_that_are_not_fully_understood_are_refused(demo: &Demo) {
+    write(demo, "good.log", "[10:00] <oak> hello\n");
+    for (content, words) in [
+        (r#"[{"type": "message", "text": "hi", "ts": "1.0"}]"#, &["Slack"][..]),
+        ("<!DOCTYPE html><div class=\"page_wrap\">", &["Telegram", "JSON"]),
+        ("PK\u{3}\u{4}_chat.txt", &["ZIP", "WhatsApp"]),
+        (&TELEGRAM[..TELEGRAM.find("I do").unwrap()], &["Telegram", "interrupted"]),
+        ("01/02/26, 20:01 - Tom: hi\n", &["line 1", "01/02/26", "--date-order"]),
+        ("[10:01] <oak> one\nsomething else\n", &["line 2", "--skip-unreadable"]),
+    ] {
+        write(demo, "other", content);
+        assert_refused(demo, &["good.log", "other", "--room", "mixed"], words);
+    }
+    assert_eq!(import(demo, &["good.log", "other", "--room", "mixed", "--skip-unreadable"])["posted"], 2);
+}
+
+fn flags_and_direction_marks_survive_a_transcript(demo: &Demo) {
+    let texts = ["\u{1f3f4}\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f} won", "נצחנו 3:1\u{200f}!"];
+    demo.done(&["chat", "create", "match"]);
+    for text in texts {
+        demo.done(&["chat", "send", "match", text]);
+    }
+    let shown = demo.done(&["chat", "history", "match"]).out;
+    assert!(texts.iter().all(|text| shown.contains(text)), "{shown}");
+    // Earlier versions wrote the mark as a code.
+    write(demo, "match.txt", &shown.replace('\u{200f}', "\\u{200f}"));
+    import(demo, &["match.txt", "--room", "again"]);
+    until_is(&texts, || history(demo, "again"));
+}
