@@ -5,6 +5,7 @@ use outvote_crypto::shell::shell_word;
 use outvote_node::atomic_file;
 use outvote_node::text_file::{self, Unread};
 use rustix::process::geteuid;
+use std::fmt::Display;
 use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
@@ -14,6 +15,11 @@ use std::path::Path;
 pub const CONFIG_BYTES_MAX: u64 = 1 << 20;
 /// Bytes of a file with secrets at most: keys for a million nicks.
 pub const SECRETS_BYTES_MAX: u64 = 256 << 20;
+/// The size limit of a file in which the program notes a single name or number, in bytes.
+pub(crate) const NOTE_BYTES_MAX: u64 = 4096;
+/// The number of JSON values in a receipt or a piece of evidence. Parsed values take many times the
+/// memory of their text.
+const PROOF_VALUES_MAX: usize = 200_000;
 
 /// Makes a folder that only its owner can enter.
 pub fn create_private_folder(path: &Path) -> Result<(), Failure> {
@@ -71,14 +77,21 @@ pub fn read(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     })
 }
 
-/// The text of a file that ought to be a proof. Bytes that no proof has are no proof, and no wrong
-/// usage.
+/// Reads a receipt or a piece of evidence. A file that cannot be one fails with exit code 1, as an
+/// invalid proof does.
 pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {
-    // Where an editor saved it in UTF-16, each character takes two bytes.
-    text_file::read(path, 2 * bytes_max as u64 + 2).map_err(|error| match error {
+    let no_proof = |why: &dyn Display| {
+        Failure::failed(format!("{} is no proof: {why}; is it the right file?", path.display()))
+    };
+    // If an editor saved it as UTF-16, each character takes two bytes.
+    let text = text_file::read(path, 2 * bytes_max as u64 + 2).map_err(|error| match error {
         Unread::System(error) => unread(path, &error),
-        unfit => Failure::failed(format!("{} is no proof: {unfit}; is it the right file?", path.display())),
-    })
+        unfit => no_proof(&unfit),
+    })?;
+    if text.bytes().filter(|byte| matches!(byte, b',' | b'[' | b'{')).count() > PROOF_VALUES_MAX {
+        return Err(no_proof(&format!("it has more than {PROOF_VALUES_MAX} JSON values")));
+    }
+    Ok(text)
 }
 
 /// The text of a file with secrets, or `None` if there is none. One that others can read is

@@ -196,7 +196,7 @@ impl Identities {
     }
 
     fn default_name(&self) -> Result<String, Failure> {
-        if let Ok(name) = fs::read_to_string(self.folder.join(DEFAULT_FILE)) {
+        if let Ok(name) = files::read(&self.folder.join(DEFAULT_FILE), files::NOTE_BYTES_MAX) {
             return Ok(name);
         }
         match self.names().as_slice() {
@@ -228,7 +228,8 @@ impl Identities {
 /// it wrote: nothing was signed with that key yet. Says whether it did.
 fn set_aside_if_cut(path: &Path) -> bool {
     let is_malformed = matches!(KeyFile::load(path, KeyRole::Client), Err(KeyFileError::Malformed { .. }));
-    let is_cut = is_malformed && fs::read(path).is_ok_and(|bytes| !bytes.ends_with(b"\n"));
+    let is_short = fs::metadata(path).is_ok_and(|file| file.len() <= files::NOTE_BYTES_MAX);
+    let is_cut = is_malformed && is_short && fs::read(path).is_ok_and(|bytes| !bytes.ends_with(b"\n"));
     is_cut && fs::rename(path, path.with_extension("cut")).is_ok()
 }
 

@@ -2,6 +2,7 @@
 //! state from before that (R7): who looks finds what they have just said, and an import what the
 //! one before it brought in.
 
+use crate::files::{self, NOTE_BYTES_MAX};
 use crate::home_folder::{HomeFolder, written_at};
 use outvote::{CommitteeFile, Sequence};
 use std::fs;
@@ -34,7 +35,7 @@ fn path(folder: &HomeFolder) -> PathBuf {
 pub fn load(folder: &HomeFolder, file: &CommitteeFile) -> Sequence {
     let path = path(folder);
     let age = fs::metadata(&path).and_then(|file| file.modified()).ok().and_then(|at| at.elapsed().ok());
-    let text = fs::read_to_string(&path).ok().filter(|_| age.is_some_and(|age| age < BEHIND_MAX));
+    let text = files::read(&path, NOTE_BYTES_MAX).ok().filter(|_| age.is_some_and(|age| age < BEHIND_MAX));
     let cluster = file.committee.cluster_id().to_hex();
     let known = text.as_deref().and_then(|text| text.strip_prefix(&cluster)?.trim().parse().ok());
     Sequence(known.unwrap_or(0))

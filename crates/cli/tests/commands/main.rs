@@ -25,6 +25,7 @@ mod greetings;
 mod guides;
 mod help;
 mod homes;
+mod input_limits;
 mod joining;
 mod kv;
 mod liars;
