@@ -37,6 +37,18 @@ pub(crate) fn unwrapped(text: &str) -> Cow<'_, str> {
     if is_changed { Cow::Owned(whole) } else { Cow::Borrowed(text) }
 }
 
+/// Splits off the field `secret`, which the web app adds to the proof of an encrypted message.
+/// Returns the receipt without that field, and the field's value.
+pub(crate) fn without_secret(text: &str) -> (Cow<'_, str>, Option<String>) {
+    let Ok(Value::Object(mut fields)) = serde_json::from_str(text) else { return (text.into(), None) };
+    match fields.remove("secret") {
+        Some(secret) => {
+            (Value::Object(fields).to_string().into(), Some(secret.as_str().unwrap_or_default().into()))
+        }
+        None => (text.into(), None),
+    }
+}
+
 /// Where the quotation mark stands that ends a string, or the length of it all.
 fn end_of_string(text: &str) -> usize {
     let mut is_escaped = false;

@@ -19,7 +19,8 @@
     }
     trouble = await letIn(chat, room, [found.key], hasHistory);
     if (trouble === '') {
-      [done, who] = [`${found.name} can read and write here now.`, ''];
+      const history = hasHistory ? ' They can also read the earlier messages.' : '';
+      [done, who] = [`${found.name} can read and write here now.${history}`, ''];
     }
   }
 </script>

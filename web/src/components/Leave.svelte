@@ -31,8 +31,8 @@
       return 'You can join again.';
     }
     return info?.members === 1
-      ? 'You are the last one here: nobody could invite you back.'
-      : 'To come back, you need an invitation.';
+      ? 'You lose access to all messages in this room. You are its last member, so nobody can invite you back.'
+      : 'You lose access to all messages in this room. To come back, you need an invitation.';
   });
 
   async function submit(event: SubmitEvent) {

@@ -9,6 +9,7 @@
   import { getChat } from '../state/context.ts';
   import { Links } from '../state/links.svelte.ts';
   import { Members } from '../state/members.svelte.ts';
+  import { goOnInNewRoom, letIn } from '../state/sealed/inviting.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import BlockChoice from './BlockChoice.svelte';
@@ -32,7 +33,7 @@
     out: { 'A day': 24, 'A week': 7 * 24, 'Until I allow it': Infinity },
   };
 
-  let step = $state<'first' | 'role' | 'stop' | 'out'>('first');
+  let step = $state<'first' | 'role' | 'stop' | 'out' | 'history' | 'without'>('first');
   let hours = $state(1);
   let role = $state<Role>('member');
   let trouble = $state('');
@@ -48,8 +49,22 @@
   let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
+  let encrypted = $derived(info?.direct === null ? chat.sealed.known(room) : undefined);
+  let isCoOwner = $derived(own === 'owner' && person?.role === 'owner' && key !== chat.me && info?.direct === null);
+  /** Whether this device has keys from before the person was invited. */
+  let hasOlderKeys = $derived.by(() => {
+    const seat = encrypted?.checked.seats.find((one) => one.person === key);
+    return own !== 'member' && person !== undefined && key !== chat.me && encrypted?.held(1, (seat?.firstKey ?? 1) - 1).length;
+  });
   let title = $derived(
-    { first: name, role: `${name}’s role`, stop: `Stop ${name} from writing?`, out: `Put ${name} out of the room?` }[step],
+    {
+      first: name,
+      role: `${name}’s role`,
+      stop: `Stop ${name} from writing?`,
+      out: `Put ${name} out of the room?`,
+      history: `Share earlier messages with ${name}?`,
+      without: `Continue without ${name}?`,
+    }[step],
   );
   let about = $derived.by(() => {
     if (person === undefined || isOut) {
@@ -73,10 +88,12 @@
     }
   }
 
-  async function change(operation: Operation) {
+  const change = (operation: Operation) => run(() => act(chat, operation));
+
+  async function run(work: () => Promise<string>) {
     const shown = view.dialog;
     isBusy = true;
-    trouble = await act(chat, operation);
+    trouble = await work();
     isBusy = false;
     if (trouble === '' && view.dialog === shown) {
       view.dismiss();
@@ -88,7 +105,9 @@
   function confirm(event: SubmitEvent) {
     event.preventDefault();
     const untilUs = Math.min(clusterNowMs() * 1_000 + hours * HOUR_US, NO_END_US);
-    if (step === 'role') {
+    if (step === 'history' || step === 'without') {
+      void run(step === 'history' ? () => letIn(chat, room, [key], true) : () => goOnInNewRoom(chat, room, key));
+    } else if (step === 'role') {
       void change({ kind: 'set-role', room, person: bytes, role });
     } else if (step === 'stop' || isPublic) {
       // Who is merely removed from a public room walks in again.
@@ -108,7 +127,16 @@
     <ul class="rows">
       {#if hasRoles && !info?.direct}<Choice icon="chat" words="Write to {name}" onclick={write} />{/if}
       <BlockChoice {key} {name} />
+      {#if hasOlderKeys}<Choice icon="clock" words="Share earlier messages" asks onclick={() => ask('history')} />{/if}
     </ul>
+    {#if isCoOwner}
+      <p class="t13 dim">Owners cannot remove or demote each other. You can ask {name} to leave.</p>
+      {#if encrypted !== undefined}
+        <ul class="rows">
+          <Choice icon="leave" words="Continue in a new room without {name}" asks onclick={() => ask('without')} />
+        </ul>
+      {/if}
+    {/if}
     {#if mayAct}
       <div>
         <h3 class="t13">As {own === 'owner' ? 'an owner' : 'a moderator'} of <bdi>{titleByName(chat, room)}</bdi></h3>
@@ -134,7 +162,11 @@
     {/if}
   {:else}
     <form onsubmit={confirm} style:display="contents">
-      {#if step === 'role'}
+      {#if step === 'history'}
+        <p>{name} will be able to read every message that you can read in this room. You cannot undo this.</p>
+      {:else if step === 'without'}
+        <p>Everybody else is invited to a new, empty room. This room stays open for all its members, so tell them to switch.</p>
+      {:else if step === 'role'}
         <fieldset class="pick" aria-label="Role">
           {#each ROLES as [value, word, what] (value)}
             <label>
@@ -159,7 +191,9 @@
       <div class="ends">
         <button type="button" class="btn" onclick={() => ask('first')}>Cancel</button>
         <button class="btn main" disabled={isBusy}>
-          <span class="cut">{{ role: 'Save', stop: `Stop ${name}`, out: `Put ${name} out` }[step]}</span>
+          <span class="cut">
+            {{ role: 'Save', stop: `Stop ${name}`, out: `Put ${name} out`, history: 'Share', without: 'Open the new room' }[step]}
+          </span>
         </button>
       </div>
     </form>

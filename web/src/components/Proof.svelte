@@ -44,7 +44,10 @@
       person={line?.entry.key ?? ''}
       line={{ room: room.name, index }}
       about={worthOf(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your line' : 'this line')}
-      hint="The proof shows who wrote it, and when. Everybody in this room can save it."
+      secret={line?.entry.secret}
+      hint={line?.entry.secret === undefined
+        ? 'The proof shows who wrote it, and when. Everybody in this room can save it.'
+        : 'The proof shows who wrote what, and when. Anybody who gets the saved file can read this one message, but no others.'}
     >
       {#snippet more()}
         <dt>Place</dt>

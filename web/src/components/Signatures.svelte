@@ -24,9 +24,11 @@
     hint?: string;
     line?: LineAddress;
     person?: string;
+    /** Decrypts this one message. It is saved with the proof, which then proves the text. */
+    secret?: string | undefined;
     more?: Snippet;
   };
-  let { verdict, receipt, about, hint, line, person = chat.me, more }: Props = $props();
+  let { verdict, receipt, about, hint, line, person = chat.me, secret, more }: Props = $props();
   const { committee } = chat;
   /** The proof's numbers are those of its block's committee. */
   const placeNow = (id: number) => placeIn(committee, verdict.committee, id);
@@ -79,7 +81,8 @@
   }
 
   function save() {
-    saveBytes(`${formatJson(receipt)}\n`, `receipt-${verdict.sequence}-${verdict.nonce}.json`, 'application/json');
+    const proof = secret === undefined ? receipt : { ...(receipt as Record<string, Json>), secret };
+    saveBytes(`${formatJson(proof)}\n`, `receipt-${verdict.sequence}-${verdict.nonce}.json`, 'application/json');
   }
 </script>
 

@@ -227,7 +227,7 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   await press(kim, 'Go on in a new room');
   await expect(composer(kim)).toHaveValue('chapter eleven');
   await composer(kim).press('Enter');
-  await expect(row(ola, 'Book club').first()).toContainText('Kim: chapter eleven');
+  await expect(row(ola, 'Book club (2)')).toContainText('Kim: chapter eleven');
   await expect(kim.locator('.title p')).toHaveText('End-to-end encrypted');
   expect(foundIn(demo, ['chapter nine', 'chapter ten', 'chapter eleven'])).toEqual(['chapter nine']);
 });
@@ -244,4 +244,46 @@ test('the terminal reads what the page wrote, and the page what the terminal wro
   await expect(texts(page)).toHaveText(['who drives?', 'I have the map', 'I take the van']);
   await expect.poll(() => chat('history', 'Hut weekend')).toMatch(/who drives\?[^]*I have the map/);
   expect(foundIn(demo, ['Hut weekend', 'who drives', 'the map', 'the van'])).toEqual([]);
+
+  await test.step('the saved proof of an encrypted message proves its text', async () => {
+    await lines(page, 'I take the van').press('p');
+    const [saved] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the proof')]);
+    const verdict = await demo.run('receipt', 'verify', await saved.path(), '--committee', `${demo.home}/committee.toml`);
+    expect(verdict).toContain('I take the van');
+    await page.keyboard.press('Escape');
+  });
+
+  await test.step('the page shares history with somebody who is already a member', async () => {
+    await chat('register', 'Ulla');
+    await inviteByName(page, 'Ulla');
+    await post(page, 'welcome, Ulla');
+    await expect.poll(() => chat('history', 'Hut weekend')).toContain('welcome, Ulla');
+    expect(await chat('history', 'Hut weekend')).not.toContain('who drives?');
+    await title(page).click();
+    await page.locator('.people').getByRole('button', { name: 'Ulla' }).click();
+    await press(page, 'Share earlier messages');
+    await expectFine(page, 'share-history');
+    await press(page, 'Share');
+    await expect(dialog(page)).toBeHidden();
+    await expect.poll(() => chat('history', 'Hut weekend')).toContain('who drives?');
+  });
+
+  await test.step('the page reads history that is shared later, and continues without another owner', async () => {
+    await chat('create', 'Boat', '--invite-only');
+    await chat('send', 'Boat', 'before Tove');
+    await chat('invite', 'Boat', 'Tove');
+    await chat('role', 'Boat', 'Tove', 'owner');
+    await chat('send', 'Boat', 'with Tove');
+    await row(page, 'Boat').click();
+    await expect(texts(page)).toHaveText(['with Tove']);
+    await chat('invite', 'Boat', 'Tove', '--history');
+    await expect(texts(page)).toHaveText(['before Tove', 'with Tove']);
+    await page.locator('.by').getByRole('button', { name: 'Ulla' }).first().click();
+    await expect(dialog(page)).toContainText('Owners cannot remove or demote each other.');
+    await expectFine(page, 'other-owner');
+    await press(page, 'Continue in a new room without Ulla');
+    await press(page, 'Open the new room');
+    await expect(title(page)).toHaveText('Boat (2)');
+    expect((await chat('rooms')).match(/^Boat/gm)).toHaveLength(1);
+  });
 });

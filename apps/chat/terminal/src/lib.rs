@@ -5,6 +5,7 @@
 //! the same commands from the line that is written in `tui`. `sealing` opens what is read and
 //! seals what is sent.
 
+mod access;
 mod answers;
 mod commands;
 mod devices;

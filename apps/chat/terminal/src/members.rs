@@ -1,5 +1,6 @@
 //! Who is in a room, and who puts them out.
 
+use crate::access;
 use crate::answers::{ask, misfit};
 use crate::sealing::Device;
 use crate::speaker::Speaker;
@@ -25,9 +26,10 @@ pub(super) struct Members {
     room: String,
 }
 
-/// Puts somebody out of a room that you look after.
+/// Removes somebody from a room that you own or moderate.
 ///
-/// They may come back if it is public: `outvote chat ban` keeps them out.
+/// They need a new invitation to return to a private room. They can rejoin a public room, unless
+/// you use `outvote chat ban`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat remove plans ben")]
 pub(super) struct Remove {
@@ -139,6 +141,10 @@ impl Remove {
         let PersonArgs { room, person } = self.somebody;
         let (member, room) = (speaker.find_person(&person).await?, speaker.room(&room).await?);
         let words = format!("{} is out of {}", escape_name(&person), escape_name(&room));
-        speaker.tell(&ChatOperation::Remove { room, member }, words).await
+        access::warn_of_removal(speaker, &room, &person).await;
+        match speaker.tell(&ChatOperation::Remove { room: room.clone(), member }, words).await {
+            Err(failure) => Err(access::explain_refusal(speaker, &room, (member, &person), failure).await),
+            told => told,
+        }
     }
 }

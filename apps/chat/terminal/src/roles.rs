@@ -1,5 +1,6 @@
 //! Who may do what in a room, and who may not for a time.
 
+use crate::access;
 use crate::members::PersonArgs;
 use crate::speaker::Speaker;
 use crate::told::Told;
@@ -93,7 +94,10 @@ impl Role {
         };
         let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
         let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
-        speaker.tell(&ChatOperation::SetRole { room, person, role }, words).await
+        match speaker.tell(&ChatOperation::SetRole { room: room.clone(), person, role }, words).await {
+            Err(failure) => Err(access::explain_refusal(speaker, &room, (person, &name), failure).await),
+            told => told,
+        }
     }
 }
 
@@ -111,7 +115,14 @@ impl Limit {
             (Restriction::Ban, true) => format!("{who} may come back to {shown}"),
         };
         let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
-        speaker.tell(&ChatOperation::Restrict { room, person, what, until: WallTime(until) }, words).await
+        if what == Restriction::Ban && !self.off {
+            access::warn_of_removal(speaker, &room, &name).await;
+        }
+        let operation = ChatOperation::Restrict { room: room.clone(), person, what, until: WallTime(until) };
+        match speaker.tell(&operation, words).await {
+            Err(failure) => Err(access::explain_refusal(speaker, &room, (person, &name), failure).await),
+            told => told,
+        }
     }
 }
 

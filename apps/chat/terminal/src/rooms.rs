@@ -5,7 +5,7 @@ use crate::reader::Reader;
 use crate::sealing::{self, Device, Names};
 use crate::speaker::{Speaker, check_name};
 use crate::told::{Told, counted};
-use crate::{invitations, rename};
+use crate::{access, invitations, rename};
 use clap::Args;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{People, RoomList};
@@ -56,12 +56,16 @@ pub(super) struct Join {
 
 /// Leaves a room.
 ///
-/// The last owner makes somebody else one first (`outvote chat role`).
+/// Leaving a private room ends your access to its messages, so you are asked to confirm. The last
+/// owner must first make somebody else an owner (`outvote chat role`).
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat leave lobby")]
 pub(super) struct Leave {
     /// Which room.
     room: String,
+    /// Does not ask for confirmation. Without a terminal, nothing is asked anyway.
+    #[arg(long)]
+    yes: bool,
 }
 
 impl Rooms {
@@ -205,7 +209,7 @@ fn line(speaker: &Speaker, room: &RoomSummary, shown: Option<&Title>, people: &P
         (unread, mentions) => format!("{unread} new, {mentions} to you, "),
     };
     let (title, latest) = (title(room, people, &speaker.names()), latest(room, people));
-    let sealed = if speaker.is_sealed(&room.room) { ", sealed" } else { "" };
+    let sealed = if speaker.is_sealed(&room.room) { ", end-to-end encrypted" } else { "" };
     if room.direct.is_some() {
         return format!("{title}  ({new}direct{sealed}){latest}");
     }
@@ -311,6 +315,7 @@ impl Join {
 impl Leave {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let room = speaker.room(&self.room).await?;
+        access::confirm_leaving(speaker, &room, self.yes).await?;
         let words = format!("you left {}", escape_name(&speaker.names().of(&room)));
         let mut told = speaker.tell(&ChatOperation::Leave { room: room.clone() }, words).await?;
         if speaker.is_sealed(&room) {

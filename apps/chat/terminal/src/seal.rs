@@ -146,7 +146,8 @@ impl GoOn {
         }
         let who = if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
         let words = format!(
-            "{room} goes on in a new room, with {who}. The old one is {} here, and still there for all who were in it: tell the others",
+            "{room} continues in a new room, with {who}. The old room is now called {} on this device. It stays open for all its \
+             members, so tell the others to switch",
             escape_name(&speaker.names().of(&old))
         );
         Ok(Told::new(json!({"kind": "room-created", "room": room}), words))

@@ -6,6 +6,7 @@ import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
 import type { Operation } from '../../lib/chat/operations.ts';
 import { isDirect, type Look } from '../../lib/chat/rooms.ts';
 import { plainTitle } from '../../lib/chat/titles.ts';
+import type { Seat } from '../../lib/sealed/answers.ts';
 import { random } from '../../lib/sealed/hpke.ts';
 import { MOST_TITLE_BYTES, MOST_TITLE_NUMBER } from '../../lib/sealed/title.ts';
 import { sentence } from '../../lib/words.ts';
@@ -122,7 +123,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
   return { key, name };
 }
 
-/** Lets people in by their keys. Each reads the title at once, and history if that is meant. */
+/** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function letIn(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
   const { sealing, sharing, devices, marks } = chat.sealed;
   const room = chat.sealed.room(name);
@@ -139,22 +140,27 @@ export async function letIn(chat: Chat, name: string, people: readonly string[],
       return trouble;
     }
   }
-  // They are in. What fails from here on is made up for by the next line, and by their requests.
-  await attempt(chat, async () => {
+  // Members can request the keys that their roster entry covers, so only older ones must arrive.
+  const needsOlder = ({ person, firstKey }: Seat) =>
+    hasHistory && people.includes(person) && room.held(1, firstKey - 1).length > 0;
+  const trouble = await attempt(chat, async () => {
     if (room.number > 0 && (await sealing.look(room))?.isOutdated) {
       const title = marks.of(name)?.title;
       await (title === undefined ? sealing.rotate(room) : sealing.sayTitle(room, title).end);
     }
-    for (const seat of room.checked.seats.filter(({ person }) => hasHistory && people.includes(person))) {
-      await sharing.give(room, seat.person, seat.keys, seat.firstKey, room.number - 1);
+    const seats = hasHistory && room.number > 0 ? (await room.next()).seats : [];
+    for (const seat of seats.filter(({ person }) => people.includes(person))) {
+      if ((await sharing.give(room, seat, seat.keys)) === 0 && needsOlder(seat)) {
+        return `The earlier messages were not shared. Ask ${seat.name} to open the chat, then try again.`;
+      }
     }
     return '';
   });
-  return '';
+  return room.checked.seats.some(needsOlder) ? trouble : '';
 }
 
-/** K1: a new room with those of the last roster that holds, as far as they are still here. */
-export async function goOnInNewRoom(chat: Chat, name: string): Promise<string> {
+/** K1: opens a new room with the remaining verified members, except `without`. */
+export async function goOnInNewRoom(chat: Chat, name: string, without = ''): Promise<string> {
   const { sealed, rooms, source, me } = chat;
   const here = await source.people(name).catch((error: unknown) => (error instanceof Refused ? [] : null));
   if (here === null) {
@@ -162,7 +168,8 @@ export async function goOnInNewRoom(chat: Chat, name: string): Promise<string> {
   }
   const { seats } = sealed.room(name).checked;
   const others = seats.filter(
-    ({ person }) => person !== me && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
+    ({ person }) =>
+      person !== me && person !== without && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
   );
   const look = { sign: '', hue: null, ...rooms.looks.of(name) };
   const { room, trouble } = await createSealed(chat, {

@@ -61,10 +61,19 @@ export class SealedRoom {
     return this.seal?.firstKey ?? 1;
   }
 
-  /** The index below which nothing is for the visitor. */
+  /** The index of the first entry that the user's roster entry covers. */
+  get joinedAt(): number {
+    return this.#indexOf(this.firstKey);
+  }
+
+  /** The index of the first readable entry. A member may have shared older history later. */
   get floor(): number {
-    const from = this.firstKey > 1 ? (this.checked.rotations[this.firstKey - 1]?.index ?? Infinity) : 0;
-    return Math.min(from, ...this.reported.keys());
+    const oldest = this.checked.rotations.findIndex(({ id }) => this.keys.has(id)) + 1 || Infinity;
+    return Math.min(this.#indexOf(Math.min(oldest, this.firstKey)), ...this.reported.keys());
+  }
+
+  #indexOf(rotation: number): number {
+    return rotation > 1 ? (this.checked.rotations[rotation - 1]?.index ?? Infinity) : 0;
   }
 
   /** The numbers of the keys that the visitor may have, and this device has not. */
@@ -123,7 +132,7 @@ export class SealedRoom {
     if (this.checked.rotations[seal.number - 1]?.id !== seal.id) {
       throw new Lie('fork');
     }
-    if (seal.shares > this.#shares.count && this.missing.length > 0) {
+    if (seal.shares > this.#shares.count && this.held(1).length < this.number) {
       this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), this.#shares.opened);
       this.#shares.count = seal.shares;
     }

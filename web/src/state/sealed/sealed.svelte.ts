@@ -149,7 +149,8 @@ export class Sealed implements Opener {
     // Moderators get reported messages, so the replicas must not be able to name an outsider.
     const isMember = (key: string) => room.number === 0 || room.checked.seats.some(({ person }) => person === key);
     const info = { ...told, moderators: told.moderators.filter(isMember) };
-    const floor = Math.min(room.floor, info.nextIndex);
+    // History that is shared later does not count as unread.
+    const floor = Math.min(room.joinedAt, info.nextIndex);
     const newest = Math.min(info.nextIndex, (room.checked.rotations.at(-1)?.index ?? 0) + TITLE_WITHIN);
     const state = `${info.latest?.index} ${newest} ${room.number} ${room.keys.size}`;
     if (this.#previews.get(info.name)?.state !== state) {
@@ -238,7 +239,7 @@ export class Sealed implements Opener {
 
   /** Gives all room keys to a device or recovery code that was listed just now. Throws if not. */
   async shareWith(device: string): Promise<void> {
-    await this.#forAll((room) => this.sharing.give(room, this.#chat.me, [device], room.firstKey));
+    await this.#forAll((room) => this.sharing.give(room, { person: this.#chat.me, firstKey: room.firstKey }, [device]));
   }
 
   /** Takes all that was wrapped for a recovery code. Throws if not all could be had. */
@@ -247,7 +248,7 @@ export class Sealed implements Opener {
     await this.#chat.rooms.refresh();
   }
 
-  async #forAll(work: (room: SealedRoom) => Promise<void>): Promise<void> {
+  async #forAll(work: (room: SealedRoom) => Promise<unknown>): Promise<void> {
     const { rooms, isWhole } = await this.follow();
     for (let at = 0; at < rooms.length; at += ROOMS_AT_ONCE) {
       await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));

@@ -1,7 +1,7 @@
 /** K7: room keys that a device lacks are asked for, and given, without anybody noticing. */
 
 import { bytesOf, utf8 } from '../../lib/bytes.ts';
-import { type KeyRequest, readKeyRequests } from '../../lib/sealed/answers.ts';
+import { type KeyRequest, readKeyRequests, type Seat } from '../../lib/sealed/answers.ts';
 import { MOST_SHARED, share } from '../../lib/sealed/room-keys.ts';
 import { digest } from '../../lib/verify/digest.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -97,26 +97,40 @@ export class Sharing {
     for (const one of (await this.#open(room)).filter(isDue)) {
       const seat = seats.find(({ person, keys }) => person === one.person && keys.includes(one.device));
       if (seat !== undefined) {
-        await this.give(room, seat.person, [one.device], Math.max(one.first, seat.firstKey), one.last);
+        await this.give(room, seat, [one.device], Math.max(one.first, seat.firstKey), one.last);
         this.#answered.add(nameOf(one));
       }
     }
   }
 
-  /** Shares keys with these devices of a person, as far as they are listed now, and awake. */
-  async give(room: SealedRoom, person: string, devices: readonly string[], from: number, to = Infinity): Promise<void> {
+  /**
+   * Shares keys with those of a member's devices that are listed and have an encryption key, and
+   * returns their number. Replicas accept no key numbers below either member's first key and cannot
+   * see the keys, so older history is declared under that number (ADR 0058).
+   */
+  async give(
+    room: SealedRoom,
+    member: Pick<Seat, 'person' | 'firstKey'>,
+    devices: readonly string[],
+    from = 1,
+    to = Infinity,
+  ): Promise<number> {
     const { sealed, sender } = this.#chat;
     const keys = room.held(from, to);
-    const readers = keys.length === 0 ? [] : await sealed.devices.awake(person);
-    for (const { key: device, encryptionKey } of readers.filter(({ key }) => devices.includes(key))) {
+    const floor = Math.max(member.firstKey, room.firstKey);
+    const awake = keys.length === 0 || floor > room.number ? [] : await sealed.devices.awake(member.person);
+    const readers = awake.filter(({ key }) => devices.includes(key));
+    for (const { key: device, encryptionKey } of readers) {
       for (let at = 0; at < keys.length; at += MOST_SHARED) {
         const some = keys.slice(at, at + MOST_SHARED);
-        const [first = 0, last = 0, bytes] = [some[0]?.number, some.at(-1)?.number, await share(encryptionKey, some)];
+        const [first, last] = [Math.max(some[0]?.number ?? 0, floor), Math.max(some.at(-1)?.number ?? 0, floor)];
+        const bytes = await share(encryptionKey, some);
         const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
         if (end !== null && end.kind !== 'agreed') {
-          throw new Error('the machines did not take all that is needed to read. Try again');
+          throw new Error('the machines did not accept all room keys. Try again');
         }
       }
     }
+    return readers.length;
   }
 }

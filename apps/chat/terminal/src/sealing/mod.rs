@@ -7,6 +7,7 @@
 //! key, and `share`, the room keys that others lack. `notebook` keeps one's own devices alike,
 //! and `guest` comes in by a link.
 
+mod admit;
 mod freshness;
 mod guest;
 mod keyring;

@@ -4,7 +4,7 @@ use super::Device;
 use super::look::behind;
 use crate::answers::misfit;
 use crate::speaker::Speaker;
-use outvote_chat::sealed::{Checked, DecryptionKey, KeyRequest, MAX_SHARED_KEYS, RoomKey, Seal, share};
+use outvote_chat::sealed::{Checked, DecryptionKey, KeyRequest, MAX_SHARED_KEYS, RoomKey, Seal, Seat, share};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_command::failure::Failure;
 use outvote_command::time_words::{DAY_US, now_us};
@@ -13,8 +13,33 @@ use std::ops::RangeInclusive;
 
 const SECOND_US: u64 = 1_000_000;
 
-/// Which keys a device is to get, if any.
-type Wanted<'a> = &'a (dyn Fn(&PublicKey, &PublicKey) -> Option<RangeInclusive<u64>> + Sync);
+/// Who gets room keys, and which ones.
+#[derive(Clone, Copy)]
+pub(super) enum Recipients<'a> {
+    /// The devices that asked, as far as the roster entitles them to the keys. The replicas report
+    /// the requests, so they must not be able to widen that.
+    Requests(&'a [KeyRequest]),
+    /// All devices of a member get every key that this device has.
+    Member(PublicKey),
+    /// One device of this person gets every key that this device has.
+    Device { person: PublicKey, device: PublicKey },
+}
+
+impl Recipients<'_> {
+    fn numbers(self, seat: &Seat, reader: PublicKey) -> Option<RangeInclusive<u64>> {
+        match self {
+            Self::Requests(requests) => {
+                let request =
+                    requests.iter().find(|one| (one.person, one.device) == (seat.person, reader))?;
+                Some(request.first.max(seat.first_key)..=request.last)
+            }
+            Self::Member(person) => (person == seat.person).then_some(1..=u64::MAX),
+            Self::Device { person, device } => {
+                ((person, device) == (seat.person, reader)).then_some(1..=u64::MAX)
+            }
+        }
+    }
+}
 
 impl Device {
     /// The numbers of the keys that this person may have, and that are not here.
@@ -71,12 +96,7 @@ impl Device {
         };
         let (due, later): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_due);
         if !due.is_empty() {
-            let wanted = |_: &PublicKey, device: &PublicKey| {
-                due.iter()
-                    .find(|request| request.device == *device)
-                    .map(|request| request.first..=request.last)
-            };
-            self.share(speaker, room, &wanted).await?;
+            self.share(speaker, room, Recipients::Requests(&due)).await?;
         }
         if later.is_empty() {
             self.keyring.update(|kept| kept.room(room).progress.answered = state)?;
@@ -90,14 +110,13 @@ impl Device {
         (*numbers.start()..=checked.number().min(*numbers.end())).filter_map(key).collect()
     }
 
-    /// Hands keys to those in the room for whose person and device `wanted` names some, as far as
-    /// they may have them.
+    /// Encrypts room keys for devices on the verified roster. Returns the number of devices.
     pub(super) async fn share(
         &self,
         speaker: &Speaker,
         room: &str,
-        wanted: Wanted<'_>,
-    ) -> Result<(), Failure> {
+        to: Recipients<'_>,
+    ) -> Result<usize, Failure> {
         // K7: an old state could still have somebody who was removed. Joining again does nothing.
         let ordered = speaker.submit(None, &ChatOperation::Join { room: room.into() }).await?.sequence;
         let checked = self.look(room).await?.ok_or_else(behind)?.checked;
@@ -105,28 +124,28 @@ impl Device {
         if sequence < ordered {
             return Err(behind());
         }
-        let readers: Vec<_> = plan.readers().map(|(device, first, key)| (device, first, *key)).collect();
-        for (device, first_key, encryption_key) in readers {
-            let seat = plan.roster().seats.iter().find(|seat| seat.keys.contains(&device));
-            let Some(numbers) = seat.and_then(|seat| wanted(&seat.person, &device)) else { continue };
-            let keys = self.keys_in(room, &checked, first_key.max(*numbers.start())..=*numbers.end());
-            // What lies between two of them stays asked for.
-            let runs =
-                keys.chunk_by(|one, next| one.0 + 1 == next.0).flat_map(|run| run.chunks(MAX_SHARED_KEYS));
-            for run in runs.collect::<Vec<_>>() {
-                let Some(sealed) = share(run, &encryption_key).and_then(Blob::new) else { break };
-                let (room, first, last) = (room.into(), run[0].0, run[run.len() - 1].0);
-                speaker.submit(None, &ChatOperation::ShareKeys { room, device, first, last, sealed }).await?;
+        let (own_first, mut reached) = (self.keyring.room(room, |kept| kept.progress.first_key), 0);
+        for seat in &plan.roster().seats {
+            for (device, encryption_key) in plan.readers_of(seat.person).collect::<Vec<_>>() {
+                let Some(numbers) = to.numbers(seat, device) else { continue };
+                let keys = self.keys_in(room, &checked, numbers);
+                for (run, (first, last)) in batches(&keys, own_first.max(seat.first_key), checked.number()) {
+                    let Some(sealed) = share(run, encryption_key).and_then(Blob::new) else { break };
+                    let operation =
+                        ChatOperation::ShareKeys { room: room.into(), device, first, last, sealed };
+                    speaker.submit(None, &operation).await?;
+                }
+                reached += 1;
             }
         }
-        Ok(())
+        Ok(reached)
     }
 
-    /// Gives a device or recovery code that was listed just now all rooms of its person.
-    pub(crate) async fn share_all(&self, speaker: &Speaker, key: PublicKey) -> Result<(), Failure> {
+    /// Gives a newly listed device or recovery code the keys of all rooms of its person.
+    pub(crate) async fn share_all(&self, speaker: &Speaker, device: PublicKey) -> Result<(), Failure> {
+        let person = self.person().await?;
         for seal in self.look_at_all().await? {
-            match self.share(speaker, &seal.room, &|_, device| (*device == key).then_some(1..=u64::MAX)).await
-            {
+            match self.share(speaker, &seal.room, Recipients::Device { person, device }).await {
                 Err(failure) if !failure.is_rejection() => return Err(failure),
                 _ => {}
             }
@@ -150,4 +169,16 @@ impl Device {
         }
         self.look_at_all().await.map(drop)
     }
+}
+
+/// Room keys with the numbers of their rotations, and the range of numbers that is declared.
+type Batch<'a> = (&'a [(u64, RoomKey)], (u64, u64));
+
+/// Splits keys into `ShareKeys` operations. A gap starts a new one, so that the missing keys stay
+/// requested. Replicas accept only numbers from `floor` to `newest` and cannot see the keys, so
+/// older history is declared under the number `floor` (ADR 0058).
+fn batches(keys: &[(u64, RoomKey)], floor: u64, newest: u64) -> Vec<Batch<'_>> {
+    let runs = keys.chunk_by(|one, next| one.0 + 1 == next.0).flat_map(|run| run.chunks(MAX_SHARED_KEYS));
+    let declared = runs.map(|run| (run, (run[0].0.max(floor), run[run.len() - 1].0.max(floor))));
+    declared.filter(|_| floor <= newest).collect()
 }

@@ -347,27 +347,6 @@ impl Device {
         Ok(Sent { answer: ChatAnswer::RoomCreated { room: room.into() }, sequence, said: operation.encode() })
     }
 
-    /// Lets somebody in, and makes the next key at once: behind it they find the title.
-    async fn admit(
-        &self,
-        speaker: &Speaker,
-        look: Look,
-        person: PublicKey,
-        has_history: bool,
-    ) -> Result<Sent, Failure> {
-        let Seal { room, id: previous, first_key, .. } = look.seal;
-        self.fetch_lists([person].into()).await?;
-        let (list, first_key) =
-            (self.lists(&person).number(), if has_history { first_key } else { FROM_NOW_ON });
-        let operation = ChatOperation::Admit { room: room.clone(), previous, person, list, first_key };
-        let sent = speaker.submit(Some(&self.keys), &operation).await?;
-        self.look_to_seal(speaker, &room).await?;
-        if has_history {
-            self.share(speaker, &room, &|seat, _| (*seat == person).then_some(1..=u64::MAX)).await?;
-        }
-        Ok(Sent { answer: ChatAnswer::Invited { room, member: person }, ..sent })
-    }
-
     /// A new title stands right behind a new key, where every device looks for it.
     async fn rename(&self, speaker: &Speaker, look: Look, title: Title) -> Result<Sent, Failure> {
         let room = look.seal.room;

@@ -1,6 +1,7 @@
 //! `outvote chat`, run as people run it. These tests need the `outvote` binary, so they are a part
 //! of the test program of `crates/cli`: `cargo test -p outvote-cli --test commands chat::`.
 
+mod access;
 mod all_lie;
 mod devices;
 mod devices_all_lie;

@@ -185,7 +185,7 @@ fn friends_do_all_that_they_did_and_no_machine_has_a_word_of_it() {
     let refused = friends.run("ben", &["rename", "birthday-plot", "mine-now"]);
     assert!(refused.code == 3 && refused.err.contains("not-allowed"), "{refused:?}");
     friends.done("ada", &["rename", "birthday-plot", "surprise-party"]);
-    let listed = "birthday-plot \"surprise-party\"  (invite-only, sealed, 2 members, owner ada)  ben: (file guest-list.txt)";
+    let listed = "birthday-plot \"surprise-party\"  (invite-only, end-to-end encrypted, 2 members, owner ada)  ben: (file guest-list.txt)";
     until(listed, PATIENCE, || friends.done("ben", &["rooms"]).out.contains(listed).then_some(()));
     let link = friends.link("ada", "surprise-party", &["--history", "--label", "for-the-cousin"]);
     assert!(friends.done("cy", &["join", &link]).out.contains("you are in surprise-party"));

@@ -109,7 +109,9 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     demo.done(&["chat", "delete", "plans", &number, "--as", "ben"]);
     let rooms = demo.done(&["chat", "rooms", "--as", "ada"]).out;
     assert!(
-        rooms.lines().any(|line| line.starts_with("@ben  (direct, sealed)  ada: reports message")),
+        rooms
+            .lines()
+            .any(|line| line.starts_with("@ben  (direct, end-to-end encrypted)  ada: reports message")),
         "{rooms}"
     );
     nothing_is_said_about_nothing(&demo, &number);
@@ -252,7 +254,10 @@ fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
     // Replicas give `receipt get` nothing of a closed room.
     let shown = demo.json(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
     let proof = ["receipt", "verify", "ladder.json", "--committee", "demo/committee.toml", "--secret"];
-    assert_eq!(demo.stage.json(&proof[..5])["message"]["text"], "(sealed: --secret opens it)");
+    assert_eq!(
+        demo.stage.json(&proof[..5])["message"]["text"],
+        "(encrypted: pass --secret to show the text)"
+    );
     let opened = demo.stage.json(&[&proof[..], &[shown["secret"].as_str().unwrap()]].concat());
     assert_eq!(opened["message"]["text"], "hello @olga, the ladder?");
     assert_eq!(demo.stage.run(&[&proof[..], &[&"0".repeat(64)]].concat()).code, 1);

@@ -87,7 +87,7 @@ impl Get {
     /// The receipt of what came of the request in an earlier one.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
         let checked = verify::check(earlier, &lineage_at(&self.folder.committee_path()?)?)?;
-        let (known, _) =
+        let (known, ..) =
             checked.map_err(|why| Failure::failed(format!("{} proves nothing: {why}", earlier.display())))?;
         let operation = &known.operation;
         let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };

@@ -26,7 +26,8 @@ pub(crate) struct Verify {
     /// The committee that agreed; get this file from somebody you trust.
     #[arg(long)]
     committee: PathBuf,
-    /// Opens a message of a sealed room: `outvote chat show` tells its secret.
+    /// Decrypts the message of an encrypted room. `outvote chat show --receipt` prints the secret.
+    /// A proof that the web app saved already contains it.
     #[arg(long, value_name = "DIGITS", value_parser = secret)]
     secret: Option<Secret>,
 }
@@ -41,11 +42,11 @@ impl Verify {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let known = lineage_at(&self.committee)?;
         match check(&self.file, &known)? {
-            Ok((receipt, verdict)) => {
+            Ok((receipt, verdict, saved_secret)) => {
                 let mode = receipt.mode(known.first());
                 let worth = worth(mode);
                 let mut report = in_json(&verdict);
-                let message = message_of(&verdict, self.secret.as_ref())?;
+                let message = message_of(&verdict, self.secret.or(saved_secret).as_ref())?;
                 report["message"] = json!(message);
                 let number = origin_in(&self.committee).number_of(verdict.sequence);
                 report["number"] = number.0.into();
@@ -73,16 +74,22 @@ const fn worth(mode: Mode) -> &'static str {
     }
 }
 
-/// The receipt in a file and what it proves, or why it proves nothing.
-pub(super) fn check(
-    file: &Path,
-    known: &Lineage,
-) -> Result<Result<(Receipt, ProvenOperation), String>, Failure> {
+/// A receipt, what it proves, and the secret of its encrypted message if the file has one.
+type Checked = (Receipt, ProvenOperation, Option<Secret>);
+
+/// Verifies the receipt in a file. The inner error says why it proves nothing.
+pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
     let text = proof_file::unwrapped(&text);
+    let (text, digits) = proof_file::without_secret(&text);
+    let Ok(saved_secret) = digits.as_deref().map(secret).transpose() else {
+        return Ok(Err(
+            "its `secret` is not 64 hexadecimal digits. Ask for the file again, as an attachment".into(),
+        ));
+    };
     let checked = Receipt::from_json(&text).and_then(|receipt| {
         let verdict = receipt.verify_in(known)?;
-        Ok((receipt, verdict))
+        Ok((receipt, verdict, saved_secret))
     });
     Ok(checked.map_err(|error| match error {
         ReceiptError::NotAReceipt(_) => match proof_file::mistaken_for(&text) {
@@ -130,10 +137,10 @@ fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Opti
 
 fn text_of(verdict: &ProvenOperation, content: &[u8], secret: Option<&Secret>) -> Result<String, Failure> {
     let Some(line) = Sealed::read(content) else { return Ok(Content::as_text(content)) };
-    let Some(secret) = secret else { return Ok("(sealed: --secret opens it)".into()) };
+    let Some(secret) = secret else { return Ok("(encrypted: pass --secret to show the text)".into()) };
     let opened = line.open(secret).filter(|opened| opened.device == verdict.author);
     opened.map(|opened| Content::as_text(&opened.content)).ok_or_else(|| {
-        Failure::failed("the receipt holds, but this secret opens no message of its author there: is it another message's?")
+        Failure::failed("the receipt is valid, but the secret does not decrypt its message. Check that the secret belongs to this message")
     })
 }
 
