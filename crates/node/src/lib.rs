@@ -36,6 +36,7 @@ pub use outvote_adversary::Behaviour;
 pub use process::{
     ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
 };
+pub use serving::{Attestation, Subject};
 pub use serving::{
     ChangeRefusal, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, Newcomer, NodeHandle,
     Proposal, Wish, clocks, newcomer_code,

@@ -14,6 +14,7 @@ pub(crate) fn about() -> Route {
         ("name", maybe(text())),
         ("consensus_key", hexadecimal()),
         ("link_key", hexadecimal()),
+        ("address", text()),
         ("http", maybe(text())),
         ("may_vote", maybe(flag())),
     ]);
@@ -41,7 +42,8 @@ pub(crate) fn about() -> Route {
         ("handovers", list(hexadecimal())),
     ]);
     let about = "The present committee: keys, pages, signing domains, and its canonical bytes. `borders` are the \
-                 proofs that lead to it from `first_committee`. `me` is 65535 at a machine that is no member";
+                 proofs that lead to it from `first_committee`. `me` is 65535 at a machine that is no member. \
+                 Names, addresses, `me` and `standing` are not signed: /api/v1/profiles has the signed ones";
     Route::new(about, answer)
 }
 
@@ -75,6 +77,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
                 "name": names.get(id).filter(|name| !name.is_empty()),
                 "consensus_key": member.consensus_key.to_hex(),
                 "link_key": member.link_key.to_hex(),
+                "address": file.addresses.get(id).map_or("", String::as_str),
                 // A member without a page has none to be linked to.
                 "http": if http.is_empty() { Value::Null } else { format!("http://{http}").into() },
                 "may_vote": report.replicas.get(id).and_then(|entry| entry.may_vote),

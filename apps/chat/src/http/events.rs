@@ -4,6 +4,7 @@ use super::changes::person_of;
 use super::door::{is_by_invitation, reader_of};
 use super::extract::{Asked, optional_key};
 use super::feed::{Feed, Listener, News, event, evidence_events, status_event};
+use super::pace::Pace;
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{ConnectInfo, State};
@@ -18,12 +19,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
-use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// After so long without news comes a sign of life. The page asks another replica when it hears
-/// none; it also keeps proxies from closing the stream, and shows when the browser is gone.
-const SIGN_OF_LIFE_EVERY: Duration = Duration::from_secs(1);
 /// Tells nginx to pass each event on at once, instead of a few kilobytes at a time.
 pub(super) const UNBUFFERED: [(&str, &str); 1] = [("x-accel-buffering", "no")];
 
@@ -55,7 +52,8 @@ pub(crate) async fn events(
 ) -> Result<Response, ApiError> {
     optional_key(query.reader.as_deref())?;
     let first = |report: &Report| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
-    stream_of(&feed, caller, query.question.as_deref(), first, |room| json!({"room": room})).await
+    stream_of(&feed, caller, query.question.as_deref(), Pace::new(false), first, |room| json!({"room": room}))
+        .await
 }
 
 /// Where a listener comes from.
@@ -67,6 +65,7 @@ pub(super) async fn stream_of(
     feed: &Feed,
     caller: Caller,
     question: Option<&str>,
+    pace: Pace,
     first: impl FnOnce(&Report) -> String,
     hint: impl Fn(&str) -> Value + Send + 'static,
 ) -> Result<Response, ApiError> {
@@ -85,7 +84,8 @@ pub(super) async fn stream_of(
         None => None,
     };
     let first = Some(first(&feed.handle.report()).into());
-    let state = Listening { handle: feed.handle.clone(), listener, reader, first, hint: Box::new(hint) };
+    let state =
+        Listening { handle: feed.handle.clone(), listener, reader, pace, first, hint: Box::new(hint) };
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
     Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))).into_response())
 }
@@ -96,6 +96,7 @@ struct Listening {
     listener: Listener,
     /// Who listens, if that is proven.
     reader: Option<Reader>,
+    pace: Pace,
     /// What is to be sent before anything is heard.
     first: Option<Bytes>,
     hint: Box<dyn Fn(&str) -> Value + Send>,
@@ -106,7 +107,7 @@ impl Listening {
         if let Some(first) = self.first.take() {
             return Some((Ok(first), self));
         }
-        let silent_until = Instant::now() + SIGN_OF_LIFE_EVERY;
+        let silent_until = Instant::now() + self.pace.silence();
         loop {
             let news = match timeout_at(silent_until, self.listener.next()).await {
                 // Where that is over, the stream ends, and the page comes back and catches up.
@@ -116,7 +117,12 @@ impl Listening {
             if let (News::Doubt, Some(reader)) = (&news, &self.reader) {
                 self.reader = Some(Reader::of(&self.handle, reader.question.clone()).await.ok()?);
             }
-            if let Some(events) = self.events_of(news) {
+            if let News::Statements(event) = news {
+                if self.pace.takes_statements() {
+                    return Some((Ok(event), self));
+                }
+            } else if let Some(events) = self.events_of(news) {
+                self.pace.on_news();
                 return Some((Ok(events), self));
             }
         }

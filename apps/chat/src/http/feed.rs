@@ -43,6 +43,8 @@ pub(crate) enum News {
     Events(Bytes),
     /// The same for the people of a chat that takes an invitation.
     Lines(Bytes),
+    /// The event with the members' statements, which idle listeners mostly skip.
+    Statements(Bytes),
     /// Somebody may have lost the right to listen, or it takes another one now.
     Doubt,
     /// A closed room has new entries: its members ask for them.

@@ -16,13 +16,14 @@ use super::feed::{
 };
 use super::gateway::Gateway;
 use super::messages;
+use super::pace::Pace;
 use super::statements::Statements;
 use crate::answer::ChatAnswer;
 use crate::question::ChatQuestion;
 use axum::extract::State;
 use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
-use outvote_node::schema::text;
+use outvote_node::schema::{flag, text};
 use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Report, Route};
 use outvote_types::Sequence;
 use serde::Deserialize;
@@ -46,11 +47,17 @@ const ROOMS_AT_ONCE: usize = 32;
 pub(crate) fn about() -> Route {
     let about = "Server-sent events that prove themselves: `statements` as in /api/v1/statements twice a second, `entries` of public \
          rooms as in /api/v1/answers, and `evidence`; `room` is a hint to ask for news of a closed room of yours";
-    Route::text(about, "text/event-stream").query(
-        "question",
-        "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
-        text(),
-    )
+    Route::text(about, "text/event-stream")
+        .query(
+            "question",
+            "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
+            text(),
+        )
+        .query(
+            "idle",
+            "if true, `statements` come only every 30 seconds, and for 3 seconds after any other event",
+            flag(),
+        )
 }
 
 /// The query of the stream.
@@ -58,6 +65,8 @@ pub(crate) fn about() -> Route {
 #[serde(deny_unknown_fields)]
 pub(crate) struct LiveQuery {
     question: Option<String>,
+    #[serde(default)]
+    idle: bool,
 }
 
 /// `GET /api/v1/live?question=HEX`
@@ -71,7 +80,7 @@ pub(crate) async fn live(
         live.statements.borrow().clone() + &evidence_events(report, &mut BTreeSet::new())
     };
     let executed = live.feed.handle.last_executed();
-    stream_of(&live.feed, caller, query.question.as_deref(), first, move |room| {
+    stream_of(&live.feed, caller, query.question.as_deref(), Pace::new(query.idle), first, move |room| {
         hint(room, *executed.borrow())
     })
     .await
@@ -158,7 +167,7 @@ async fn tell_statements(
         if let Ok(json) = statements.shared().await {
             let told = event("statements", &json);
             latest.send_replace(told.clone());
-            audience.tell_all(told).await;
+            audience.tell(News::Statements(told.into())).await;
         }
         sleep_until(begun + STATEMENTS_EVERY).await;
     }

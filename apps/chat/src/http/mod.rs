@@ -30,7 +30,9 @@ mod heard;
 mod seats;
 
 mod answers;
+mod attested;
 mod live;
+mod pace;
 mod statements;
 
 mod let_in;
@@ -65,7 +67,8 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/statements", statements::about(), statements::statements)
         .with_state(statements)
         .get("/api/v1/live", live::about(), live::live)
-        .with_state(live);
+        .with_state(live)
+        .merge(attested::routes(&gateway));
     let asking = AppRoutes::new()
         .get("/api/v1/ask", ask::about(), ask::ask)
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)

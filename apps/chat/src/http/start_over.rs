@@ -86,7 +86,7 @@ fn folder(handle: &NodeHandle) -> Result<PathBuf, ApiError> {
 
 fn cannot_write(folder: &Path, error: &io::Error) -> ApiError {
     let message = format!("{} cannot be written: {error}", folder.display());
-    let hint = "stop the demo, and delete its folder";
+    let hint = "stop the demo and delete its directory (this deletes all of its messages, names and keys)";
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "cannot-write", message, hint)
 }
 
@@ -128,6 +128,6 @@ async fn owner(handle: &NodeHandle, wish: Wish) -> Result<String, ApiError> {
         StatusCode::FORBIDDEN,
         "not-the-owner",
         message,
-        "ask them, or delete the demo's folder",
+        "ask them, or delete the demo's directory (this deletes all of its messages, names and keys)",
     ))
 }

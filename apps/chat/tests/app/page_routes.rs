@@ -10,10 +10,9 @@ use std::path::Path;
 const STREAMS: [(&str, [&str; 2]); 1] = [("/api/v1/live", ["/api/v1/answers", "/api/v1/statements"])];
 
 /// What no signature covers, and why no replica can deceive the page with it.
-const UNSIGNED: [(&str, &str); 7] = [
-    ("/api/v1/cluster", "it is the committee itself, which the page pins at the first visit"),
-    ("/api/v1/sessions/{key}", "a false nonce holds requests up, and shows nothing false"),
-    ("/status", "evidence proves itself, and open changes are shown to owners as their machine's word"),
+const UNSIGNED: [(&str, &str); 6] = [
+    ("/api/v1/cluster", "the committee is pinned, and names and addresses need a signed profile"),
+    ("/status", "evidence is verified, and a code only selects a sentence that names its source"),
     ("/api/v1/heard", "the Stage of a demonstration shows it as what that one replica heard"),
     ("/api/v1/traitor", "a wish in a demonstration: what came of it stands in statements"),
     ("/api/v1/keep-chat", "a wish in a demonstration, which only leaves everything as it is"),

@@ -5,12 +5,13 @@ use crate::cluster::{Cluster, Person, Response};
 use crate::served::{create, post, register};
 use outvote_chat::{Access, ChatAnswer, ChatError, ChatQuestion, Content};
 use outvote_client::{AnswerError, Answered, SignedAnswer, SignedStatement};
-use outvote_crypto::{Keyring, Verifier, check_outcome};
+use outvote_crypto::{Check, Keyring, Verifier, check_outcome};
 use outvote_types::{
-    Answer, BoundedVec, Challenge, Committee, Digest, Outcome, ReplicaId, Sequence, Signature, Signed,
-    StatusStatement,
+    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, Outcome, PublicKey, ReplicaId, Sequence,
+    Signature, Signed, StatusStatement,
 };
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 pub(crate) fn entries(room: &str, after: Option<u64>, limit: u32) -> ChatQuestion {
     ChatQuestion::Entries { room: room.into(), before: None, after, limit }
@@ -230,5 +231,62 @@ async fn a_replica_that_corrupts_answers_signs_its_lie_alone_and_the_others_hand
         answer.verify(committee, &question).is_err()
     };
     live.wait("entries", is_a_lie).await;
+    cluster.stop().await;
+}
+
+/// The facts in a response with attestations. Panics unless a member signed each of them.
+fn attested(committee: &Committee, response: &Response) -> Vec<Value> {
+    let facts = |one: &Value| {
+        let [key, text, signature] = ["key", "text", "signature"].map(|name| one[name].as_str().unwrap());
+        let (key, body) =
+            (PublicKey::from_hex(key).unwrap(), Digest::of(format!("outvote/attestation{text}").as_bytes()));
+        let bytes = Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Approval, &body);
+        let signature = Signature(hex::decode(signature).unwrap().try_into().unwrap());
+        assert!(committee.members.iter().any(|member| member.consensus_key == key));
+        assert!(Verifier::default().verify_one(&Check { key, bytes, signature }));
+        serde_json::from_str(text).unwrap()
+    };
+    response.json()["attestations"].as_array().into_iter().flatten().map(facts).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_replica_relays_the_signed_nonces_and_profiles_of_all_members() {
+    let mut cluster = Cluster::start().await;
+    let (ada, _) = hall(&cluster).await;
+    let committee = cluster.committee.committee.clone();
+    let session = ada.public().to_hex();
+    let all_agree = |response: &Response| {
+        let is_right = |facts: &&Value| facts["session"] == session && facts["next_nonce"] == 4;
+        attested(&committee, response).iter().filter(is_right).count() == 4
+    };
+    cluster.get_until(2, &format!("/api/v1/nonces/{session}"), all_agree).await;
+
+    let addresses = |response: &Response| -> BTreeSet<String> {
+        let profiles = attested(&committee, response);
+        profiles.iter().map(|profile| profile["address"].as_str().unwrap().into()).collect()
+    };
+    let expected: BTreeSet<String> = cluster.committee.addresses.iter().cloned().collect();
+    cluster.get_until(2, "/api/v1/profiles", |response| addresses(response) == expected).await;
+    cluster.stop_replica(3).await;
+    assert_eq!(addresses(&cluster.get(2, "/api/v1/profiles").await), expected, "an offline member is kept");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_idle_stream_skips_statements_until_there_is_news() {
+    let cluster = Cluster::start().await;
+    let (mut ada, _) = hall(&cluster).await;
+    let mut idle = cluster.listen_at(0, "/api/v1/live?idle=true").await;
+    let mut active = cluster.listen_at(0, "/api/v1/live").await;
+    for _ in 0..14 {
+        active.next("statements").await;
+    }
+    let block = ada.does(&cluster, 0, post("hall", "wake up")).await["sequence"].as_u64();
+    let heard = idle.all_until("entries", |event| event["signatures"][0]["sequence"].as_u64() >= block).await;
+    assert!(heard.matches("\"statements\":").count() <= 10, "{heard}");
+    let committee = &cluster.committee.committee;
+    let is_current =
+        |told: &Value| statements(committee, told).iter().any(|one| Some(one.executed.0) >= block);
+    idle.wait("statements", is_current).await;
     cluster.stop().await;
 }

@@ -19,6 +19,7 @@ mod whole_body;
 
 pub(crate) use connection_places::Caller;
 pub use error::ApiError;
+pub(crate) use host::named as host_in_setting;
 pub use openapi::Route;
 pub use routes::AppRoutes;
 pub(crate) use runtime::HttpRuntime;

@@ -22,8 +22,8 @@ const QUESTIONS_MAX: usize = 64;
 /// A cloneable handle to a running node.
 #[derive(Clone)]
 pub struct NodeHandle {
-    state: Arc<ServingState>,
-    execution: Sender<ExecutionJob>,
+    pub(super) state: Arc<ServingState>,
+    pub(super) execution: Sender<ExecutionJob>,
     executed: ExecutedSource,
     questions: Arc<Semaphore>,
     /// Signs [`Approval`]s and statements here, and a demonstration's lies. `None` in tests of the

@@ -3,6 +3,7 @@
 //!
 //! It hands requests to an [`Orderer`], and questions to the ledger's thread.
 
+mod attestation;
 mod changes;
 pub mod clocks;
 mod directory;
@@ -18,6 +19,8 @@ mod replies;
 mod state;
 mod statement;
 
+pub(crate) use attestation::Attester;
+pub use attestation::{Attestation, Subject};
 pub(crate) use changes::{
     AddressBook, Board, CopyProgress, Desk, Known, Line, NotedPlace, Place, Standing, Teller, keep_telling,
 };

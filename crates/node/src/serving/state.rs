@@ -3,15 +3,15 @@
 use super::gateway::{
     Listeners, PendingReplies, QuestionBudget, QueueLatency, RecentRequests, SessionOwners,
 };
-use super::{Board, Recorder};
+use super::{Attester, Board, Recorder};
 use crate::process::{
     Activity, FormerEvidence, Identities, Identity, PastEvidence, ReplyPolicy, Report, RetentionHold,
     StatusBoard,
 };
 use outvote_ledger::ArchivedBlock;
 use serde::Serialize;
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 
 /// The status report that is sent to clients and other replicas.
 #[derive(Debug, Serialize)]
@@ -46,6 +46,8 @@ pub(crate) struct ServingState {
     pub(crate) question_budget: QuestionBudget,
     /// How long clients' requests took to the core lately.
     pub(crate) queue_latency: Arc<QueueLatency>,
+    /// Set when the node starts.
+    pub(crate) attester: OnceLock<Attester>,
     /// In a demonstration, what this replica hears.
     pub(crate) recorder: Option<Arc<Recorder>>,
 }
@@ -67,6 +69,7 @@ impl ServingState {
             pending_replies: PendingReplies::default(),
             question_budget: QuestionBudget::default(),
             queue_latency: Arc::default(),
+            attester: OnceLock::new(),
             recorder: identity.committee.committee.demo.then(Arc::default),
         }
     }

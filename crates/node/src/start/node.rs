@@ -10,10 +10,11 @@ use super::stint::Seat;
 use crate::execution::{Asker, ExecutionJob, ExecutionThread, LeadingQuestions, NoReplica};
 use crate::http::{self, AppRoutes};
 use crate::process::{Clock, DiskWatch, Identity, NO_PLACE, NodeError, Workers};
-use crate::serving::{Desk, ExecutedSender, NodeHandle, ServingState, keep_telling};
+use crate::serving::{Attester, Desk, ExecutedSender, NodeHandle, ServingState, keep_telling};
 use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
 use outvote_ledger::{Application, Ledger};
 use outvote_transport::{LinkKey, bind};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
@@ -131,7 +132,7 @@ impl Node {
         // The sockets first: a port in use is found before anything is written.
         let sockets = Listeners::or_bind(listeners, &config).await?;
         let http_runtime = http::HttpRuntime::new()?;
-        let http_socket = http_runtime.adopt(sockets.http)?;
+        let (page, http_socket) = (sockets.http.local_addr().ok(), http_runtime.adopt(sockets.http)?);
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (Disk { logs, log, ledger }, released) =
@@ -146,6 +147,7 @@ impl Node {
         let guard = EndOnDrop(ends.clone());
         let (hosts, key) = (config.network.http_hosts.clone(), scheme.public_key());
         let (link, archive) = (LinkKey::new(keys.link), ledger.archive().clone());
+        state.attester.get_or_init(|| attester(&scheme, &link, page, &hosts));
         let desk = Arc::new(Desk::new(&state, execution.clone(), archive.clone(), link.public_key()));
         let starting = async {
             let (ends, state) = (ends.clone(), Arc::clone(&state));
@@ -190,6 +192,16 @@ impl Node {
         ends.add_http(http_runtime, http::serve(http_socket, router));
         Ok(node)
     }
+}
+
+fn attester(
+    scheme: &Arc<dyn Scheme>,
+    link: &LinkKey,
+    http: Option<SocketAddr>,
+    hosts: &[String],
+) -> Attester {
+    let hosts = hosts.iter().filter_map(|host| http::host_in_setting(host)).collect();
+    Attester { scheme: Arc::clone(scheme), link_key: link.public_key(), http, hosts }
 }
 
 /// What no replica begins with.

@@ -12,6 +12,7 @@ use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
 use crate::process::{Lies, OnBehaved, Workers};
+use crate::serving::attestation::{Subject, attest};
 use crate::serving::{Desk, Orderer, ServingState, status_statement};
 use outvote_bounds::TokenBucket;
 use outvote_crypto::{RequestChecker, Scheme};
@@ -236,7 +237,10 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         }
         ToReplica::Follow { from } => Ask::Follow { from },
         ToReplica::More { upto } => Ask::More { upto },
-        ToReplica::Inspect { id: query, what } => Ask::Inspect { query, what: what.into_inner() },
+        ToReplica::Inspect { id: query, what } => match Subject::in_report_name(&what) {
+            Some(subject) => return send_attestation(id, query, subject, turn, context),
+            None => Ask::Inspect { query, what: what.into_inner() },
+        },
         ToReplica::Session(key) => return session(id, key, turn, context),
         ToReplica::Behave { id: query, behaviour } => {
             return switch(id, query, &behaviour, turn, context);
@@ -258,6 +262,25 @@ async fn state_itself(id: ConnectionId, query: u64, what: &[u8], context: &Conne
     // P8: only so many are cheap, for all connections together. A flood shuts nobody out by that.
     let mut cheap = context.cheap_statements.lock().unwrap_or_else(PoisonError::into_inner);
     if cheap.charge_shared(Instant::now(), 1, Duration::ZERO).is_none() { SIGNING_COST } else { LOOKUP_COST }
+}
+
+/// Signs in a task of its own, because a nonce has to wait for the execution thread.
+fn send_attestation(
+    id: ConnectionId,
+    query: u64,
+    subject: Subject,
+    turn: OwnedSemaphorePermit,
+    context: &ConnectionContext,
+) {
+    let (state, ports) = (Arc::clone(&context.state), &context.ports);
+    let (execution, gateway) = (ports.execution.clone(), ports.gateway.clone());
+    tokio::spawn(async move {
+        let attestation = attest(&state, &execution, subject).await;
+        let json = serde_json::to_vec(&attestation).ok().and_then(Blob::new).unwrap_or_default();
+        let _ =
+            gateway.send(GatewayJob::Send { id, message: Box::new(ToClient::Report { id: query, json }) });
+        drop(turn);
+    });
 }
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {

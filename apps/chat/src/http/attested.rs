@@ -1,0 +1,132 @@
+//! Routes that relay what members signed about themselves and about membership changes. A browser
+//! verifies every signature, so this replica can omit an item but cannot invent or alter one.
+
+use super::answers::in_one_of;
+use super::extract::{Segment, key};
+use super::gateway::Gateway;
+use axum::Json;
+use axum::extract::State;
+use futures_util::future::join_all;
+use outvote_node::schema::{self, count, hexadecimal, list, object, text};
+use outvote_node::{ApiError, AppRoutes, Attestation, Route, Subject};
+use outvote_types::news::OpenChange;
+use outvote_types::{ReplicaId, encode};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+/// How long to wait for another replica's attestation.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The size limit of an attestation, so that a liar cannot make the response too long (B1).
+const REPORT_BYTES_MAX: usize = 8 << 10;
+/// How many requests may wait for other replicas at once (B1).
+const UNDER_WAY_MAX: usize = 32;
+
+pub(super) fn routes(gateway: &Gateway) -> AppRoutes {
+    let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+    AppRoutes::new()
+        .get("/api/v1/profiles", about_profiles(), profiles)
+        .get("/api/v1/nonces/{key}", about_nonces(), nonces)
+        .get("/api/v1/changes", about_changes(), changes)
+        .with_state(Collector { gateway: gateway.clone(), places, profiles: Arc::default() })
+}
+
+#[derive(Clone)]
+struct Collector {
+    gateway: Gateway,
+    places: Arc<Semaphore>,
+    /// The latest profile of each member, by key. It is still served while the member is offline.
+    profiles: Arc<Mutex<BTreeMap<String, Attestation>>>,
+}
+
+impl Collector {
+    /// This node's attestation, and those of the members that respond in time.
+    async fn collect(&self, subject: Subject) -> Result<Vec<Attestation>, ApiError> {
+        let gateway = self.gateway.clone();
+        in_one_of(&self.places, async move {
+            let (client, handle) = (gateway.client_for_one().await?, gateway.handle());
+            let (client, name) = (&client, &subject.report_name());
+            let members = (0..).map(ReplicaId).zip(handle.committee().committee.members.iter());
+            let asked = members.filter(|(id, _)| *id != handle.me()).map(|(id, member)| async move {
+                let report = timeout(PATIENCE, client.inspect(id, name)).await.ok()?.ok()?;
+                let attestation: Attestation = serde_json::from_str(&report).ok()?;
+                let is_own = attestation.key == member.consensus_key.to_hex();
+                (is_own && report.len() <= REPORT_BYTES_MAX).then_some(attestation)
+            });
+            let (others, own) = tokio::join!(join_all(asked), timeout(PATIENCE, handle.attest(subject)));
+            Ok(others.into_iter().chain(own).flatten().collect())
+        })
+        .await
+    }
+}
+
+fn attestations() -> Value {
+    let attestation = object(&[("key", hexadecimal()), ("text", text()), ("signature", hexadecimal())]);
+    object(&[("attestations", list(attestation))])
+}
+
+fn about_profiles() -> Route {
+    let about = "The name and addresses of each member and of this node, signed by the machine itself. `text` is JSON. \
+         `key` signs the SHA-256 of \"outvote/attestation\" and `text`, as kind 15 in the clients' domain";
+    Route::new(about, attestations())
+}
+
+/// `GET /api/v1/profiles`
+async fn profiles(State(collector): State<Collector>) -> Result<Json<Value>, ApiError> {
+    let fresh = collector.collect(Subject::Profile).await?;
+    let members = &collector.gateway.committee().committee.members;
+    // Entries are inserted and removed whole, so a panic leaves the map consistent.
+    let mut known = collector.profiles.lock().unwrap_or_else(PoisonError::into_inner);
+    known.retain(|key, _| members.iter().any(|member| member.consensus_key.to_hex() == *key));
+    known.extend(fresh.into_iter().map(|profile| (profile.key.clone(), profile)));
+    Ok(Json(json!({"attestations": known.values().collect::<Vec<_>>()})))
+}
+
+fn about_nonces() -> Route {
+    let about =
+        "The next nonce of a session according to each member that responds, signed as in /api/v1/profiles";
+    Route::new(about, attestations()).path_of("key", "the session's public key", schema::key())
+}
+
+/// `GET /api/v1/nonces/{key}`
+async fn nonces(State(collector): State<Collector>, Segment(text): Segment) -> Result<Json<Value>, ApiError> {
+    Ok(Json(json!({"attestations": collector.collect(Subject::NextNonce(key(&text)?)).await?})))
+}
+
+fn about_changes() -> Route {
+    let change = object(&[
+        ("change", hexadecimal()),
+        ("approvals", list(object(&[("replica", count()), ("signature", hexadecimal())]))),
+        ("consents", list(object(&[("key", hexadecimal()), ("signature", hexadecimal())]))),
+    ]);
+    let address = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
+    let about = "The open membership changes in canonical bytes, with the members' approvals, the newcomers' consents \
+         and the signed address announcements";
+    Route::new(about, object(&[("changes", list(change)), ("addresses", list(address))]))
+}
+
+/// `GET /api/v1/changes`
+async fn changes(State(collector): State<Collector>) -> Json<Value> {
+    let known = collector.gateway.handle().signed_changes();
+    let addresses = known.addresses.iter().map(
+        |signed| json!({"body": hex::encode(encode(&signed.body)), "signature": hex::encode(signed.signature.0)}),
+    );
+    let changes: Vec<Value> = known.changes.iter().filter_map(open_change).collect();
+    Json(json!({"changes": changes, "addresses": addresses.collect::<Vec<_>>()}))
+}
+
+/// Returns `None` if every approval of the change was withdrawn.
+fn open_change(open: &OpenChange) -> Option<Value> {
+    let approvals: Vec<Value> = (open.approvals.iter())
+        .filter(|(id, _)| open.withdrawals.iter().all(|(withdrawn, _)| withdrawn != id))
+        .map(|(id, signature)| json!({"replica": id.0, "signature": hex::encode(signature.0)}))
+        .collect();
+    let consents: Vec<Value> = (open.consents.iter())
+        .map(|(key, signature)| json!({"key": key.to_hex(), "signature": hex::encode(signature.0)}))
+        .collect();
+    let change = hex::encode(encode(&open.change));
+    (!approvals.is_empty()).then(|| json!({"change": change, "approvals": approvals, "consents": consents}))
+}
