@@ -20,7 +20,7 @@
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
 {:else if phase.kind === 'waiting'}
-  {#if later.parts !== null}<later.parts.Waiting description={phase.description} n={phase.n} />{/if}
+  {#if later.parts !== null}<later.parts.Waiting description={phase.description} committee={phase.committee} />{/if}
 {:else if phase.kind === 'alarm'}
   {@const { change, cluster } = phase}
   {#if later.parts !== null}<later.parts.Alarm {change} onaccept={() => startup.acceptChange(cluster)} />{/if}

@@ -1,14 +1,15 @@
 <script lang="ts">
   import { BEHAVIOURS, MORE_BEHAVIOURS } from '../lib/behaviours.ts';
   import { escapeName } from '../lib/escape.ts';
+  import { bears } from '../lib/guarantees.ts';
   import { within } from '../lib/machine-names.ts';
   import { clock, fullDate, machineTime } from '../lib/times.ts';
-  import { bears, isLying, markOf } from '../lib/trust.ts';
+  import { isLying, markOf } from '../lib/trust.ts';
   import { capital, number } from '../lib/words.ts';
   import { changesOf } from '../state/changes.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { stateOfMachine, titleOfChange, whoBroke } from '../state/machines.ts';
-  import { tellReplica } from '../state/traitor.ts';
+  import { tellReplica } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
@@ -31,7 +32,11 @@
   let refused = $state.raw({ why: '', broken: '' });
   let broken = $derived(cluster.broken.map(({ id, behaviour }) => `${id} ${behaviour}`).join());
   let answer = $derived(refused.broken === broken ? refused.why : '');
-  let isAlone = $derived(chat.replicas.origins.length < committee.weak);
+  let isAlone = $derived(
+    chat.replicas.origins.filter(({ id }) => id === cluster.me || cluster.isAtOwnAddress(id)).length < committee.weak,
+  );
+  const addressOf = (id: number) =>
+    id === cluster.me ? location.host : chat.replicas.origins.find((origin) => origin.id === id)?.url.split('/')[2];
 
   let lost = $derived(committee.demo ? replicas.filter((replica) => cluster.isLost(replica)) : []);
 
@@ -157,8 +162,8 @@
   </ul>
   <Borders />
   {#each changes.open as change, at (at)}<p class="t13 about">
-      {titleOfChange(chat, change)}: {escapeName(change.waitsFor) ||
-        `${change.approvedBy.length} of ${change.needed} have said yes`}.
+      {titleOfChange(chat, change)}.
+      {changes.delayOf(change) || `It has ${change.approvedBy.length} of the ${committee.quorum} approvals that it needs.`}
       <button class="link t13" onclick={() => show({ kind: 'change', id: change.id })}>See the change</button>
     </p>{/each}
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
@@ -174,7 +179,7 @@
       dates are, too, once the clocks get there.
     </p>{/if}
   {#if isAlone && isHost}<p class="t13 about">
-      This page reaches one machine alone. It cannot make anything up, and you would see if it kept new lines from you.
+      This page can reach only one machine. That machine cannot invent messages, and you would be told if it withheld any.
     </p>{/if}
   <details>
     <summary><Icon name="next" small />Details</summary>
@@ -190,6 +195,10 @@
           {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">Caught: {escapeName(why)}.</span>{/each}
         </dd>
       {/each}
+      {#each cluster.unattributed as { replica, why } (`${replica} ${why}`)}
+        <dt>{addressOf(replica) ?? 'A former machine'}</dt>
+        <dd class="bad" data-address>No machine has confirmed that this address is its own. Rejected: {escapeName(why)}.</dd>
+      {/each}
       {#each cluster.happened as one (one)}
         <dt><time datetime={machineTime(one.atMs * 1_000)}>{clock(one.atMs * 1_000)}</time></dt>
         <dd>{escapeName(one.text)}</dd>
@@ -197,7 +206,7 @@
     </dl>
   </details>
   <div class="ends">
-    {#each cluster.evidence.filter(({ check }) => check?.kind === 'proven').slice(0, 1) as { said } (said.id)}
+    {#each cluster.evidence.slice(0, 1) as { said } (said.id)}
       <button class="btn small" onclick={() => (view.dialog = { kind: 'evidence', id: said.id })}>See the evidence</button>
     {/each}
     {#if chat.hasStage}<button class="btn small" onclick={seeThemVote}>See them vote</button>{/if}

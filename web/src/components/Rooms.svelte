@@ -7,6 +7,7 @@
   import { machineTime, shortTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import { notices } from '../state/notices.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Rooms } from '../state/rooms.svelte.ts';
@@ -132,6 +133,7 @@
       {/each}
     </ul>
   </nav>
+  {#if isAlone && !chat.committee.demo && later.parts !== null}<p class="told" role="status"><later.parts.Asked /></p>{/if}
   <Told />
   <div class="foot">
     <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>

@@ -2,9 +2,10 @@
   import { LOBBY } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
   import { within } from '../lib/machine-names.ts';
+  import { tellReplica } from '../state/behaviours.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { startOver, tellReplica } from '../state/traitor.ts';
+  import { startOver } from '../state/traitor.ts';
 
   const chat = getChat();
 

@@ -22,7 +22,7 @@
   let lying = $derived(shown?.marks.filter((mark) => mark === 'lies').length ?? 0);
   /** Whom the page hears while its own machine is silent. */
   let other = $derived(
-    cluster.reporter === null || cluster.reporter.id === cluster.me
+    cluster.reporter === null || cluster.reporter.id === cluster.me || !cluster.isAtOwnAddress(cluster.reporter.id)
       ? 'another machine'
       : within(cluster.nameOf(cluster.reporter.id)),
   );
@@ -61,7 +61,7 @@
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
     <span class="desk">No machine can prove now what is new. Lines may be missing.</span>
     <span class="phone">New lines may be missing.</span>
-  {:else if shown?.isOwnSilent === true && (isDemo || chat.ownMachine === cluster.me)}
+  {:else if shown?.isOwnSilent === true && cluster.serving !== null && (isDemo || chat.ownMachine === cluster.serving)}
     <span class="desk">
       {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing
       is missing.
@@ -82,6 +82,9 @@
     {/if}
   {:else if caught !== undefined}
     <span>{cluster.nameOf(Number(caught[0]))} showed something wrong. The others set it right.</span>
+    <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
+  {:else if cluster.unattributed.length > 0}
+    <span>A server sent false data, which was ignored.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if chat.sealed.ownKey.doubt !== null && later.parts !== null}
     <later.parts.Copied />

@@ -53,7 +53,7 @@ export class Asker {
   async ask(question: Uint8Array, hedgeMs?: number): Promise<Uint8Array> {
     const others: SignedAnswer[] = [];
     // While the page opens, the question and the first statements travel side by side.
-    const markAtStart = this.#statements.ready.then(() => this.mark);
+    const markAtStart = this.#statements.current();
     const attempt = async (origin: Origin): Promise<SignedAnswer> => {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
       const json = await this.#replicas.getFrom(origin, `/api/v1/answers?question=${toHex(question)}&from=${from}`);
@@ -70,7 +70,7 @@ export class Asker {
       throw new Unreachable('too few machines answer to prove anything');
     });
     for (const { replica, sequence } of others.flatMap((other) => convicted(other, proven, this.#committee))) {
-      this.#onLie(replica, `its own signature stands under another answer than the proven one, for block ${sequence}`);
+      this.#onLie(replica, `its own signature stands under another answer than the proven one, for block ${sequence}`, true);
     }
     return done(proven);
   }

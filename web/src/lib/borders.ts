@@ -3,8 +3,8 @@
 import { areEqual, bytesOf, fromHex } from './bytes.ts';
 import { field, type Json } from './json.ts';
 import { committeeIn } from './pinned-committee.ts';
-import { followBorders, type Fork, forkOf, readBorder } from './verify/border.ts';
 import { type Committee, CommitteeError } from './verify/committee.ts';
+import { type Fork, forkOf } from './verify/lineage.ts';
 
 /** The number of a machine that is no member. */
 export const NO_PLACE = 65_535;
@@ -15,6 +15,7 @@ export async function provenIn(description: Json): Promise<Committee> {
   if (shown.epoch === 0n) {
     return shown;
   }
+  const { followBorders, readBorder } = await import('./verify/border.ts');
   const borders = field(description, 'borders');
   const proofs = (Array.isArray(borders) ? borders : []).map((one) => readBorder(bytesOf(String(one))));
   const proven = await followBorders(fromHex(String(field(description, 'first_committee'))) ?? shown.bytes, proofs);

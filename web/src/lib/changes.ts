@@ -1,4 +1,4 @@
-/** Changes of the members that have not happened yet, and what a machine's owner signs for one. */
+/** The request that a machine's owner signs to propose or approve a membership change. */
 
 import { Writer } from './borsh.ts';
 import { fromHex, toHex, utf8 } from './bytes.ts';
@@ -6,49 +6,20 @@ import { LETTERS } from './chat/invitation.ts';
 import { isLocal } from './home.ts';
 import { count, field, type Json, parseJson } from './json.ts';
 import type { Signer } from './request.ts';
-import type { Committee } from './verify/committee.ts';
+import { listIn, textIn } from './verify/attestation.ts';
+import { type Committee, MOST_MEMBERS } from './verify/committee.ts';
 import { digest } from './verify/digest.ts';
 import { Kind, signingBytes } from './verify/signing.ts';
 
 const CODE_SIGNS = 12;
 
-export type OpenChange = {
-  id: string;
-  mode: string;
-  leave: number[];
-  come: { name: string; code: string }[];
-  approvedBy: number[];
-  needed: number;
-  copiedPercent: number;
-  /** Why it has not happened although enough have said yes. */
-  waitsFor: string;
-};
-
 /** What `outvote init` prints of a new machine. */
 export type PublicPart = { consensus_key: string; link_key: string; address: string; http: string; name: string };
 export type Wish = { approve: string } | { replace: PublicPart & { leave: number } };
 
-const listOf = (json: Json | undefined): Json[] => (Array.isArray(json) ? json.slice(0, 128) : []);
-const numbers = (json: Json | undefined) => listOf(json).flatMap((one) => count(one) ?? []);
-const text = (json: Json | undefined) => (typeof json === 'string' ? json : '');
-
-/** The open changes in a replica's `/status`. Any JSON may come. */
-export function changesIn(status: Json): OpenChange[] {
-  return listOf(field(status, 'changes')).map((change) => ({
-    id: text(field(change, 'id')),
-    mode: text(field(change, 'mode')),
-    leave: numbers(field(change, 'leave')),
-    come: listOf(field(change, 'come')).map((one) => ({ name: text(field(one, 'name')), code: text(field(one, 'code')) })),
-    approvedBy: numbers(field(change, 'approved_by')),
-    needed: count(field(change, 'needed')) ?? 0,
-    copiedPercent: count(field(change, 'copied_percent')) ?? 0,
-    waitsFor: text(field(change, 'waits_for')),
-  }));
-}
-
-/** By member, since when that replica has missed it. */
+/** For each member, since when the replica that sent this `/status` has been unable to reach it. */
 export function awayIn(status: Json): (number | null)[] {
-  return listOf(field(status, 'replicas')).map((replica) => count(field(replica, 'away_since_us')));
+  return listIn(field(status, 'replicas'), MOST_MEMBERS).map((replica) => count(field(replica, 'away_since_us')));
 }
 
 /** Either form of a public part, also as mail programs break it; `null` if it is none. */
@@ -58,7 +29,7 @@ export function readPart(pasted: string): PublicPart | null {
   if (line.startsWith('{')) {
     try {
       const json = parseJson(line);
-      parts = ['consensus_key', 'link_key', 'address', 'http', 'name'].map((name) => text(field(json, name)));
+      parts = ['consensus_key', 'link_key', 'address', 'http', 'name'].map((name) => textIn(field(json, name)));
     } catch {
       return null;
     }
@@ -71,7 +42,7 @@ export function readPart(pasted: string): PublicPart | null {
 }
 
 /** What the new machine shows, and its owner reads out: the first bits of its keys' digest. */
-export function codeOf({ consensus_key, link_key }: PublicPart): string {
+export function codeOf({ consensus_key, link_key }: Pick<PublicPart, 'consensus_key' | 'link_key'>): string {
   const bits = BigInt(`0x${toHex(digest(fromHex(consensus_key + link_key) ?? new Uint8Array())).slice(0, 16)}`);
   return Array.from({ length: CODE_SIGNS }, (_, at) => LETTERS.charAt(Number((bits >> BigInt(59 - 5 * at)) & 31n))).join('');
 }

@@ -8,6 +8,8 @@ const OPEN_MS = 1_000;
 const RETRY_MS = 1_000;
 /** Replicas send statements twice a second. One that hangs keeps its connection, and sends none. */
 const SILENCE_MS = 3_000;
+/** The same for an idle stream, on which statements come every 30 seconds. */
+const [IDLE_RETRY_MS, IDLE_SILENCE_MS] = [5_000, 40_000];
 /** Events of one kind that are passed on in a second. The page asks for what it misses. */
 export const MOST_EVENTS = 100;
 /** A replica that sends so many is left. */
@@ -23,6 +25,7 @@ export class Events {
   readonly #replicas: Replicas;
   readonly #path: () => Promise<string>;
   readonly #tell: (news: News) => void;
+  readonly #isIdle: boolean;
   /** Replicas that were lost in this round. A pause follows each round. */
   readonly #tried = new Set<number>();
   #source: EventSource | null = null;
@@ -31,7 +34,8 @@ export class Events {
   #attempt = 0;
 
   /** The path is made anew for each connection: it may hold a signature, which grows old. */
-  constructor(replicas: Replicas, path: () => Promise<string>, tell: (news: News) => void) {
+  constructor(replicas: Replicas, path: () => Promise<string>, tell: (news: News) => void, isIdle = false) {
+    this.#isIdle = isIdle;
     this.#replicas = replicas;
     this.#path = path;
     this.#tell = tell;
@@ -45,7 +49,8 @@ export class Events {
     if (origin === undefined || attempt !== this.#attempt) {
       return;
     }
-    const source = new EventSource(origin.url + path);
+    const source = new EventSource(origin.url + path + (this.#isIdle ? `${path.includes('?') ? '&' : '?'}idle=true` : ''));
+    const silenceMs = this.#isIdle ? IDLE_SILENCE_MS : SILENCE_MS;
     this.#source = source;
     const leaveIn = (waitMs: number) => {
       clearTimeout(this.#timer);
@@ -53,7 +58,7 @@ export class Events {
     };
     leaveIn(OPEN_MS);
     source.onopen = () => {
-      leaveIn(SILENCE_MS);
+      leaveIn(silenceMs);
       this.#tell({ kind: 'open', origin });
     };
     // The browser's own retries stay with a dead replica; the next one has the same history.
@@ -66,7 +71,7 @@ export class Events {
         if (count > FLOOD || data.length > MOST_ANSWER_BYTES) {
           this.#leave(origin);
         } else if (count <= MOST_EVENTS) {
-          leaveIn(SILENCE_MS);
+          leaveIn(silenceMs);
           this.#tell({ kind, data, origin });
         }
       });
@@ -87,6 +92,6 @@ export class Events {
     if (isLast) {
       this.#tried.clear();
     }
-    this.#timer = setTimeout(() => void this.listen(), isLast ? RETRY_MS : 0);
+    this.#timer = setTimeout(() => void this.listen(), isLast ? (this.#isIdle ? IDLE_RETRY_MS : RETRY_MS) : 0);
   }
 }

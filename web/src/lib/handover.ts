@@ -9,10 +9,11 @@ import { areEqual, fromHex, toHex } from './bytes.ts';
 import type { Json } from './json.ts';
 import { carryKeys } from './keys.ts';
 import { field } from './replicas.ts';
-import { lineageOf } from './verify/border.ts';
+import { lineageOf } from './verify/lineage.ts';
 import { type Committee, decodeCommittee } from './verify/committee.ts';
-import { clustersBefore, leads, leadsFromCluster } from './verify/handover.ts';
+import { clustersBefore, lastBlockBefore } from './verify/handover.ts';
 
+const signatures = () => import('./verify/succession.ts');
 const place = (cluster: string) => `outvote.before.${cluster}`;
 
 /** The cluster in which this one's visitor wrote before, in hexadecimal; `null` if in none. */
@@ -35,10 +36,18 @@ export function clustersOf(description: Json, now: Committee): string[] {
   return [now.cluster, ...clustersBefore(handoversIn(description), firstOf(now))].map(toHex);
 }
 
+/** How many blocks were ordered before the last handover. */
+export function blocksBefore(description: Json, now: Committee): number {
+  return lastBlockBefore(handoversIn(description), firstOf(now));
+}
+
 /** Whether the committee that a replica shows keeps the chat of this name. */
 export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
   const committee = await provenIn(cluster);
-  return areEqual(committee.cluster, name) || (await leadsFromCluster(handoversIn(cluster), name, firstOf(committee)));
+  return (
+    areEqual(committee.cluster, name) ||
+    (await (await signatures()).leadsFromCluster(handoversIn(cluster), name, firstOf(committee)))
+  );
 }
 
 /** Pins the committee that a replica shows, if the pinned one had it named. */
@@ -48,7 +57,7 @@ export async function followHandover(cluster: Json, shown: Committee, store: Sto
     from === null ||
     from.length === 0 ||
     areEqual(from, shown.bytes) ||
-    !(await leads(handoversIn(cluster), from, firstOf(shown)))
+    !(await (await signatures()).leads(handoversIn(cluster), from, firstOf(shown)))
   ) {
     return;
   }

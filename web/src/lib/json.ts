@@ -87,7 +87,7 @@ class Parser {
     this.#items('{', '}', () => {
       const name = this.#string();
       if (Object.hasOwn(found, name)) {
-        this.#fail(`${JSON.stringify(name)} stands there twice`);
+        this.#fail('a field name appears twice');
       }
       this.#space();
       this.#take(':');

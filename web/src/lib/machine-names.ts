@@ -1,37 +1,41 @@
 /** What the machines behind the chat are called: the same wherever they are spoken of. */
 
+import { lookOf } from './alike.ts';
 import { NO_PLACE } from './borders.ts';
 import { escapeName } from './escape.ts';
 import type { Json } from './json.ts';
 import { field } from './replicas.ts';
+import { listIn, textIn } from './verify/attestation.ts';
 
 export type NameOf = (id: number) => string;
 
 export const replicaName: NameOf = (id) => (id === NO_PLACE ? 'A former machine' : `Machine ${id}`);
 
 /**
- * The machine that the visitor runs: the one at which they sit, or one that bears their name. It
- * decides what they are told of machines, and gives no right.
+ * The machine that the visitor runs: the local one, or one that has their name. This only selects
+ * wording and grants no rights. `cluster` is a description that profiles have confirmed.
  */
 export function ownMachine(cluster: Json, isLocal: boolean, name: string | null): number | null {
-  const members = field(cluster, 'members');
-  const isOwn = (member: Json) => {
-    const owner = field(member, 'name');
-    return typeof owner === 'string' && owner.toLowerCase() === name?.toLowerCase();
-  };
-  const id = isLocal ? Number(field(cluster, 'me') ?? 0) : Array.isArray(members) ? members.findIndex(isOwn) : -1;
-  return id < 0 || id === NO_PLACE ? null : id;
+  const me = isLocal ? Number(field(cluster, 'me') ?? 0) : NO_PLACE;
+  const id = me === NO_PLACE ? ownersIn(cluster).findIndex((owner) => owner.toLowerCase() === (name || null)?.toLowerCase()) : me;
+  return id < 0 ? null : id;
 }
 
-/** In a demonstration all are the visitor's, and the Stage numbers them. */
+function ownersIn(cluster: Json): string[] {
+  return listIn(field(cluster, 'members'), Infinity).map((member) => textIn(field(member, 'name')));
+}
+
+/** In a demo all machines are the visitor's, so they have numbers instead of names. */
 export function namesOf(cluster: Json, isDemo: boolean, own: () => number | null): NameOf {
-  const members = field(cluster, 'members');
+  const owners = isDemo ? [] : ownersIn(cluster);
   return (id) => {
-    const name = isDemo || !Array.isArray(members) ? '' : field(members[id], 'name');
+    const name = owners[id] ?? '';
     if (!isDemo && id === own()) {
       return 'Your machine';
     }
-    return typeof name === 'string' && name !== '' ? `${escapeName(name)}’s machine` : replicaName(id);
+    // A machine must not be able to pass for another one by choosing a similar name.
+    const isAmbiguous = owners.filter((other) => lookOf(other) === lookOf(name)).length > 1;
+    return name === '' ? replicaName(id) : `${escapeName(name)}’s machine${isAmbiguous ? ` ${id}` : ''}`;
   };
 }
 

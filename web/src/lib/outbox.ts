@@ -60,14 +60,6 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
   return null;
 }
 
-/**
- * The next nonce, if this many of the replicas' statements may be lies: the highest that one honest
- * replica backs.
- */
-export function backedNonce(stated: readonly number[], liars: number): number | null {
-  return [...stated].sort((a, b) => b - a)[liars] ?? null;
-}
-
 export class Outbox {
   readonly #session: string;
   /** Letters are kept by the device alone, so they go along when a chat moves. */

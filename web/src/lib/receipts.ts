@@ -2,7 +2,7 @@
 
 import { type Entry, isReceiptOf } from './chat/entries.ts';
 import type { Json } from './json.ts';
-import { type OnLie, Refusal, type Replicas } from './replicas.ts';
+import { type OnLie, type Replicas } from './replicas.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
@@ -16,8 +16,11 @@ export class Receipts {
   readonly #replicas: Replicas;
   readonly #committee: Committee;
   readonly #onLie: OnLie;
+  readonly #blocksBefore: number;
 
-  constructor(replicas: Replicas, committee: Committee, onLie: OnLie) {
+  /** `blocksBefore` is the last block that was ordered before a handover. */
+  constructor(replicas: Replicas, committee: Committee, onLie: OnLie, blocksBefore = 0) {
+    this.#blocksBefore = blocksBefore;
     this.#replicas = replicas;
     this.#committee = committee;
     this.#onLie = onLie;
@@ -42,10 +45,8 @@ export class Receipts {
           throw error;
         }
       });
-    } catch (error) {
-      const troubles: unknown[] = error instanceof AggregateError ? error.errors : [];
-      const earlier = troubles.filter((one) => one instanceof Refusal && one.code === 'earlier-committee');
-      return { kind: 'absent', isEarlier: earlier.length >= Math.min(this.#committee.weak, this.#replicas.origins.length) };
+    } catch {
+      return { kind: 'absent', isEarlier: entry.sequence <= this.#blocksBefore };
     }
   }
 }

@@ -24,12 +24,24 @@ const SHUNNED_MS = 30_000;
 /** An answer's bytes at most: the longest that replicas give, in hexadecimal, and its proof. */
 export const MOST_ANSWER_BYTES = 2.25 * 1024 * 1024;
 
-/** A replica answered with a refusal. */
+/** The web app's own wording for the error codes that a visitor can act on. */
+const REFUSALS = new Map([
+  ['busy', 'the machine is busy. Try again in a moment'],
+  ['cannot-write', 'the demo cannot write to its directory'],
+  ['not-a-demo', 'this is only possible in a demo'],
+  ['not-the-owner', 'only the owner may do this'],
+  ['one-too-many', 'too many machines would be failing or lying at once'],
+]);
+
+/**
+ * A replica responded with an HTTP error. Nobody signs the text of an error, so it is never shown:
+ * the message depends only on the code and the status.
+ */
 export class Refusal extends Error {
   readonly status: number;
   readonly code: string;
-  constructor(status: number, code: string, message: string) {
-    super(message);
+  constructor(status: number, code: string) {
+    super(REFUSALS.get(code) ?? `the machine refused the request (HTTP status ${status})`);
     this.status = status;
     this.code = code;
   }
@@ -38,8 +50,11 @@ export class Refusal extends Error {
 /** A replica did not answer, or not in JSON. */
 export class Unreachable extends Error {}
 
-/** Hears that a replica sent what no honest one sends. */
-export type OnLie = (replica: number, why: string) => void;
+/**
+ * Called when a response could not have come from an honest replica. `isSigned` means that the
+ * member's own signature proves it. Otherwise `replica` only identifies the address that responded.
+ */
+export type OnLie = (replica: number, why: string, isSigned?: boolean) => void;
 
 export type Origin = { id: number; url: string };
 
@@ -82,17 +97,16 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: 
   if (status >= 200 && status < 300) {
     return json;
   }
-  // The hint beside the message is for people who call the interface themselves.
-  const error = field(json, 'error');
-  throw new Refusal(status, String(field(error, 'code') ?? status), String(field(error, 'message') ?? 'it refuses'));
+  const code = field(field(json, 'error'), 'code');
+  throw new Refusal(status, typeof code === 'string' ? code : '');
 }
 
-/** The members' pages, as the committee names them. Not every member has one that others reach. */
+/** The addresses at which the members' web servers are said to be. Not every member has one. */
 export function originsIn(cluster: Json): Origin[] {
   const members = field(cluster, 'members');
   return (Array.isArray(members) ? members : []).flatMap((member) => {
     const [id, url] = [field(member, 'id'), field(member, 'http')];
-    return typeof id === 'bigint' && typeof url === 'string' && url !== ''
+    return typeof id === 'bigint' && typeof url === 'string' && /^https?:\/\/[\w.:[\]-]+(\/|$)/.test(url)
       ? [{ id: Number(id), url: url.replace(/\/$/, '') }]
       : [];
   });

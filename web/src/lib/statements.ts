@@ -48,7 +48,7 @@ export class Statements {
   /** A block that an honest member is known to have executed. Older answers are not current. */
   mark = 0;
   /** Resolves once enough members have answered a challenge, or too long has passed. */
-  readonly ready: Promise<void>;
+  ready: Promise<void>;
   readonly #replicas: Replicas;
   readonly #committee: Committee;
   readonly #onLie: OnLie;
@@ -57,6 +57,9 @@ export class Statements {
   /** Members of which no replica had a fresh statement when all were asked. */
   readonly #away = new Set<number>();
   #getReady: () => void = () => undefined;
+  /** Set while the tab is idle, when statements arrive rarely. */
+  isIdle = false;
+  #isRenewing = false;
 
   constructor(replicas: Replicas, committee: Committee, onLie: OnLie, now = clockWithSleep()) {
     [this.#replicas, this.#committee, this.#onLie, this.#now] = [replicas, committee, onLie, now];
@@ -88,6 +91,17 @@ export class Statements {
 
   #fresh(): Statement[] {
     return [...this.#members.values()].filter(({ signedMs }) => this.isFresh(signedMs)).map(({ statement }) => statement);
+  }
+
+  /** The mark, once it is current. An idle tab first has to ask for fresh statements. */
+  async current(): Promise<number> {
+    if (this.isIdle && !this.#isRenewing && this.#fresh().length < Math.min(this.#committee.quorum, this.present)) {
+      this.#isRenewing = true;
+      this.ready = new Promise<void>((resolve) => (this.#getReady = resolve)).finally(() => (this.#isRenewing = false));
+      void this.survey();
+    }
+    await this.ready;
+    return this.mark;
   }
 
   /** The members have changed: their numbers may be other machines' now. */

@@ -34,16 +34,14 @@ type Heard = { proven: Outcome } | { claimed: string; why: string } | { pending:
 
 /** What one gateway's answer is worth. */
 async function judge(json: Json, request: SignedRequest, session: Uint8Array, committee: Committee): Promise<Heard> {
-  const claimed = String(field(json, 'outcome'));
+  const claimed = field(json, 'outcome');
   const receipt = field(json, 'receipt');
-  if (claimed === 'pending' || (claimed !== 'committed' && claimed !== 'rejected')) {
+  if (claimed !== 'committed' && claimed !== 'rejected') {
     return { pending: 'the replicas have not agreed yet' };
   }
   if (receipt === undefined || receipt === null) {
-    // No lie yet: the proof may take longer than the agreement. No reason to believe it either.
-    const reason = field(json, 'reason');
-    const words = typeof reason === 'string' ? `${claimed}: ${reason}` : claimed;
-    return { pending: `a replica says “${words}”, and no proof of it came yet` };
+    // The proof may take longer than the agreement, so this is not a lie. It is unsigned, though.
+    return { pending: 'a machine reports a result, but has not sent its proof yet' };
   }
   try {
     const verdict = await verifyReceipt(receipt, committee);
@@ -131,7 +129,7 @@ export async function submit(
       }
     } catch (error) {
       const isRefusal = error instanceof Refusal && last.kind === 'pending';
-      last = isRefusal ? { kind: 'pending', why: `replica ${origin.id}: ${error.message}` } : last;
+      last = isRefusal ? { kind: 'pending', why: error.message } : last;
     }
     return false;
   };

@@ -38,7 +38,7 @@ export type Trust = { words: string; short: string; spoken: string; isEnough: bo
 
 export const OFFLINE: Trust = { words: 'Offline', short: 'Offline', spoken: 'You are offline', isEnough: false };
 
-type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
+export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
 
 export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Trust {
   const on = (side: Side) => sides.filter((other) => other === side).length;
@@ -78,24 +78,4 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
  */
 export function isChipShown({ isEnough }: Trust, marks: readonly Mark[], isDemo: boolean, isHost: boolean): boolean {
   return isDemo || !isEnough || marks.includes('lies') || (isHost && marks.includes('away'));
-}
-
-/** What so many machines bear, and what they do not. */
-export function bears({ mode, n, f, quorum }: Sizes): string {
-  if (mode === 'byzantine') {
-    return `${capital(quorum)} equal votes decide. ${capital(f)} of the ${number(n)} may fail or lie.`;
-  }
-  if (n === 1) {
-    return 'It decides alone. If it lies, it is believed.';
-  }
-  const away = n === quorum ? 'None may be away.' : `${capital(n - quorum)} may be away.`;
-  return `They trust each other, and ${number(quorum)} decide. ${away} One that lies is believed.`;
-}
-
-/** What it is worth that so many machines signed a line. */
-export function worthOf({ mode }: Sizes, signers: number, line: 'your line' | 'this line'): string {
-  const signed = `${capital(signers)} machine${signers === 1 ? '' : 's'} signed ${line}`;
-  return mode === 'byzantine'
-    ? `${signed}, so no single one can change it.`
-    : `${signed}. That holds if you trust every machine here: one that lies can write in anybody’s name.`;
 }

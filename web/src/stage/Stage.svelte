@@ -16,7 +16,7 @@
   import { sayLine } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { tellReplica } from '../state/traitor.ts';
+  import { tellReplica } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
   import Doors from './Doors.svelte';
   import { noticeOfTrace } from './dropped.ts';

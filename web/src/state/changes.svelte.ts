@@ -1,13 +1,35 @@
 /**
- * Open changes of the members, as the page's own machine tells of them. That is its word alone, so
- * it is shown only to those who run a machine, and a yes is asked of this very machine.
+ * The open membership changes, for people who run a machine. Changes and approvals are verified
+ * against their signatures, and an approval is requested from the machine that serves this page.
  */
 
-import { awayIn, changesIn, type OpenChange, signWish, type Wish } from '../lib/changes.ts';
+import { awayIn, signWish, type Wish } from '../lib/changes.ts';
 import { home } from '../lib/home.ts';
-import { count, field } from '../lib/json.ts';
+import { count, field, type Json } from '../lib/json.ts';
+import { changesIn, delayOf, type OpenChange } from '../lib/open-changes.ts';
+import { Refusal } from '../lib/replicas.ts';
+import { textIn } from '../lib/verify/attestation.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
+
+/** The web app's own wording for the error codes of `/api/v1/members`. */
+const REFUSALS = new Map([
+  ['no-member', 'It is not a member of this chat.'],
+  ['not-the-owner', 'Only the person who joined through this machine’s own link can approve changes for it.'],
+  ['bad-signature', 'The machines may have changed. Reload this page and try again.'],
+  ['outdated', 'Check that the clocks of this device and of the machine are right, then reload this page.'],
+  [
+    'change-refused',
+    'The change may have expired, or the new machine’s keys were used before. ' +
+      'Run the same change with “outvote committee” on the machine to see the reason.',
+  ],
+]);
+
+/** Why the machine did not sign, as full sentences. */
+export function whyNotSigned(error: unknown): string {
+  const advice = error instanceof Refusal ? REFUSALS.get(error.code) : undefined;
+  return `Your machine did not sign. ${advice ?? 'Check that it is running, and try again.'}`;
+}
 
 /** The machine is asked so often while somebody looks, and else at every fifth time. */
 const LOOK_MS = 1_000;
@@ -23,7 +45,7 @@ export function changesOf(chat: Chat): Changes {
 
 class Changes {
   readonly #chat: Chat;
-  #told = $state.raw({ epoch: -1, open: [] as OpenChange[], awayUs: [] as (number | null)[] });
+  #told = $state.raw({ epoch: -1, open: [] as OpenChange[], status: null as Json });
   #isLooking = false;
 
   constructor(chat: Chat) {
@@ -58,19 +80,34 @@ class Changes {
 
   /** One that waits for the yes of this page's machine. */
   get asked(): OpenChange | undefined {
-    return this.open.find(({ approvedBy, needed }) => approvedBy.length < needed && !approvedBy.includes(this.#chat.cluster.me));
+    const { committee, cluster } = this.#chat;
+    return this.open.find(({ approvedBy }) => approvedBy.length < committee.quorum && !approvedBy.includes(cluster.me));
   }
 
+  /** Why a change that has enough approvals is still waiting, or `''` if it lacks approvals. */
+  delayOf(change: OpenChange): string {
+    return change.approvedBy.length < this.#chat.committee.quorum ? '' : delayOf(change, this.#told.status);
+  }
+
+  /** This time is unsigned, so it is only taken from the visitor's own machine. */
   awaySinceUs(id: number): number | null {
-    return this.#isPresent ? (this.#told.awayUs[id] ?? null) : null;
+    const { cluster, ownMachine, committee } = this.#chat;
+    const { status } = this.#told;
+    const isOwn = cluster.serving !== null && (this.isOwner || ownMachine === cluster.serving);
+    return isOwn && count(field(status, 'epoch')) === Number(committee.epoch) ? (awayIn(status)[id] ?? null) : null;
   }
 
   async #look(): Promise<void> {
     if (!this.#isLooking) {
       this.#isLooking = true;
-      const status = await this.#chat.replicas.getFrom({ id: this.#chat.cluster.me, url: home() }, '/status').catch(() => null);
-      this.#told = { epoch: count(field(status, 'epoch')) ?? -1, open: changesIn(status), awayUs: awayIn(status) };
-      this.#isLooking = false;
+      const [committee, own] = [{ ...this.#chat.committee }, { id: this.#chat.cluster.me, url: home() }];
+      const get = (path: string) => this.#chat.replicas.getFrom(own, path).catch(() => null);
+      try {
+        const [changes, status] = await Promise.all([get('/api/v1/changes'), get('/status')]);
+        this.#told = { epoch: Number(committee.epoch), open: await changesIn(changes, committee), status };
+      } finally {
+        this.#isLooking = false;
+      }
     }
   }
 
@@ -81,6 +118,6 @@ class Changes {
     const body = { ...signed, question: await source.ownRooms() };
     const answer = await replicas.post({ id: cluster.me, url: home() }, '/api/v1/members', body, PATIENCE_MS);
     void this.#look();
-    return String(field(answer, 'change'));
+    return textIn(field(answer, 'change'));
   }
 }

@@ -8,11 +8,11 @@ import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { Source } from '../lib/chat/source.ts';
 import { home, isLocal } from '../lib/home.ts';
-import { count, type Json } from '../lib/json.ts';
+import type { Json } from '../lib/json.ts';
 import { type OwnKey, ownKey } from '../lib/keys.ts';
 import { namesOf, ownMachine } from '../lib/machine-names.ts';
 import { Notifications } from '../lib/notifications.ts';
-import { clusterBefore, clustersOf } from '../lib/handover.ts';
+import { blocksBefore, clusterBefore, clustersOf } from '../lib/handover.ts';
 import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
 import type { Signer } from '../lib/request.ts';
@@ -85,23 +85,25 @@ export class Chat {
   private constructor(description: Json, first: Committee, key: OwnKey, isAnew: boolean) {
     const own = Number(field(description, 'me') ?? 0);
     this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
-    this.following = new Following(description, first, this.replicas, () => this.#crossed());
+    this.following = new Following(description, first, this.replicas, (before) => this.#crossed(before));
     const { committee } = this.following;
     const clusterId = toHex(committee.cluster);
     const { cluster } = this;
     [cluster.committee, cluster.me] = [committee, own];
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
     cluster.doubt = (replica, why, accuse) => this.following.doubt(replica, why, accuse);
+    cluster.isAtOwnAddress = (replica) => this.following.isAtOwnAddress(replica);
+    cluster.currentBlock = () => this.#statements.current();
     this.committee = committee;
     this.key = key;
     this.isAnew = isAnew;
     [this.me, this.device] = [key.person, toHex(key.publicKey)];
-    const onLie = (replica: number, why: string) => cluster.catchLiar(replica, why);
+    const onLie = cluster.catchLiar.bind(cluster);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const asker = new Asker(this.replicas, committee, this.#statements, onLie);
     this.source = new Source(asker, key, committee.clientDomain, committee.demo);
     const { replicas, source, me } = this;
-    const receipts = new Receipts(replicas, committee, onLie);
+    const receipts = new Receipts(replicas, committee, onLie, this.blocksBefore);
     this.people = new People(source);
     this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
@@ -124,6 +126,7 @@ export class Chat {
   static async open(description: Json, committee: Committee, isAnew: boolean): Promise<Chat> {
     const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), isAnew);
     void chat.#live.survey();
+    void chat.following.profiles.refresh();
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
     // Who is new takes a name with it.
     chat.arrival.read(committee.cluster);
@@ -136,14 +139,14 @@ export class Chat {
     return chat;
   }
 
-  /** What is said of the cluster: its members' names and pages, and this page's own machine. */
+  /** The cluster's description, with only the names and addresses that their machines signed. */
   get description(): Json {
-    return this.following.description;
+    return this.following.confirmed;
   }
 
-  #crossed(): void {
-    this.cluster.me = Number(field(this.description, 'me'));
-    this.cluster.forget();
+  #crossed(before: Committee): void {
+    this.cluster.me = Number(field(this.following.description, 'me'));
+    this.cluster.renumber(before, this.committee);
     this.sealed.hosts.forget();
     this.#live.crossed();
   }
@@ -340,7 +343,7 @@ export class Chat {
 
   /** How many blocks earlier committees ordered: the chat numbers its own on. */
   get blocksBefore(): number {
-    return count(field(field(this.description, 'origin'), 'sequence')) ?? 0;
+    return blocksBefore(this.following.description, this.committee);
   }
 
   /** The machine that the visitor runs, if any. Guests hear less of machines. */

@@ -2,19 +2,37 @@
 
 import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
-import { type Happening, happenings } from '../lib/happenings.ts';
+import type { Happening } from '../lib/happenings.ts';
 import { field, type Json } from '../lib/json.ts';
 import { replicaName } from '../lib/machine-names.ts';
 import type { Origin } from '../lib/replicas.ts';
 import type { Statements } from '../lib/statements.ts';
 import { type ReplicaStatus, type Status, statusOf } from '../lib/status.ts';
 import { isLying, type Mark, markOf, OFFLINE, type Side, sideOf, type Trust, trust } from '../lib/trust.ts';
+import { keysOf } from '../lib/verify/attestation.ts';
+import { lineageOf } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { digest } from '../lib/verify/digest.ts';
-import { checkEvidence, type EvidenceCheck } from '../lib/verify/evidence.ts';
+import type { EvidenceCheck } from '../lib/verify/evidence.ts';
 
-/** Evidence that holds. Its `id` comes from its bytes, whatever a replica calls it. */
-export type ShownEvidence = { said: { id: string; accused: number; proof: string }; check: EvidenceCheck & { kind: 'proven' } };
+/**
+ * Valid evidence. `id` is the digest of its bytes and `key` is the liar's consensus key. Both
+ * `accused` fields hold the liar's number in the current committee.
+ */
+export type ShownEvidence = {
+  said: { id: string; accused: number; proof: string };
+  check: EvidenceCheck & { kind: 'proven' };
+  key: string;
+};
+
+/** The evidence with the liar's number in this committee, unless the liar has left it. */
+function numberedIn(committee: Committee, evidence: ShownEvidence): ShownEvidence[] {
+  const accused = keysOf(committee).indexOf(evidence.key);
+  return accused < 0 ? [] : [{ ...evidence, said: { ...evidence.said, accused }, check: { ...evidence.check, accused } }];
+}
+
+/** A response that no honest replica sends. Only `isSigned` ties it to a member by itself. */
+type Fault = { replica: number; why: string; isSigned: boolean };
 
 /** Pieces of evidence kept against one member, which can make any number of them. */
 const MOST_EVIDENCE = 8;
@@ -39,8 +57,12 @@ export class Cluster {
    * Whether the page's own replica sends them. One that does not is not called honest meanwhile.
    */
   isOwnSilent = $state(false);
-  /** The replica that served this page. */
+  /** The member that the server of this page claims to be. Use `serving` for anything shown. */
   me = 0;
+  /** Whether a member signed that the address at which this page asks it is its own. */
+  isAtOwnAddress = (_replica: number): boolean => false;
+  /** Resolves to a block that current responses must have reached. */
+  currentBlock = (): Promise<number> => Promise.resolve(0);
   /** What is shown of all this: calm, and a little late. */
   shown = $state.raw<Shown | null>(null);
   #next: Shown | null = null;
@@ -48,8 +70,7 @@ export class Cluster {
   evidence = $state.raw<ShownEvidence[]>([]);
   committee: Committee | null = null;
   nameOf = replicaName;
-  /** Per replica, what this page caught it at. */
-  caught = $state.raw<Readonly<Record<number, string[]>>>({});
+  #faults = $state.raw<readonly Fault[]>([]);
   /** What happened while the page watched, the latest last. */
   happened = $state.raw<readonly (Happening & { atMs: number })[]>([]);
   /** The latest lie that was proven while the page watched. */
@@ -68,8 +89,29 @@ export class Cluster {
     return this.status?.dated_us ?? null;
   }
 
+  /** The member that serves this page according to its own signature, or `null` if unknown. */
+  get serving(): number | null {
+    return this.isAtOwnAddress(this.me) ? this.me : null;
+  }
+
+  /** By member, the faults that its signature ties to it, directly or through a signed address. */
+  get caught(): Readonly<Record<number, string[]>> {
+    const caught: Record<number, string[]> = {};
+    this.#faults.filter((fault) => this.#isProven(fault)).forEach(({ replica, why }) => (caught[replica] ??= []).push(why));
+    return caught;
+  }
+
+  /** Faults at addresses that no member has signed. They must not be blamed on a member. */
+  get unattributed(): Fault[] {
+    return this.#faults.filter((fault) => !this.#isProven(fault));
+  }
+
+  #isProven({ replica, isSigned }: Fault): boolean {
+    return isSigned || this.isAtOwnAddress(replica);
+  }
+
   side(replica: ReplicaStatus): Side {
-    return replica.id === this.me && this.isOwnSilent && sideOf(replica) !== 'lies' ? 'away' : sideOf(replica);
+    return replica.id === this.serving && this.isOwnSilent && sideOf(replica) !== 'lies' ? 'away' : sideOf(replica);
   }
 
   /** Since when it has been away, if the page saw it go. */
@@ -154,7 +196,12 @@ export class Cluster {
       }
       this.status = now;
       this.look();
-      this.#tell(before === null ? [] : happenings(before, now, this.nameOf));
+      if (before !== null) {
+        import('../lib/happenings.ts').then(
+          ({ happenings }) => this.#tell(happenings(before, now, this.nameOf)),
+          () => undefined, // The list of events is optional.
+        );
+      }
     }
   }
 
@@ -166,24 +213,31 @@ export class Cluster {
     }
   }
 
-  /** Keeps a piece of evidence if it holds, whoever shows it. Any JSON may come. */
+  /** Keeps valid evidence against a current member, from any epoch. The input may be any JSON. */
   async takeEvidence(json: Json): Promise<void> {
-    const proof = field(json, 'proof');
-    if (typeof proof !== 'string' || this.committee === null) {
+    const [proof, { committee }] = [field(json, 'proof'), this];
+    if (typeof proof !== 'string' || committee === null) {
       return;
     }
-    const { epoch } = this.committee;
-    const check = await checkEvidence(proof, this.committee);
-    if (check.kind !== 'proven' || epoch !== this.committee.epoch) {
-      return;
+    const { checkEvidence } = await import('../lib/verify/evidence.ts');
+    for (const signedIn of lineageOf({ ...committee }).reverse()) {
+      const check = await checkEvidence(proof, signedIn);
+      if (check.kind === 'proven') {
+        const key = keysOf(signedIn)[check.accused] ?? '';
+        const id = toHex(digest(fromHex(proof) ?? new Uint8Array()));
+        const found = { said: { id, accused: check.accused, proof }, check, key };
+        return numberedIn(committee, found).forEach((evidence) => this.#keepEvidence(evidence));
+      }
     }
-    const { accused } = check;
-    const id = toHex(digest(fromHex(proof) ?? new Uint8Array()));
+  }
+
+  #keepEvidence(evidence: ShownEvidence): void {
+    const { id, accused } = evidence.said;
     const known = this.evidence.filter(({ said }) => said.accused === accused);
     if (known.length >= MOST_EVIDENCE || known.some(({ said }) => said.id === id)) {
       return;
     }
-    this.evidence = [...this.evidence, { said: { id, accused, proof }, check }];
+    this.evidence = [...this.evidence, evidence];
     if (this.status !== null && !this.#accusedBefore.includes(accused)) {
       const text = `${this.nameOf(accused)} was caught: it signed two different things for one place, and that proves the lie.`;
       this.#tell([{ about: `evidence ${accused}`, text }]);
@@ -194,9 +248,18 @@ export class Cluster {
   /** Decides whether, and when, a replica is accused. */
   doubt = (_replica: number, _why: string, accuse: () => void): void => accuse();
 
-  /** The members have changed: nothing that was known by their numbers holds any more. */
-  forget(): void {
-    [this.status, this.witnesses, this.evidence, this.caught, this.noticed] = [null, [], [], {}, null];
+  /**
+   * The members have changed from the committee `before`, and may have new numbers. Signed proof of
+   * a lie is kept for as long as the liar is a member.
+   */
+  renumber(before: Committee, now: Committee): void {
+    const [old, keys] = [keysOf(before), keysOf(now)];
+    this.evidence = this.evidence.flatMap((one) => numberedIn(now, one));
+    this.noticed = this.evidence.find(({ said }) => said.id === this.noticed?.id)?.said ?? null;
+    this.#faults = this.#faults
+      .map((fault) => ({ ...fault, replica: keys.indexOf(old[fault.replica] ?? '') }))
+      .filter(({ replica, isSigned }) => isSigned && replica >= 0);
+    [this.status, this.witnesses] = [null, []];
     [this.isOwnSilent, this.#next] = [false, null];
     clearTimeout(this.#troubleTimer);
     this.#troubleTimer = undefined;
@@ -205,15 +268,13 @@ export class Cluster {
     this.#tell([{ about: 'members', text: 'The machines that keep the chat have changed.' }]);
   }
 
-  catchLiar(replica: number, why: string): void {
-    this.doubt(replica, why, () => this.#accuse(replica, why));
-  }
-
-  #accuse(replica: number, why: string): void {
-    const known = this.caught[replica] ?? [];
-    if (!known.includes(why) && known.length < MOST_REASONS) {
-      this.caught = { ...this.caught, [replica]: [...known, why] };
-    }
+  catchLiar(replica: number, why: string, isSigned = false): void {
+    this.doubt(replica, why, () => {
+      const known = this.#faults.filter((fault) => fault.replica === replica && fault.isSigned === isSigned);
+      if (known.length < MOST_REASONS && !known.some((fault) => fault.why === why)) {
+        this.#faults = [...this.#faults, { replica, why, isSigned }];
+      }
+    });
   }
 
   /**

@@ -8,10 +8,13 @@ import { areEqual, toHex } from '../lib/bytes.ts';
 import { home } from '../lib/home.ts';
 import { count, field, type Json, type JsonObject } from '../lib/json.ts';
 import { keepDescription, pin } from '../lib/pinned-committee.ts';
+import { confirmed, serves } from '../lib/profiles.ts';
 import { type Origin, originsIn, type Replicas } from '../lib/replicas.ts';
 import { Pins } from '../lib/scope.ts';
-import type { Fork } from '../lib/verify/border.ts';
+import { keysOf } from '../lib/verify/attestation.ts';
+import type { Fork } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
+import { KnownProfiles } from './profiles.svelte.ts';
 
 /** How long a replica may take to show its committee, and the pause before it is asked again. */
 const [PATIENCE_MS, PAUSE_MS] = [1_500, 250];
@@ -26,8 +29,11 @@ type Shown = { origin: Origin; description: Json; committee: Committee };
 export class Following {
   /** Always the present one: each field changes at a border. A copy stays what it is. */
   readonly committee: Committee;
-  /** What a replica says of the present committee, and of this page's own place in it. */
+  /** A replica's description of the current committee. Its names and addresses are unsigned. */
   description: Json;
+  readonly profiles: KnownProfiles;
+  /** The description without the claims that the machines' own signatures do not confirm. */
+  readonly confirmed: Json;
   /** H20: with this the page follows nobody any further. */
   fork = $state.raw<Fork | null>(null);
   #present: Committee;
@@ -35,9 +41,9 @@ export class Following {
   readonly #doubts = new Map<string, Doubt>();
   #isLooking = false;
   readonly #replicas: Replicas;
-  readonly #onBorder: () => void;
+  readonly #onBorder: (before: Committee) => void;
 
-  constructor(description: Json, committee: Committee, replicas: Replicas, onBorder: () => void) {
+  constructor(description: Json, committee: Committee, replicas: Replicas, onBorder: (before: Committee) => void) {
     this.description = $state.raw(description);
     this.#present = $state.raw(committee);
     this.#crossedMs = Number(committee.past.at(-1)?.timeUs ?? 0n) / 1_000;
@@ -46,11 +52,19 @@ export class Following {
     for (const name of Object.keys(committee) as (keyof Committee)[]) {
       Object.defineProperty(this.committee, name, { get: () => this.#present[name] });
     }
+    this.profiles = new KnownProfiles(replicas, this.committee);
+    this.confirmed = $derived(confirmed(this.description, this.#present, this.profiles.all, home()));
   }
 
-  /** Whether the machine that served this page is a member no more. */
+  /** Whether it is proven that the machine at this page's address is no longer a member. */
   get hasLeft(): boolean {
-    return field(this.description, 'standing') === 'former';
+    return field(this.confirmed, 'standing') === 'former';
+  }
+
+  /** Whether this member signed that the address at which this page asks it is its own. */
+  isAtOwnAddress(id: number): boolean {
+    const url = this.#replicas.origins.find((origin) => origin.id === id)?.url ?? '';
+    return serves(this.profiles.all[keysOf(this.#present)[id] ?? ''], url);
   }
 
   /** A replica sent what does not hold. It is accused unless a border explains that. */
@@ -108,6 +122,7 @@ export class Following {
     const me = said ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
     const standing = me === NO_PLACE ? 'former' : 'member';
     this.description = { ...(description as JsonObject), me: BigInt(me), standing };
+    const before = this.#present;
     [this.#present, this.#crossedMs] = [committee, Date.now()];
     this.#replicas.renumber([{ id: me, url: home() }, ...originsIn(description)]);
     try {
@@ -117,6 +132,7 @@ export class Following {
     } catch {
       // The next visit follows by the same proofs.
     }
-    this.#onBorder();
+    void this.profiles.refresh();
+    this.#onBorder(before);
   }
 }

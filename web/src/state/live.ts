@@ -7,7 +7,7 @@ import type { Asker } from '../lib/asker.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type Told } from '../lib/events.ts';
-import { count, field, type Json, parseJson } from '../lib/json.ts';
+import { count, field, formatJson, type Json, parseJson } from '../lib/json.ts';
 import { committeeIn } from '../lib/pinned-committee.ts';
 import type { Origin } from '../lib/replicas.ts';
 import { SharedStream } from '../lib/shared-stream.ts';
@@ -28,8 +28,14 @@ const CALM_MS = 300_000;
 const GRACE_MS = 1_000;
 /** The page returns to its own replica so soon, and later each time that it has to leave again. */
 const RETURN_MS = [2_000, 60_000] as const;
-/** A page that nobody sees, and that shares no stream, gives its own back, and asks seldom. */
-const [REST_MS, RESTING_MS] = [5_000, 20_000];
+/** A tab becomes idle after it has been hidden for this long, and then uses the idle stream. */
+const IDLE_AFTER_MS = 5_000;
+/** An idle tab asks for statements if none has arrived for this long. Its stream takes 30 s. */
+const IDLE_POLL_MS = 35_000;
+/** An idle tab asks all replicas this often while it hears of too few members. */
+const IDLE_DOUBT_MS = 120_000;
+/** An idle tab repeats a failed query this often. It does so sooner for `AWAKE_MS` after an event. */
+const [IDLE_RETRY_MS, AWAKE_MS] = [60_000, 5_000];
 /** Under older rules the page looks for newer ones so often, while something happens. */
 const RULES_MS = 2_000;
 /** A member that says it holds evidence is asked for it so often. */
@@ -52,10 +58,12 @@ export class Live {
   readonly #chat: Chat;
   readonly #statements: Statements;
   readonly #asker: Asker;
-  readonly #stream: SharedStream<News>;
+  /** Visible tabs share one stream, and idle tabs share another one that sends far less. */
+  readonly #streams: Record<'active' | 'idle', SharedStream<News>>;
   /** The connection, in the tab that holds it. */
   #events: Events | null = null;
-  #isResting = false;
+  /** When the last event arrived, and how many members' statements were fresh then. */
+  #heard = { atMs: 0, fresh: Infinity };
   /** Whether replicas tell this browser nothing: then it holds no stream. */
   #isOutside = false;
   /** By member, when the newest statement that the stream brought was signed. */
@@ -74,11 +82,19 @@ export class Live {
 
   constructor(chat: Chat, statements: Statements, asker: Asker) {
     [this.#chat, this.#statements, this.#asker] = [chat, statements, asker];
-    const { replicas, source, committee, cluster } = chat;
-    this.#stream = new SharedStream<News>({
-      name: `outvote.live.${toHex(committee.cluster)}`,
+    this.#streams = { active: this.#share(false), idle: this.#share(true) };
+  }
+
+  get #isIdle(): boolean {
+    return this.#statements.isIdle;
+  }
+
+  #share(isIdle: boolean): SharedStream<News> {
+    const { replicas, source, committee, cluster } = this.#chat;
+    return new SharedStream<News>({
+      name: `outvote.${isIdle ? 'idle' : 'live'}.${toHex(committee.cluster)}`,
       source: (tell) => {
-        const events = new Events(replicas, () => source.livePath(), tell);
+        const events = new Events(replicas, () => source.livePath(), tell, isIdle);
         this.#events = events;
         void events.listen();
         return () => {
@@ -86,9 +102,9 @@ export class Live {
           this.#events = this.#events === events ? null : this.#events;
         };
       },
-      hear: (news) => this.#hear(news),
+      hear: (news) => (isIdle === this.#isIdle ? this.#hear(news) : undefined),
       recap: () => (cluster.isLive && cluster.reporter !== null ? [{ kind: 'open', origin: cluster.reporter }] : []),
-      silenceMs: SILENCE_MS,
+      ...(!isIdle && { silenceMs: SILENCE_MS }),
     });
   }
 
@@ -97,18 +113,17 @@ export class Live {
     this.#listen();
     setInterval(() => this.#look(), LOOK_MS);
     let rest: ReturnType<typeof setTimeout> | undefined;
-    document.addEventListener('visibilitychange', () => {
+    const restIfHidden = () => {
       clearTimeout(rest);
+      rest = document.visibilityState === 'visible' ? undefined : setTimeout(() => this.#setIdle(true), IDLE_AFTER_MS);
+    };
+    restIfHidden();
+    document.addEventListener('visibilitychange', () => {
+      restIfHidden();
       if (document.visibilityState === 'visible') {
-        this.#isResting = false;
-        this.#listen();
+        this.#setIdle(false);
         // The page's clock stands still while its computer sleeps.
         void this.survey();
-      } else if (!this.#stream.isShared) {
-        rest = setTimeout(() => {
-          this.#isResting = true;
-          this.#stream.stop();
-        }, REST_MS);
       }
     });
     for (const change of ['online', 'offline']) {
@@ -128,17 +143,30 @@ export class Live {
     this.#chat.sender.hurry();
   }
 
+  #setIdle(isIdle: boolean): void {
+    if (isIdle !== this.#isIdle) {
+      this.#statements.isIdle = isIdle;
+      this.#openedMs = performance.now();
+      this.#listen();
+    }
+  }
+
   #listen(): void {
-    if (this.#isOutside || this.#isResting) {
-      this.#stream.stop();
+    const { active, idle } = this.#streams;
+    const [wanted, other] = this.#isIdle ? [idle, active] : [active, idle];
+    other.stop();
+    // Hidden tabs that cannot share a stream would use up the browser's six connections. They poll.
+    if (this.#isOutside || (this.#isIdle && !idle.isShared)) {
+      wanted.stop();
     } else {
-      this.#stream.start();
+      wanted.start();
     }
   }
 
   #hear(news: News): void {
     const { cluster, replicas, sender } = this.#chat;
     if ('data' in news) {
+      this.#heard.atMs = performance.now();
       (news.kind === 'statements' ? this.#words : this.#news).add(news);
       return;
     }
@@ -158,7 +186,18 @@ export class Live {
   async #takeStatements({ data, origin }: Told): Promise<void> {
     const signed = await this.#statements.take(parsed(data), origin);
     signed.forEach((signedMs, id) => this.#carried.set(id, signedMs));
+    this.#heard.fresh = this.#freshCarried();
     this.#look();
+  }
+
+  /** Fetches statements from one replica, for an idle tab that no stream reaches. */
+  async #poll(): Promise<void> {
+    const { replicas } = this.#chat;
+    const fetch = async (origin: Origin) => ({ origin, json: await replicas.getFrom(origin, '/api/v1/statements') });
+    const got = await replicas.first(fetch, IDLE_AFTER_MS).catch(() => null);
+    if (got !== null) {
+      this.#hear({ kind: 'statements', data: formatJson(got.json), origin: got.origin });
+    }
   }
 
   async #take({ kind, data, origin }: Told): Promise<void> {
@@ -182,7 +221,8 @@ export class Live {
   /** Says whether so long has passed since this was last due. */
   #isDue(what: string, everyMs: number): boolean {
     const nowMs = performance.now();
-    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= Math.max(everyMs, this.#isResting ? RESTING_MS : 0);
+    const isResting = this.#isIdle && what !== 'poll' && nowMs - this.#heard.atMs > AWAKE_MS;
+    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= Math.max(everyMs, isResting ? IDLE_RETRY_MS : 0);
     if (isDue) {
       this.#askedMs.set(what, nowMs);
     }
@@ -201,15 +241,19 @@ export class Live {
     this.#lookAtDevices(mark);
     if (this.#isOutside) {
       // Without fresh statements an old answer would pass.
-      if (this.#surveys === 0 && this.#isDue('survey', LIST_MS)) {
+      if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? CALM_MS : LIST_MS)) {
         void this.survey();
       }
       return;
     }
     const isPoor = this.#carries() < Math.min(committee.quorum, present);
     const isMissed = present < committee.n || cluster.isOwnSilent;
-    if (this.#surveys === 0 && this.#isDue('survey', isDoubtful || isPoor ? DOUBT_MS : isMissed ? AWAY_MS : CALM_MS)) {
+    const activeMs = isDoubtful || isPoor ? DOUBT_MS : isMissed ? AWAY_MS : CALM_MS;
+    if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? (isPoor ? IDLE_DOUBT_MS : CALM_MS) : activeMs)) {
       void this.survey();
+    }
+    if (this.#isIdle && performance.now() - this.#heard.atMs > IDLE_POLL_MS && this.#isDue('poll', IDLE_POLL_MS)) {
+      void this.#poll();
     }
     if (mark > this.#marks.looked) {
       this.#marks.looked = mark;
@@ -226,7 +270,7 @@ export class Live {
     if (source.version < NEWEST_RULES && this.#marks.rules < mark && this.#isDue('rules', RULES_MS)) {
       void this.#learnVersion(mark);
     }
-    for (const id of cluster.witnesses) {
+    for (const id of this.#isIdle ? [] : cluster.witnesses) {
       if (this.#isDue(`evidence ${id}`, EVIDENCE_MS)) {
         void this.#fetchEvidence(id);
       }
@@ -263,9 +307,11 @@ export class Live {
   /** Of how many members the stream brings fresh statements. A new one is given time. */
   #carries(): number {
     const isNew = performance.now() - this.#openedMs < GRACE_MS;
-    return isNew
-      ? this.#chat.committee.n
-      : [...this.#carried.values()].filter((signedMs) => this.#statements.isFresh(signedMs)).length;
+    return isNew ? this.#chat.committee.n : this.#isIdle ? this.#heard.fresh : this.#freshCarried();
+  }
+
+  #freshCarried(): number {
+    return [...this.#carried.values()].filter((signedMs) => this.#statements.isFresh(signedMs)).length;
   }
 
   /** Asks all replicas how the members are, and moves to one that knows more than the stream. */

@@ -1,6 +1,6 @@
 /** How each machine behind the chat is doing, in a word or two. */
 
-import type { OpenChange } from '../lib/changes.ts';
+import type { OpenChange } from '../lib/open-changes.ts';
 import { escapeName } from '../lib/escape.ts';
 import { within } from '../lib/machine-names.ts';
 import type { ReplicaStatus } from '../lib/status.ts';

@@ -3,10 +3,10 @@
 import { toHex } from '../lib/bytes.ts';
 import { isPart } from '../lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
-import { count, field } from '../lib/json.ts';
+import { signedNonce } from '../lib/nonces.ts';
 import type { Replicas } from '../lib/replicas.ts';
 import type { OwnKey } from '../lib/keys.ts';
-import { backedNonce, Outbox } from '../lib/outbox.ts';
+import { Outbox } from '../lib/outbox.ts';
 import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts';
 import { type Outcome, type Report, submit } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -145,11 +145,9 @@ export class Sender {
     await this.#takeUp((await this.#outbox.known()) ?? 0, Number(than.nonce));
   }
 
-  /** Where the session stands, once enough replicas say so, or all that have a page. */
+  /** The session's next nonce, once enough members have signed the same one. */
   async #statedNonce(): Promise<number | null> {
-    const answers = await this.#replicas.getAll(`/api/v1/sessions/${toHex(this.#key.publicKey)}`);
-    const stated = answers.flatMap(({ json }) => count(field(json, 'next_nonce') ?? 1n) ?? []);
-    return backedNonce(stated, Math.min(this.#committee.f, this.#replicas.origins.length - 1));
+    return signedNonce(this.#replicas, this.#committee, toHex(this.#key.publicKey), await this.#cluster.currentBlock());
   }
 
   async #findNonce(): Promise<void> {

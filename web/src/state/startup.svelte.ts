@@ -78,7 +78,7 @@ export type Phase =
   | { kind: 'failed'; why: string }
   | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
   /** The page's own machine is no member yet. */
-  | { kind: 'waiting'; description: Json; n: number }
+  | { kind: 'waiting'; description: Json; committee: Committee }
   | { kind: 'ready'; chat: Chat };
 
 export class Startup {
@@ -92,7 +92,7 @@ export class Startup {
         return;
       }
       if (field(cluster, 'standing') === 'newcomer') {
-        this.phase = { kind: 'waiting', description: cluster, n: shown.n };
+        this.phase = { kind: 'waiting', description: cluster, committee: shown };
         return;
       }
       const { isInherited } = pins;

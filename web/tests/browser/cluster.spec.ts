@@ -2,6 +2,7 @@
 
 import { expect, type Page } from '@playwright/test';
 import { Demo } from '../support/demo.ts';
+import { hideTab, noteNotifications } from '../support/hidden.ts';
 import {
   composer,
   createRoom,
@@ -327,4 +328,18 @@ test('when a chat goes on with other replicas, its people go along, and what wai
     await next?.stop();
     await old.stop();
   }
+});
+
+test('a hidden tab moves to the idle stream, still notifies, and moves back when it is shown', async ({ page, demo, person }) => {
+  const notified = await noteNotifications(page);
+  const friend = await person(1, 'waker');
+  await openPage(page, demo.url(0));
+  await settleIn(page, 'sleeper');
+  const stream = (isIdle: boolean) =>
+    page.waitForResponse((one) => one.ok() && one.url().includes('/live') && one.url().endsWith('idle=true') === isIdle);
+  await Promise.all([stream(true), hideTab(page)]);
+  await post(friend, '@sleeper wake up');
+  await expect.poll(() => notified.map(({ body }) => body).join()).toContain('wake up');
+  await Promise.all([stream(false), hideTab(page, false)]);
+  await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
 });

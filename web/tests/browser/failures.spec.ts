@@ -212,7 +212,7 @@ test('while one replica keeps the start waiting, each request is sent once to ea
   const slow = new Promise<void>((resolve) => {
     goOn = resolve;
   });
-  await page.route(`${gateways.url(3)}/api/v1/sessions/*`, (route) => slow.then(() => route.continue()));
+  await page.route(`${gateways.url(3)}/api/v1/nonces/*`, (route) => slow.then(() => route.continue()));
   const sent: (string | null)[] = [];
   page.on('request', (request) => {
     if (request.url() === `${gateways.url(0)}/api/v1/submit`) {
@@ -344,7 +344,7 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
     AbortSignal.timeout = () => new AbortController().signal;
   });
   await page.route(
-    (url) => url.origin === gateways.url(3) && /answers|statements|sessions/.test(url.pathname),
+    (url) => url.origin === gateways.url(3) && /answers|statements|nonces/.test(url.pathname),
     () => undefined,
   );
   await openPage(page, gateways.url(0));

@@ -6,6 +6,7 @@
 import { expect, type Page, test } from '@playwright/test';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from '../../src/lib/bytes.ts';
+import type { Member } from '../../src/lib/verify/committee.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
 import {
@@ -20,11 +21,13 @@ import {
   waiting,
   write,
 } from '../support/page.ts';
+import { attest, nonceOf, signChange } from '../support/signed.ts';
 
+const cluster = makeCluster('hostile');
 let gateways: Gateways;
 
 test.beforeEach(async () => {
-  gateways = new Gateways(makeCluster('hostile'));
+  gateways = new Gateways(cluster);
   await gateways.start();
 });
 
@@ -221,4 +224,87 @@ test('a replica whose description contradicts its committee is not used', async 
   lie.cluster = (json) => ({ ...json, cluster: 'ab'.repeat(32) });
   await page.goto(gateways.url(0));
   await expect(page.locator('main')).toContainText('does not belong to its committee');
+});
+
+/** Gateway 0 claims that these members are at addresses that lead to itself. */
+async function poseAs(page: Page, ids: number[]): Promise<void> {
+  const own = gateways.url(0);
+  const members = [0, 1, 2, 3].map((id) => ({ id, http: ids.includes(id) ? `${own}/as${id}` : gateways.url(id) }));
+  Object.assign(gateways.lies[0] ?? {}, { cluster: (json: object) => ({ ...json, members }) });
+  await page.route(`${own}/as*/**`, (route) =>
+    route.continue({
+      url: route
+        .request()
+        .url()
+        .replace(/\/as\d/, ''),
+    }),
+  );
+}
+
+test('one machine at four addresses cannot set the next nonce', async ({ page }) => {
+  await ada(page);
+  await poseAs(page, [1, 2, 3]);
+  await page.evaluate(async () => {
+    const opening = indexedDB.open('outvote');
+    await new Promise((resolve) => (opening.onsuccess = resolve));
+    const clearing = opening.result.transaction('sessions', 'readwrite');
+    clearing.objectStore('sessions').clear();
+    await new Promise((resolve) => (clearing.oncomplete = resolve));
+  });
+  const lie = gateways.lies[0] ?? {};
+  let told = 0;
+  lie.routes = {
+    nonces: ({ pathname }) => {
+      told += 1;
+      const facts = nonceOf(pathname.slice(-64), 2 ** 40, 1_000);
+      return { next_nonce: 2 ** 40, attestations: [0, 0, 1, 2].map((id) => attest(cluster, id, facts, 0)) };
+    },
+  };
+  await page.reload();
+  await expect.poll(() => told).toBeGreaterThanOrEqual(4);
+  await expect(await openMachines(page)).toContainText('This page can reach only one machine.');
+  await page.keyboard.press('Escape');
+  lie.routes = {};
+  const [sent] = await Promise.all([page.waitForRequest('**/submit'), post(page, 'hello')]);
+  expect((sent.postDataJSON() as { request: string }).request.slice(64, 80)).toBe('0100000000000000');
+});
+
+test('an honest member is not blamed for what is sent from an address that it did not sign', async ({ page }) => {
+  await poseAs(page, [1]);
+  await page.route(`${gateways.url(0)}/as1/api/v1/statements?*`, (route) =>
+    route.fulfill({ json: { statements: [{ body: '0200', signature: '00' }] } }),
+  );
+  await ada(page);
+  await expect(page.locator('.slot')).toContainText('A server sent false data, which was ignored.');
+  await expect((await openMachines(page)).locator('[data-address]')).toContainText('it spoke in the name of another machine');
+  await expectNobodyCaught(page);
+});
+
+test('a machine cannot pass for another one, rename one, or announce a departure', async ({ page }) => {
+  await ada(page);
+  await expect((await openMachines(page)).locator('[data-replica="0"]')).toContainText('Your machine');
+  const members = [0, 1, 2, 3].map((id) => ({ id, name: 'fake', http: `${gateways.url(0)}/fake${id}` }));
+  Object.assign(gateways.lies[0] ?? {}, { cluster: (json: object) => ({ ...json, members, me: 2, standing: 'former' }) });
+  await Promise.all([page.waitForResponse('**/profiles'), page.reload()]);
+  await post(page, 'hello');
+  const machines = await openMachines(page);
+  await expect(machines.locator('[data-replica] .grow')).toHaveText(['Machine 0', 'Machine 1', 'Machine 2', 'Machine 3']);
+  await expect(machines.getByRole('link')).toHaveCount(0);
+  await expect(page.locator('body')).not.toContainText(/fake|has left/);
+});
+
+test('an invented change shows no approval but its inventor’s, and a phone’s room list shows the request', async ({ page }) => {
+  const [one, two] = makeCluster('newcomers').committee.members as [Member, Member];
+  const changes = [signChange(cluster, one, [1, 2, 3], [0, 0, 0]), signChange(cluster, two, [1, 2, 3], [1, 1, 1])];
+  Object.assign(gateways.lies[0] ?? {}, { routes: { changes: () => ({ changes }) } });
+  const invented = { id: 'ab', leave: [3], come: [{ name: 'fake' }], approved_by: [1, 2, 3], needed: 3, waits_for: 'fake' };
+  await page.route('**/status', (route) => route.fulfill({ json: { epoch: 0, changes: [invented] } }));
+  await page.setViewportSize({ width: 390, height: 780 });
+  await ada(page);
+  await page.evaluate(() => (location.hash = ''));
+  await page.locator('.rooms').getByRole('button', { name: 'Look', exact: true }).click();
+  await expect(page.getByRole('dialog').locator('[data-vote=yes]')).toHaveText(/Machine 1/);
+  await expect(page.getByRole('dialog')).toContainText('will lose their name');
+  await page.keyboard.press('Escape');
+  await expect(page.locator('body')).not.toContainText('fake');
 });

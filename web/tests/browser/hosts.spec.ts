@@ -40,4 +40,12 @@ test('the page names who could read a room of before, and who could change the p
   await title(noor).click();
   await expect(noor.locator('.readers')).toContainText('That server belongs to Mira, who is not in this room.');
   await look('served');
+
+  // Mira's machine claims to be that of Jonas, who is in the room.
+  await noor.route(`${cluster.url(0)}/api/v1/cluster`, async (route) =>
+    route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), me: 1 } }),
+  );
+  await Promise.all([noor.waitForResponse('**/profiles'), noor.reload()]);
+  await title(noor).click();
+  await expect(noor.locator('.readers')).toContainText('it may belong to somebody who is not in this room');
 });

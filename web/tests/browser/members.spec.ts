@@ -2,11 +2,12 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile } from 'node:fs/promises';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, type Page } from '@playwright/test';
+import { expect, type Page, type Route } from '@playwright/test';
 import { provenIn } from '../../src/lib/borders.ts';
 import { signWish } from '../../src/lib/changes.ts';
+import { committeeFile } from '../../src/lib/committee-file.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
@@ -61,6 +62,22 @@ async function expectNoOtherUse(page: Page, other: string): Promise<void> {
   }
 }
 
+/** Saves the committee file while the page's machine changes the keys in its unsigned copies. */
+async function savedDespiteLies(page: Page): Promise<string> {
+  const lie = async (route: Route) => {
+    const body = (await (await route.fetch()).text()).replace(/(_key(?:":| = \\)")[0-9a-f]{64}/g, `$1${'ab'.repeat(32)}`);
+    expect(body).toContain(`link_key = \\"${'ab'.repeat(32)}`);
+    await route.fulfill({ body, contentType: 'application/json' });
+  };
+  await page.route('**/api/v1/cluster', lie, { times: 1 });
+  await page.reload();
+  await (await openMachines(page)).getByRole('button', { name: 'Replace it: machine 3' }).click();
+  const known = () => JSON.stringify({ ...localStorage }).split('timeUs').length - 1;
+  await expect.poll(() => page.evaluate(known), 'all four profiles are known').toBe(4);
+  const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the file')]);
+  return download.path();
+}
+
 // H12, H22, H24
 test('three owners replace a machine, and open pages go on', async ({ cluster, visit }) => {
   test.setTimeout(300_000);
@@ -85,7 +102,11 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
   const [home, port] = [join(cluster.folder, 'noor'), await freePorts()];
   const where = ['--address', `127.0.0.1:${port + 100}`, '--http', `127.0.0.1:${port}`];
   const part = await cluster.run('init', '--home', home, '--name', 'Noor', ...where);
-  await copyFile(join(cluster.folder, 'first/replica-0/config/committee.toml'), join(home, 'config/committee.toml'));
+  await copyFile(await savedDespiteLies(mira), join(home, 'config/committee.toml'));
+  const settings = async (path: string) => (await readFile(path, 'utf8')).split('\n').filter((line) => /^[^#]/.test(line));
+  expect(await settings(join(home, 'config/committee.toml'))).toEqual(
+    await settings(join(cluster.folder, 'first/replica-0/config/committee.toml')),
+  );
   const newcomer = spawn(Demo.program(), ['start', '--home', home, '--with-parent'], { stdio: ['pipe', 'ignore', 'ignore'] });
   const ended = once(newcomer, 'exit');
   try {
@@ -104,7 +125,6 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     const code = (await noor.locator('.signs').textContent()) ?? '';
     expect(code).toMatch(/^[0-9a-z]{12}$/);
 
-    await (await openMachines(mira)).getByRole('button', { name: 'Replace it: machine 3' }).click();
     await look(mira, 'replace-none');
     await mira.getByLabel('What the first step printed').fill(part);
     await expect(dialog(mira).locator('.signs')).toHaveText(code);
@@ -160,6 +180,13 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
       await expect(dialog(mira).locator('.votes li').last()).toContainText(fourth);
       await mira.keyboard.press('Escape');
     }
+    // The command-line client accepts the file of a later committee, which includes its proofs.
+    const description = parseJson(await (await fetch(`${cluster.url(0)}/api/v1/cluster`)).text());
+    const later = join(cluster.folder, 'later');
+    await cluster.run('init', '--home', later, '--address', `127.0.0.1:${port + 101}`);
+    await writeFile(join(later, 'config/committee.toml'), committeeFile(await provenIn(description), description, {}));
+    expect(await cluster.run('committee', 'show', '--home', later, '--output', 'json')).toMatch(/"epoch": ?1/);
+    await expect((await openMachines(sam)).getByRole('link')).toHaveCount(4);
     for (const page of [mira, jonas, tove, sam]) {
       await expect(await openMachines(page)).not.toContainText('Caught');
     }

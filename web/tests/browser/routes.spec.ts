@@ -34,6 +34,8 @@ const QUESTIONS = [
 const ROUTES = [...QUESTIONS, 'statements', 'live statements', 'live entries', 'receipts', 'submit'];
 /** The pinned committee, and the Stage's recording, which proves nothing. */
 const UNSIGNED = ['cluster', 'heard'];
+/** What machines sign about themselves. `hostile.spec.ts` lies on these routes. */
+const ATTESTED = ['profiles', 'nonces'];
 
 /** Lies of the page's own replica. The others wait with the truth until the page has met each. */
 class Liar {
@@ -172,5 +174,5 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
     });
   }
   // A route that is added to the page gets its lies here.
-  expect([...proxies.routes].filter((route) => ![...ROUTES, 'live', ...UNSIGNED].includes(route))).toEqual([]);
+  expect([...proxies.routes].filter((route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED].includes(route))).toEqual([]);
 });

@@ -22,7 +22,7 @@ import { makeReceipt, type TestCluster, write } from './cluster.ts';
 import { signNatively, verifyNatively } from './native.ts';
 import { freePorts } from './ports.ts';
 import { type Changes, Questions } from './questions.ts';
-import { answerBytes, signAnswer, signStatement, statementOf } from './signed.ts';
+import { answerBytes, attest, nonceOf, profileOf, signAnswer, signStatement, statementOf } from './signed.ts';
 
 const DIST = '../apps/chat/dist';
 const ALL = [0, 1, 2, 3];
@@ -43,6 +43,8 @@ export type Lie = Changes & {
   isSilent?: boolean;
   receipt?: (receipt: string) => string;
   cluster?: (json: Record<string, unknown>) => Record<string, unknown>;
+  /** Its response on these routes of `/api/v1/`, instead of the true one. */
+  routes?: Partial<Record<'profiles' | 'nonces' | 'changes', (url: URL) => unknown>>;
   /** What it signs of itself. */
   says?: Partial<Statement>;
 };
@@ -268,6 +270,12 @@ export class Gateways {
     const [, , , what = ''] = url.pathname.split('/');
     const missing = '{"error":{"code":"not-found","message":"there is no such thing","hint":""}}';
     const { committee, bytes } = this.#cluster;
+    const lie = this.lies[id]?.routes?.[what as 'profiles'];
+    if (lie !== undefined) {
+      return write(lie(url));
+    }
+    const attested = (facts: (signer: number) => object) =>
+      write({ attestations: this.#present.map((signer) => attest(this.#cluster, signer, facts(signer))) });
     switch (what) {
       case 'cluster': {
         const members = [0, 1, 2, 3].map((other) => ({ id: other, http: this.url(other) }));
@@ -278,8 +286,10 @@ export class Gateways {
         return write(this.#answer(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array()));
       case 'statements':
         return write(this.#statements(url.searchParams.get('challenge') ?? undefined));
-      case 'sessions':
-        return write({ next_nonce: 1 });
+      case 'profiles':
+        return attested((signer) => profileOf(this.url(signer)));
+      case 'nonces':
+        return attested(() => nonceOf(url.pathname.slice(-64), 1, this.#sequence));
       case 'receipts': {
         const found = this.messages.find((message) => String(message.sequence) === url.searchParams.get('sequence'));
         return found === undefined ? missing : (this.lies[id]?.receipt ?? String)(found.receipt);

@@ -4,9 +4,13 @@
  */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { keysOf } from '../../src/lib/verify/attestation.ts';
+import type { TestCluster } from './cluster.ts';
 import type { Demo } from './demo.ts';
 import { policy } from './gateway.ts';
 import { freePorts } from './ports.ts';
+import { allReplicas } from './sealed.ts';
+import { attest } from './signed.ts';
 
 const ALL = [0, 1, 2, 3];
 /** The chat's questions by their numbers. */
@@ -62,6 +66,7 @@ export class Proxies {
   readonly routes = new Set<string>();
   readonly #demo: Demo;
   readonly #port: number;
+  #signers: Promise<TestCluster> | undefined;
   readonly #servers: Server[];
   readonly #streams = new Map<ServerResponse, number>();
 
@@ -143,10 +148,24 @@ export class Proxies {
     if (route === 'cluster') {
       text = text.replace(/http:\/\/127\.0\.0\.1:\d+/g, (own) => this.url(ALL.findIndex((id) => this.#demo.url(id) === own)));
     }
+    if (route === 'profiles' && answer.ok) {
+      text = await this.#atProxies(text);
+    }
     const [changed] = answer.ok && !isOwnFile ? await this.filter({ replica, route, url, text }) : [text];
     if (changed !== undefined) {
       response.writeHead(answer.status).end(changed);
     }
+  }
+
+  /** The profiles that the replicas would sign if the proxies' addresses were in their settings. */
+  async #atProxies(response: string): Promise<string> {
+    const signers = await (this.#signers ??= allReplicas(this.#demo));
+    const { attestations } = JSON.parse(response) as { attestations: { key: string; text: string }[] };
+    const moved = attestations.map(({ key, text }) => {
+      const id = keysOf(signers.committee).indexOf(key);
+      return attest(signers, id, { ...(JSON.parse(text) as object), http: new URL(this.url(id)).host });
+    });
+    return JSON.stringify({ attestations: moved });
   }
 
   async #stream(replica: number, url: URL, answer: Response, response: ServerResponse): Promise<void> {

@@ -3,11 +3,14 @@
 import { Writer } from '../../src/lib/borsh.ts';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { signedDigest } from '../../src/lib/verify/answer.ts';
+import { attestationBytes, keysOf } from '../../src/lib/verify/attestation.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
+import type { Member } from '../../src/lib/verify/committee.ts';
 import type { Answer } from '../../src/lib/verify/format.ts';
 import { Kind } from '../../src/lib/verify/signing.ts';
 import type { Statement } from '../../src/lib/verify/statement.ts';
 import { sign, type TestCluster } from './cluster.ts';
+import { signNatively } from './native.ts';
 
 export function answerBytes(answer: Answer): Uint8Array {
   const writer = new Writer();
@@ -24,6 +27,33 @@ export function signAnswer(cluster: TestCluster, question: Uint8Array, answer: A
     sequence,
   }));
   return { answer: toHex(bytes), signatures };
+}
+
+/** An attestation that claims to be by `replica`, and is signed by `signer`. */
+export function attest({ committee, secrets }: TestCluster, replica: number, facts: object, signer = replica) {
+  const text = JSON.stringify(facts);
+  const signature = signNatively(attestationBytes(committee, text), secrets[signer] as Uint8Array);
+  return { key: keysOf(committee)[replica], text, signature: toHex(signature) };
+}
+
+/** The profile of a machine whose web server is at this URL. */
+export function profileOf(url: string, name = '') {
+  return { kind: 'profile', time_us: 1, name, address: 'machine.example:4100', http: new URL(url).host, pages: [], hosts: [] };
+}
+
+export function nonceOf(session: string, nonce: unknown, sequence = 0) {
+  return { kind: 'next-nonce', session, sequence, next_nonce: nonce };
+}
+
+/** An entry of `/api/v1/changes` that replaces member 3. `signers` sign for `approvers`, in order. */
+export function signChange(cluster: TestCluster, newcomer: Member, approvers: number[], signers = approvers) {
+  const writer = new Writer().u8(0).u64(BigInt(Date.now() + 3_600_000) * 1_000n);
+  const change = writer.u32(1).u16(3).u32(1).fixed(newcomer.consensusKey, 32).fixed(newcomer.linkKey, 32).bytes();
+  const approvals = approvers.map((replica, at) => ({
+    ...sign(cluster, Kind.ChangeApproval, signers[at] ?? 0, digest(digest(change), new Writer().u16(replica).bytes())),
+    replica,
+  }));
+  return { change: toHex(change), approvals, consents: [] };
 }
 
 /** What a member says whom nothing troubles. */

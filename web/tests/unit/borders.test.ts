@@ -6,8 +6,9 @@ import test from 'node:test';
 import { latestOf, provenIn } from '../../src/lib/borders.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { checkPin, COMMITTEE } from '../../src/lib/pinned-committee.ts';
-import { followBorders, lineageOf, readBorder } from '../../src/lib/verify/border.ts';
+import { followBorders, readBorder } from '../../src/lib/verify/border.ts';
 import { CommitteeError } from '../../src/lib/verify/committee.ts';
+import { lineageOf } from '../../src/lib/verify/lineage.ts';
 
 type Vector = { about: string; first: string; proofs: string[]; holds: boolean; present?: string; digest?: string };
 const vectors: Vector[] = JSON.parse(readFileSync('../docs/border-vectors.json', 'utf8'));

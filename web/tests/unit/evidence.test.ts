@@ -6,7 +6,9 @@ import { COMMIT_PHASE, PREPARE_PHASE, type Vote, voteDigest } from '../../src/li
 import { digest } from '../../src/lib/verify/digest.ts';
 import { checkEvidence } from '../../src/lib/verify/evidence.ts';
 import { Kind } from '../../src/lib/verify/signing.ts';
+import { Cluster } from '../../src/state/cluster.svelte.ts';
 import { makeCluster, sign } from '../support/cluster.ts';
+import '../support/sender.ts';
 
 const cluster = makeCluster('evidence');
 const { committee } = cluster;
@@ -110,4 +112,31 @@ test('bytes that are no evidence prove nothing, and other kinds are said to be u
     assert.equal((await checkEvidence(proof, committee)).kind, 'unproven', proof.slice(0, 8));
   }
   assert.equal((await checkEvidence('02', committee)).kind, 'unchecked');
+});
+
+test('evidence follows its liar through membership changes, until the liar leaves', async () => {
+  const next = (before: typeof committee, places: number[]) => ({
+    ...before,
+    epoch: before.epoch + 1n,
+    replicaDomain: digest(before.replicaDomain),
+    members: places.flatMap((place) => before.members[place] ?? []),
+    past: [...before.past, { committee: before, sequence: 1n, timeUs: 1n, id: new Uint8Array(), signers: [] }],
+  });
+  const moved = next(committee, [2, 1, 3]);
+  const gone = next(moved, [2, 1]);
+  const pageOf = async (current: typeof committee) => {
+    const page = Object.assign(new Cluster(), { committee: current });
+    await page.takeEvidence({ proof: votes(vote('one'), vote('two')), accused: 1n });
+    return page;
+  };
+  const accused = ({ evidence }: Cluster) => evidence.map(({ check }) => check.accused);
+  assert.deepEqual([accused(await pageOf(moved)), accused(await pageOf(gone))], [[0], []]);
+
+  const open = await pageOf(committee);
+  open.noticed = open.evidence[0]?.said ?? null;
+  open.catchLiar(2, 'signed', true);
+  open.renumber(committee, moved);
+  assert.deepEqual([accused(open), open.noticed?.accused, open.caught], [[0], 0, { 0: ['signed'] }]);
+  open.renumber(moved, gone);
+  assert.deepEqual([accused(open), open.noticed, open.caught], [[], null, {}]);
 });

@@ -6,7 +6,7 @@ import { Writer } from '../../src/lib/borsh.ts';
 import { concat, fromHex, utf8 } from '../../src/lib/bytes.ts';
 import { decodeCommittee } from '../../src/lib/verify/committee.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
-import { leads, leadsFromCluster } from '../../src/lib/verify/handover.ts';
+import { leads, leadsFromCluster } from '../../src/lib/verify/succession.ts';
 import { Kind, signingBytes } from '../../src/lib/verify/signing.ts';
 import { makeCluster } from '../support/cluster.ts';
 

@@ -33,7 +33,8 @@ test('a forged receipt and that of another line are passed over, and who sent th
   assert.deepEqual([check.kind, liars], ['checked', [0, 1]]);
 });
 
-test('one replica alone cannot say that an earlier committee agreed on a line', async () => {
-  assert.deepEqual((await ask(EARLIER, 'no JSON')).check, { kind: 'absent', isEarlier: false });
-  assert.deepEqual((await ask(EARLIER, EARLIER)).check, { kind: 'absent', isEarlier: true });
+test('only the handover shows that an earlier committee agreed on a message, however many replicas claim it', async () => {
+  assert.deepEqual((await ask(EARLIER, EARLIER)).check, { kind: 'absent', isEarlier: false });
+  const after = new Receipts(new Replicas([]), cluster.committee, () => undefined, 12);
+  assert.deepEqual(await after.of({ sequence: 12 } as Entry, ''), { kind: 'absent', isEarlier: true });
 });

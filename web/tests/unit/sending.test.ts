@@ -11,6 +11,7 @@ import { Sender } from '../../src/state/sender.svelte.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import { makeCluster, makeReceipt, type TestCluster } from '../support/cluster.ts';
 import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
+import { attest, nonceOf } from '../support/signed.ts';
 
 // For the whole file: what waits after a test would be handed in again for ever.
 mock.timers.enable({ apis: ['setTimeout'] });
@@ -48,12 +49,20 @@ async function browser(seed: number) {
             return Promise.resolve(new Response(committed(key.publicKey, body)));
           }
         }
-        const nonce = new URL(url).port === '4000' ? first.nonce : '2';
-        return Promise.resolve(new Response(`{"next_nonce":${nonce},"outcome":"pending"}`));
+        const id = Number(new URL(url).port) - 4000;
+        const attestations = [attest(cluster, id, nonceOf(toHex(key.publicKey), JSON.parse(id === 0 ? first.nonce : '2')))];
+        return Promise.resolve(new Response(JSON.stringify({ attestations, outcome: 'pending' })));
       },
     );
     const from = cluster === after ? toHex(before.committee.cluster) : null;
-    return new Sender({ ...key, sign }, cluster.committee, replicas, {} as Cluster, () => undefined, from);
+    return new Sender(
+      { ...key, sign },
+      cluster.committee,
+      replicas,
+      { currentBlock: () => Promise.resolve(0) } as Cluster,
+      () => undefined,
+      from,
+    );
   };
   /** The requests that the replicas got, by their numbers. */
   const sent = (cluster = after) =>

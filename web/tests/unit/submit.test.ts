@@ -4,7 +4,7 @@ import * as ed25519 from '@noble/ed25519';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { checkPin, committeeIn, trust } from '../../src/lib/pinned-committee.ts';
 import { parseJson } from '../../src/lib/json.ts';
-import { backedNonce, freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
+import { freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
 import { different, originsIn, otherLoopback, reachableFrom, type Refusal, Replicas } from '../../src/lib/replicas.ts';
 import { requestBody, signRequest } from '../../src/lib/request.ts';
 import { submit } from '../../src/lib/submit.ts';
@@ -235,11 +235,6 @@ test('nonces leave no gap: what a closed tab only reserved is used again', () =>
   assert.equal(freeNonce(3, [entry(3, false), entry(4, true)], 60_000), 3);
   const full = Array.from({ length: 64 }, (_, at) => entry(at + 1, true));
   assert.equal(freeNonce(1, full, 0), null);
-});
-
-test('a nonce is believed when more replicas state it than can lie', () => {
-  assert.equal(backedNonce([900, 7, 7, 6], 1), 7);
-  assert.equal(backedNonce([7], 1), null);
 });
 
 function store() {

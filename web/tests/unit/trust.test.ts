@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../../src/lib/behaviours.ts';
+import { bears, worthOf } from '../../src/lib/guarantees.ts';
 import { happenings } from '../../src/lib/happenings.ts';
 import type { ReplicaStatus, Status } from '../../src/lib/status.ts';
-import { bears, isChipShown, markOf, sideOf, trust, worthOf } from '../../src/lib/trust.ts';
+import { isChipShown, markOf, sideOf, trust } from '../../src/lib/trust.ts';
 
 const four = { mode: 'byzantine', n: 4, f: 1, quorum: 3 } as const;
 

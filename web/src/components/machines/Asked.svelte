@@ -4,8 +4,8 @@
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
-  /** The status line of somebody whose yes is wanted; else what would stand there. */
-  let { children }: { children: Snippet } = $props();
+  /** Shows a pending membership request to the owner who must approve it, or else the children. */
+  let { children }: { children?: Snippet } = $props();
   const chat = getChat();
   const changes = changesOf(chat);
   let asked = $derived(changes.asked);
@@ -19,8 +19,8 @@
 
 {#if asked !== undefined}
   {@const { id } = asked}
-  <span>You are asked about a machine.</span>
+  <span>A change of machines needs your approval.</span>
   <button class="link" onclick={() => (view.dialog = { kind: 'change', id })}>Look</button>
 {:else}
-  {@render children()}
+  {@render children?.()}
 {/if}

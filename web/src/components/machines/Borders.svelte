@@ -1,7 +1,8 @@
 <script lang="ts">
   import { NO_PLACE, placeIn } from '../../lib/borders.ts';
+  import { home } from '../../lib/home.ts';
   import { within } from '../../lib/machine-names.ts';
-  import { originsIn } from '../../lib/replicas.ts';
+  import { originsIn, reachableFrom } from '../../lib/replicas.ts';
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
 
@@ -9,6 +10,11 @@
   const chat = getChat();
   const { cluster, committee, following } = chat;
   const NEWS_US = 7 * 24 * 3_600e6;
+
+  const ERASE =
+    'The disk of a machine that has left should be erased, but not yet: its directory may hold its owner’s only chat key, ' +
+    'and browser keys only work at its address. Everyone who used it must first add a device elsewhere or save a recovery code, ' +
+    'or they will lose their name.';
 
   let last = $derived(committee.past.slice(-1).find(({ timeUs }) => Date.now() * 1_000 - Number(timeUs) < NEWS_US));
   let came = $derived(
@@ -20,7 +26,7 @@
       ? 'The machines changed'
       : `${came.map((id, at) => (at === 0 ? cluster.nameOf(id) : within(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
   );
-  let pages = $derived(originsIn(chat.description).filter(({ url }) => url.startsWith('http://')));
+  let pages = $derived(reachableFrom(home(), originsIn(chat.description)));
 </script>
 
 {#if following.fork !== null}
@@ -32,13 +38,16 @@
   </p>
 {:else if following.hasLeft}
   <p class="t13 about">
-    This page’s machine keeps the chat no more, and this page ends when it is switched off. Before that, add a device in your
-    profile, or save your recovery code, and go on at another machine:
+    The machine that serves this page has left the chat. Your browser keeps your key for this address only, so
+    <b>you will lose your name and your private rooms when the machine is switched off</b>, unless you have another device or a
+    recovery code. Open your profile now to add a device or save a code, then continue at another machine{pages.length > 0
+      ? ':'
+      : '.'}
     {#each pages as { id, url } (id)}<br /><a href={url} target="_blank" rel="noreferrer">{cluster.nameOf(id)}</a>{/each}
   </p>
 {:else if last !== undefined}
   <p class="t13 about">
     {what}, {fullTime(Number(last.timeUs))}.
-    {gone > 0 && chat.ownMachine !== null ? 'The disk of a machine that has left should be erased.' : ''}
+    {gone > 0 && chat.ownMachine !== null ? ERASE : ''}
   </p>
 {/if}

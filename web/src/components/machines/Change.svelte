@@ -1,12 +1,13 @@
 <script lang="ts">
   import { codeOf, readPart, type Wish } from '../../lib/changes.ts';
+  import { committeeFile } from '../../lib/committee-file.ts';
   import { copy } from '../../lib/copy.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { field } from '../../lib/json.ts';
   import { within } from '../../lib/machine-names.ts';
+  import { plainName } from '../../lib/profiles.ts';
   import { saveBytes } from '../../lib/save.ts';
   import { ordinal } from '../../lib/words.ts';
-  import { changesOf } from '../../state/changes.svelte.ts';
+  import { changesOf, whyNotSigned } from '../../state/changes.svelte.ts';
   import { getChat } from '../../state/context.ts';
   import { titleOfChange } from '../../state/machines.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -32,9 +33,15 @@ cp committee.toml chat/config/ && outvote start --home chat`;
   let change = $derived(
     part === null
       ? open
-      : { mode: committee.mode, leave: [leave], come: [{ name: part.name, code: codeOf(part) }], approvedBy: [] as number[] },
+      : {
+          mode: committee.mode,
+          leave: [leave],
+          come: [{ name: plainName(part.name), code: codeOf(part), hasCopy: false }],
+          approvedBy: [] as number[],
+        },
   );
-  let isWanted = $derived(change !== undefined && !change.approvedBy.includes(cluster.me) && !open?.waitsFor);
+  let delay = $derived(open === undefined ? '' : changes.delayOf(open));
+  let isWanted = $derived(change !== undefined && !change.approvedBy.includes(cluster.me) && delay === '');
   let title = $derived(
     change !== undefined ? `${titleOfChange(chat, change)}?` : id === '' ? 'Find another machine' : 'The machines',
   );
@@ -58,23 +65,32 @@ cp committee.toml chat/config/ && outvote start --home chat`;
         view.dialog = { kind: 'change', id: made };
       }
     } catch (error) {
-      trouble = `Your machine has not signed: ${error instanceof Error ? error.message : String(error)}.`;
+      trouble = whyNotSigned(error);
     }
     isBusy = false;
   }
 
-  const saveFile = () =>
-    saveBytes(`${String(field(chat.description, 'committee_file'))}\n`, 'committee.toml', 'application/toml');
+  function saveFile() {
+    const { description, profiles } = chat.following;
+    saveBytes(committeeFile(committee, description, profiles.all), 'committee.toml', 'application/toml');
+  }
 </script>
 
 <Dialog {title} step={String(change === undefined)}>
   {#if change !== undefined}
     <Picture {change} />
     <p class="t13 dim">
-      {open?.waitsFor
-        ? `Enough have said yes. It waits: ${escapeName(open.waitsFor)}.`
+      {delay !== ''
+        ? `The change has enough approvals. ${delay}`
         : `After the ${ordinal(committee.quorum)} yes it happens by itself. No message is lost.`}
     </p>
+    {#if change.leave.length > 0}
+      <p class="t13">
+        People who use the chat at the address of {change.leave.map((id) => within(cluster.nameOf(id))).join(' or ')}
+        <b>will lose their name</b> when it is switched off or erased, and so may its owner. They must first add a device at another
+        machine or save a recovery code.
+      </p>
+    {/if}
     {#if isWanted && !changes.isOwner}
       <p class="t13">
         This machine’s owner says yes here, or on the machine with

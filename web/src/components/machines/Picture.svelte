@@ -1,7 +1,7 @@
 <script lang="ts">
-  import type { OpenChange } from '../../lib/changes.ts';
+  import type { OpenChange } from '../../lib/open-changes.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { bears } from '../../lib/trust.ts';
+  import { bears } from '../../lib/guarantees.ts';
   import { sizes } from '../../lib/verify/committee.ts';
   import { getChat } from '../../state/context.ts';
   import { ownerName } from '../../state/machines.ts';
@@ -21,7 +21,7 @@
     ...now.filter(({ kind }) => kind === ''),
     ...change.come.map(({ name }) => ({ name: escapeName(name) || 'New', kind: 'come' })),
   ]);
-  let mode = $derived<typeof committee.mode>(change.mode === 'federated' ? 'federated' : 'byzantine');
+  let { mode } = $derived(change);
 
   function wordOf(id: number): string {
     const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' ? 'away' : 'not yet';

@@ -1,32 +1,47 @@
 <script lang="ts">
-  import { changesIn, type OpenChange } from '../../lib/changes.ts';
-  import { escapeName } from '../../lib/escape.ts';
   import { home } from '../../lib/home.ts';
-  import { field, type Json } from '../../lib/json.ts';
+  import { count, field, type Json } from '../../lib/json.ts';
   import { namesOf } from '../../lib/machine-names.ts';
+  import { changesIn, delayOf, type OpenChange, reportOf } from '../../lib/open-changes.ts';
+  import { confirmed, type Profiles, withProfiles } from '../../lib/profiles.ts';
   import { Replicas } from '../../lib/replicas.ts';
+  import { keysOf, textIn } from '../../lib/verify/attestation.ts';
+  import type { Committee } from '../../lib/verify/committee.ts';
   import { capital } from '../../lib/words.ts';
   import Signs from '../devices/Signs.svelte';
   import Hello from '../Hello.svelte';
   import Yeses from './Yeses.svelte';
 
-  /** The page of a machine that is no member yet. All of it is that machine's own word. */
-  let { description, n }: { description: Json; n: number } = $props();
+  /** The page of a machine that is not a member yet. Its code and its progress are its own word. */
+  let { description, committee }: { description: Json; committee: Committee } = $props();
   const LOOK_MS = 1_000;
   const own = { id: 0, url: home() };
-  let code = $derived(String(field(description, 'code') ?? ''));
-  let nameOf = $derived(namesOf(description, false, () => null));
+  const get = (path: string) => new Replicas([own]).getFrom(own, path).catch(() => null);
+  let code = $derived(/^[0-9a-z]{12}$/.exec(textIn(field(description, 'code')))?.[0] ?? '');
+  let profiles = $state.raw<Profiles>({});
+  let nameOf = $derived(namesOf(confirmed(description, committee, profiles, home()), false, () => null));
   let change = $state.raw<OpenChange | undefined>();
-  let missing = $derived(change === undefined ? 0 : change.needed - change.approvedBy.length);
+  let status = $state.raw<Json>(null);
+  let missing = $derived(committee.quorum - (change?.approvedBy.length ?? 0));
+  let isLooking = false;
 
   async function look() {
-    const status = await new Replicas([own]).getFrom(own, '/status', LOOK_MS).catch(() => null);
-    if (field(status, 'standing') === 'member') {
+    if (isLooking) {
+      return;
+    }
+    isLooking = true;
+    const [report, changes] = await Promise.all([get('/status'), get('/api/v1/changes')]);
+    if (field(report, 'standing') === 'member') {
       // The page of a member may ask the others.
       location.reload();
-    } else if (status !== null) {
-      change = changesIn(status).find(({ come }) => come.some((one) => one.code === code));
+    } else if (changes !== null) {
+      status = report;
+      change = (await changesIn(changes, committee)).find(({ come }) => come.some((one) => one.code === code));
     }
+    if (change !== undefined && !keysOf(committee).every((key) => key in profiles)) {
+      profiles = await withProfiles(() => profiles, await get('/api/v1/profiles'), committee);
+    }
+    isLooking = false;
   }
 
   $effect(() => {
@@ -43,18 +58,14 @@
   {#if change === undefined}
     <small>None of them has proposed it yet: send one what <code>outvote init</code> printed. Leave it switched on.</small>
   {:else}
-    {@const { approvedBy, needed, copiedPercent, waitsFor } = change}
+    {@const { approvedBy } = change}
     <Yeses
-      {needed}
-      words={Array.from({ length: n }, (_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}
+      needed={committee.quorum}
+      words={committee.members.map((_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}
     />
     <small role="status">
-      It has copied {copiedPercent}% of the chat.
-      {missing > 0
-        ? `${capital(missing)} more yes, and it joins by itself.`
-        : waitsFor === ''
-          ? ''
-          : `It waits: ${escapeName(waitsFor)}.`}
+      It has copied {Math.min(100, count(field(reportOf(change, status), 'copied_percent')) ?? 0)}% of the chat.
+      {missing > 0 ? `${capital(missing)} more yes, and it joins by itself.` : delayOf(change, status)}
       Leave it switched on.
     </small>
   {/if}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { isLocal } from '../../lib/home.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { roomDigits } from '../../lib/sealed/digests.ts';
   import { newestId } from '../../lib/sealed/roster.ts';
@@ -11,6 +12,11 @@
   let { room }: { room: string } = $props();
   let sealed = $derived(chat.sealed.known(room));
   let host = $derived(chat.sealed.hosts.outsiderServing(room));
+  /** A machine chooses its own name, so only the owner that the chat has recorded counts. */
+  let isServerKnown = $derived.by(() => {
+    const { serving } = chat.cluster;
+    return chat.committee.demo || (serving !== null && (isLocal() || chat.sealed.hosts.ownerOf(serving) !== null));
+  });
   let isAsked = $state(false);
   let isBusy = $state(false);
   let trouble = $state('');
@@ -36,7 +42,8 @@
     <p>Messages and files are end-to-end encrypted. The machines store them but cannot read them.</p>
     <p>
       As with any web app, you must trust the server that delivers this page, because a modified page could read your messages.
-      {#if host !== null}That server belongs to {host}, who is not in this room.{/if}
+      {#if host !== null}That server belongs to {host}, who is not in this room.{:else if !isServerKnown}
+        That server has not proven whose it is, so it may belong to somebody who is not in this room.{/if}
       To avoid this, open the chat from your own machine or use <code>outvote chat</code> in a terminal.
     </p>
   {/if}

@@ -63,9 +63,7 @@ function object(value: Json, what: string, names: readonly string[]): JsonObject
   const unknown = Object.keys(value).find((name) => !names.includes(name));
   const missing = names.find((name) => !Object.hasOwn(value, name));
   if (unknown !== undefined || missing !== undefined) {
-    throw new ReceiptError(
-      unknown === undefined ? `${what} lacks ${missing}` : `${what} has an unknown field ${JSON.stringify(unknown)}`,
-    );
+    throw new ReceiptError(unknown === undefined ? `${what} lacks ${missing}` : `${what} has an unknown field`);
   }
   return value;
 }

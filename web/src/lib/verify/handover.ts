@@ -5,10 +5,8 @@
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { areEqual, concat, utf8 } from '../bytes.ts';
-import { type Committee, CommitteeError, decodeCommittee } from './committee.ts';
+import { CommitteeError, decodeCommittee } from './committee.ts';
 import { digest } from './digest.ts';
-import { isValid } from './ed25519.ts';
-import { Kind, signingBytes } from './signing.ts';
 
 const MOST_MEMBERS = 128;
 /** A committee's bytes before the list of its members, and those of each member. */
@@ -16,13 +14,14 @@ const [HEAD_BYTES, MEMBER_BYTES] = [74, 64];
 const SALT_BYTES = 32;
 
 type Approval = { replica: number; signature: Uint8Array };
-type Handover = {
+export type Handover = {
   /** The committee that ended, as bytes. */
   committee: Uint8Array;
   /** What its members signed together; the next one's salt is its digest. */
   record: Uint8Array;
   /** What they agreed to, and when. */
   statement: Uint8Array;
+  sequence: bigint;
   timeUs: bigint;
   successorKey: Uint8Array;
   approvals: Approval[];
@@ -32,7 +31,7 @@ type Handover = {
 
 const signed = (reader: Reader): Approval => ({ replica: reader.u16(), signature: reader.fixed(64) });
 
-function readHandover(bytes: Uint8Array): Handover {
+export function readHandover(bytes: Uint8Array): Handover {
   const reader = new Reader(bytes);
   const [head, count] = [reader.fixed(HEAD_BYTES), reader.u32()];
   // H11: a later committee ends with the cluster's name.
@@ -50,6 +49,7 @@ function readHandover(bytes: Uint8Array): Handover {
     committee,
     record: bytes.slice(0, bytes.length - (signature === null ? 1 : 65)),
     statement: digest(utf8('outvote/handover'), checkpoint, what),
+    sequence,
     timeUs,
     successorKey,
     approvals,
@@ -57,38 +57,10 @@ function readHandover(bytes: Uint8Array): Handover {
   };
 }
 
-/** What is signed by who agrees to a statement. */
-function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bigint, statement: Uint8Array): Uint8Array {
-  const body = new Writer().u16(replica).u64(timeUs).fixed(statement, 32).bytes();
-  return signingBytes(replicaDomain, Kind.Approval, digest(body));
-}
-
-function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
+export function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
   // H12: anybody can make a later committee with this salt, and under the name that was signed.
   const isFirst = next.subarray(SALT_BYTES, SALT_BYTES + 8).every((byte) => byte === 0);
   return isFirst && areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
-}
-
-/** Whether a quorum of the committee that ended had the next one named. */
-async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean> {
-  const { approvals, signature, successorKey, statement, timeUs } = handover;
-  const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
-  const isAscending = approvals.every(({ replica }, at) => replica > (approvals[at - 1]?.replica ?? -1) && replica < ended.n);
-  if (signature === null || !isAscending || approvals.length < ended.quorum || !isSuccessor(handover, next)) {
-    return false;
-  }
-  const naming = digest(utf8('outvote/named'), successor.cluster);
-  const checks = [
-    isValid(successorKey, approvalBytes(ended, 0, 0n, naming), signature),
-    ...approvals.map((one) =>
-      isValid(
-        ended.members[one.replica]?.consensusKey ?? new Uint8Array(32),
-        approvalBytes(ended, one.replica, timeUs, statement),
-        one.signature,
-      ),
-    ),
-  ];
-  return (await Promise.all(checks)).every((holds) => holds);
 }
 
 /**
@@ -114,36 +86,8 @@ export function clustersBefore(handovers: readonly Uint8Array[], committee: Uint
   return clusters;
 }
 
-/** Whether these handovers, the latest first, lead from the one committee to the other. */
-export function leads(handovers: readonly Uint8Array[], from: Uint8Array, to: Uint8Array): Promise<boolean> {
-  return leadsFrom(handovers, (committee) => areEqual(committee, from), to);
-}
-
-/** The same from the first committee of the cluster with this name. A later one only claims it. */
-export function leadsFromCluster(handovers: readonly Uint8Array[], cluster: Uint8Array, to: Uint8Array): Promise<boolean> {
-  return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).digest, cluster), to);
-}
-
-async function leadsFrom(
-  handovers: readonly Uint8Array[],
-  isFirst: (committee: Uint8Array) => boolean,
-  to: Uint8Array,
-): Promise<boolean> {
-  let next = to;
-  try {
-    for (const handover of handovers.map(readHandover)) {
-      if (!(await namesNext(handover, next))) {
-        return false;
-      }
-      if (isFirst(handover.committee)) {
-        return true;
-      }
-      next = handover.committee;
-    }
-  } catch (error) {
-    if (!(error instanceof BorshError || error instanceof CommitteeError)) {
-      throw error;
-    }
-  }
-  return false;
+/** The number of the last block that earlier clusters ordered, or 0 without a valid handover. */
+export function lastBlockBefore(handovers: readonly Uint8Array[], committee: Uint8Array): number {
+  const [latest] = handovers;
+  return latest && clustersBefore([latest], committee).length > 0 ? Number(readHandover(latest).sequence) : 0;
 }

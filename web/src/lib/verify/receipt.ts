@@ -7,7 +7,7 @@ import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { type Json, JsonError, parseJson } from '../json.ts';
 import { areSound, checkBlock } from './block.ts';
 import { headerId, payloadLeaf, replyDigest, resultLeaf } from './bodies.ts';
-import { followBorders, forkOf, lineageOf } from './border.ts';
+import { forkOf, lineageOf } from './lineage.ts';
 import { type Committee, CommitteeError } from './committee.ts';
 import { MAX_DEPTH, type Step, walk } from './digest.ts';
 import { type Answer, type BlockProof, type Header, type Receipt, ReceiptError, type ResultKind, readReceipt } from './format.ts';
@@ -113,7 +113,8 @@ async function answering({ lineage }: Receipt, known: Committee): Promise<Commit
   if (first.epoch !== 0n || (lineage !== null && (!areEqual(lineage.first, first.bytes) || lineage.borders.length === 0))) {
     throw new ReceiptError('its committees do not begin with the cluster’s first one');
   }
-  const own = await (lineage === null ? first : followBorders(lineage.first, lineage.borders).catch(unproven));
+  const own =
+    lineage === null ? first : await (await import('./border.ts')).followBorders(lineage.first, lineage.borders).catch(unproven);
   if (forkOf(own, known) !== null) {
     throw new ReceiptError('it tells of another change of the members than the one that is known');
   }

@@ -20,6 +20,7 @@ export const Kind = {
   Question: 16,
   ChangeApproval: 17,
   Consent: 18,
+  Address: 20,
   Statement: 21,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];

@@ -59,12 +59,13 @@ export class Hosts {
     return [...new Set(machines.flatMap((machine) => this.#outsider(machine, people) ?? []))];
   }
 
-  /** Who could change this page, and is not in this sealed room. */
+  /** The owner of the machine that serves this page, if known and not in this encrypted room. */
   outsiderServing(room: string): string | null {
     const { sealed, rooms, cluster } = this.#chat;
     const seats = sealed.known(room)?.checked.seats.map(({ person, name }) => ({ key: person, name })) ?? [];
     const direct = rooms.info(room)?.direct;
     const people = direct ? [direct] : seats;
-    return this.#owners === null || people.length === 0 ? null : this.#outsider(cluster.me, people);
+    const { serving } = cluster;
+    return this.#owners === null || people.length === 0 || serving === null ? null : this.#outsider(serving, people);
   }
 }

@@ -1,0 +1,71 @@
+/** Checks the signatures of handovers. Few visits need this, so it is loaded on demand. */
+
+import { BorshError, Writer } from '../borsh.ts';
+import { areEqual, utf8 } from '../bytes.ts';
+import { type Committee, CommitteeError, decodeCommittee } from './committee.ts';
+import { digest } from './digest.ts';
+import { isValid } from './ed25519.ts';
+import { type Handover, isSuccessor, readHandover } from './handover.ts';
+import { Kind, signingBytes } from './signing.ts';
+
+/** What is signed by who agrees to a statement. */
+function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bigint, statement: Uint8Array): Uint8Array {
+  const body = new Writer().u16(replica).u64(timeUs).fixed(statement, 32).bytes();
+  return signingBytes(replicaDomain, Kind.Approval, digest(body));
+}
+
+/** Whether a quorum of the committee that ended had the next one named. */
+async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean> {
+  const { approvals, signature, successorKey, statement, timeUs } = handover;
+  const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
+  const isAscending = approvals.every(({ replica }, at) => replica > (approvals[at - 1]?.replica ?? -1) && replica < ended.n);
+  if (signature === null || !isAscending || approvals.length < ended.quorum || !isSuccessor(handover, next)) {
+    return false;
+  }
+  const naming = digest(utf8('outvote/named'), successor.cluster);
+  const checks = [
+    isValid(successorKey, approvalBytes(ended, 0, 0n, naming), signature),
+    ...approvals.map((one) =>
+      isValid(
+        ended.members[one.replica]?.consensusKey ?? new Uint8Array(32),
+        approvalBytes(ended, one.replica, timeUs, statement),
+        one.signature,
+      ),
+    ),
+  ];
+  return (await Promise.all(checks)).every((holds) => holds);
+}
+
+/** Whether these handovers, the latest first, lead from the one committee to the other. */
+export function leads(handovers: readonly Uint8Array[], from: Uint8Array, to: Uint8Array): Promise<boolean> {
+  return leadsFrom(handovers, (committee) => areEqual(committee, from), to);
+}
+
+/** The same from the first committee of the cluster with this name. A later one only claims it. */
+export function leadsFromCluster(handovers: readonly Uint8Array[], cluster: Uint8Array, to: Uint8Array): Promise<boolean> {
+  return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).digest, cluster), to);
+}
+
+async function leadsFrom(
+  handovers: readonly Uint8Array[],
+  isFirst: (committee: Uint8Array) => boolean,
+  to: Uint8Array,
+): Promise<boolean> {
+  let next = to;
+  try {
+    for (const handover of handovers.map(readHandover)) {
+      if (!(await namesNext(handover, next))) {
+        return false;
+      }
+      if (isFirst(handover.committee)) {
+        return true;
+      }
+      next = handover.committee;
+    }
+  } catch (error) {
+    if (!(error instanceof BorshError || error instanceof CommitteeError)) {
+      throw error;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,58 @@
+/** Telling a demonstration's replica what to do. */
+
+import { within } from '../lib/machine-names.ts';
+import { Refusal } from '../lib/replicas.ts';
+import { capital, number } from '../lib/words.ts';
+import type { Chat } from './chat.svelte.ts';
+
+/** A link to the replica may only just be coming up. */
+const PATIENCE_MS = 3_000;
+const PAUSE_MS = 300;
+
+/** Why this one may not fail or lie beside those that do already; `''` if it may. */
+function whyTooMany(chat: Chat, replica: number): string {
+  const { cluster } = chat;
+  const others = cluster.broken.filter(({ id }) => id !== replica);
+  const [first] = others;
+  if (chat.committee.mode !== 'byzantine' || first === undefined) {
+    return '';
+  }
+  const { n, f, quorum } = chat.committee;
+  const does = cluster.isLost(first)
+    ? 'has lost its vote for good'
+    : `${first.behaviour === 'mute' ? 'is silent' : 'lies'} already`;
+  const bearable = `${capital(f)} that ${f === 1 ? 'fails or lies is' : 'fail or lie are'} the most that ${number(n)} can bear`;
+  return n - 1 - others.length < quorum ? `${bearable}, and ${within(cluster.nameOf(first.id))} ${does}` : '';
+}
+
+/** Any replica passes it on. Says why it was not done; `''` if it was. */
+export async function tellReplica(chat: Chat, replica: number, behaviour: string): Promise<string> {
+  if (behaviour !== 'honest') {
+    // Replicas refuse it, too, but wait for a silent one before they do.
+    await chat.refreshSelves();
+    const tooMany = whyTooMany(chat, replica);
+    if (tooMany !== '') {
+      return tooMany;
+    }
+  }
+  const deadline = Date.now() + PATIENCE_MS;
+  const { replicas } = chat;
+  let why = 'No machine answers';
+  while (Date.now() < deadline) {
+    for (const origin of replicas.order()) {
+      try {
+        await replicas.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
+        chat.cluster.told.set(replica, behaviour);
+        void chat.refreshSelves();
+        return '';
+      } catch (error) {
+        why = error instanceof Error ? error.message : String(error);
+        if (error instanceof Refusal && error.status < 500) {
+          return why;
+        }
+      }
+    }
+    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  }
+  return why;
+}

@@ -1,0 +1,40 @@
+/** Fetches the machines' signed profiles, and keeps them so that an offline machine has a name. */
+
+import { toHex } from '../lib/bytes.ts';
+import { keep, readKept } from '../lib/kept.ts';
+import { type Profiles, withProfiles } from '../lib/profiles.ts';
+import type { Replicas } from '../lib/replicas.ts';
+import { keysOf } from '../lib/verify/attestation.ts';
+import type { Committee } from '../lib/verify/committee.ts';
+
+/** While a profile is missing, the pause between attempts doubles from the first to the second. */
+const RETRY_MS = [2_000, 1_800_000] as const;
+
+export class KnownProfiles {
+  all = $state.raw<Profiles>({});
+  readonly #replicas: Replicas;
+  readonly #committee: Committee;
+  readonly #place: string;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(replicas: Replicas, committee: Committee) {
+    [this.#replicas, this.#committee] = [replicas, committee];
+    this.#place = `outvote.profiles.${toHex(committee.cluster)}`;
+    this.all = (readKept(this.#place) as Profiles | null) ?? {};
+  }
+
+  /** Asks one replica after the other until every member's profile is known. */
+  async refresh(pauseMs: number = RETRY_MS[0]): Promise<void> {
+    clearTimeout(this.#retry);
+    for (const origin of [...this.#replicas.origins]) {
+      const response = await this.#replicas.getFrom(origin, '/api/v1/profiles').catch(() => null);
+      this.all = await withProfiles(() => this.all, response, this.#committee);
+      keep(this.#place, this.all);
+      if (response !== null && keysOf(this.#committee).every((key) => key in this.all)) {
+        return;
+      }
+    }
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => void this.refresh(Math.min(2 * pauseMs, RETRY_MS[1])), pauseMs);
+  }
+}
