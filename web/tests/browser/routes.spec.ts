@@ -130,6 +130,10 @@ async function tour(page: Page, friend: Page, link: string, round: number): Prom
   await page.getByRole('button', { name: 'Invite', exact: true }).first().click();
   await expect(dialog.getByRole('textbox', { name: 'Link' })).toHaveValue(/#/);
   await dialog.getByRole('button', { name: 'Change' }).click();
+  // Replicas are only asked for a name that no verified roster contains.
+  await page.getByLabel('Or let somebody in by name').fill('true stranger');
+  await page.keyboard.press('Enter');
+  await expect(dialog).toContainText('Nobody here is called “true stranger”.');
   await page.getByLabel('Or let somebody in by name').fill('TRUE FRIEND');
   await page.keyboard.press('Enter');
   await expect(dialog).toContainText('true friend can read and write here now.');
