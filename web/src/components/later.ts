@@ -21,7 +21,7 @@ export { finishJoining } from '../state/devices/joining.svelte.ts';
 export { RoomHistory } from '../state/room-history.svelte.ts';
 export { Notebook } from '../state/devices/notebook.ts';
 export { default as Asked } from './machines/Asked.svelte';
-// These are imported on demand. Fetching them now makes them work after this page's machine has failed.
+// These are imported on demand. Fetching them now keeps them available if the server fails.
 export { happenings } from '../lib/happenings.ts';
 export { followBorders } from '../lib/verify/border.ts';
 export { checkEvidence } from '../lib/verify/evidence.ts';

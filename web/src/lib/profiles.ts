@@ -1,6 +1,6 @@
 /**
- * A profile holds the name and the addresses that a machine signed for itself. The serving machine's
- * description of the cluster is unsigned, so the web app shows only the parts that profiles confirm.
+ * A profile holds the name and the addresses that a machine signed for itself. The cluster's
+ * description is unsigned, so the web app shows only the parts that profiles confirm.
  */
 
 import { NO_PLACE } from './borders.ts';
@@ -26,7 +26,7 @@ export type Profiles = Readonly<Record<string, Profile | undefined>>;
 
 const MOST_ADDRESSES = 32;
 
-/** Adds the valid profiles in a response of `/api/v1/profiles`. A newer one replaces an older one. */
+/** Adds the valid profiles in a response of `/api/v1/profiles`. The newest one is kept. */
 export async function withProfiles(known: () => Profiles, response: Json, committee: Committee): Promise<Profiles> {
   const signed = await attestedIn(response, 'profile', committee);
   const all = { ...known() };

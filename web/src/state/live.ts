@@ -34,7 +34,7 @@ const IDLE_AFTER_MS = 5_000;
 const IDLE_POLL_MS = 35_000;
 /** An idle tab asks all replicas this often while it hears of too few members. */
 const IDLE_DOUBT_MS = 120_000;
-/** An idle tab repeats a failed query this often. It does so sooner for `AWAKE_MS` after an event. */
+/** An idle tab repeats a failed query this often. For `AWAKE_MS` after an event it is faster. */
 const [IDLE_RETRY_MS, AWAKE_MS] = [60_000, 5_000];
 /** Under older rules the page looks for newer ones so often, while something happens. */
 const RULES_MS = 2_000;

@@ -302,7 +302,11 @@ test('an invented change shows no approval but its inventor’s, and a phone’s
   await page.setViewportSize({ width: 390, height: 780 });
   await ada(page);
   await page.evaluate(() => (location.hash = ''));
-  await page.locator('.rooms').getByRole('button', { name: 'Look', exact: true }).click();
+  const look = page.locator('.rooms').getByRole('button', { name: 'Look', exact: true });
+  await expect(look).toBeVisible();
+  const folder = process.env['OUTVOTE_PICTURES'];
+  await (folder === undefined ? undefined : page.screenshot({ path: `${folder}/asked-on-a-phone.png` }));
+  await look.click();
   await expect(page.getByRole('dialog').locator('[data-vote=yes]')).toHaveText(/Machine 1/);
   await expect(page.getByRole('dialog')).toContainText('will lose their name');
   await page.keyboard.press('Escape');

@@ -10,7 +10,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from '@playwright/test';
 import { hideTab, noteNotifications } from '../support/hidden.ts';
-import { openPage, post, register } from '../support/page.ts';
+import { composer } from '../support/page.ts';
 import { PrivateCluster } from '../support/private.ts';
 
 /** The default covers the slowest periodic request, which is made every five minutes. */
@@ -41,8 +41,11 @@ try {
   const writer = await browser.newPage();
   const notified = await noteNotifications(idle);
   for (const [id, page] of [idle, writer].entries()) {
-    await openPage(page, cluster.links[id] ?? '');
-    await register(page, `person ${id}`);
+    page.setDefaultTimeout(120_000);
+    await page.goto(cluster.links[id] ?? '');
+    await page.getByRole('textbox', { name: 'Your name' }).fill(`person ${id}`);
+    await page.keyboard.press('Enter');
+    await composer(page).waitFor();
   }
   await hideTab(idle);
   await sleep(SETTLE_MS);
@@ -54,7 +57,8 @@ try {
   const perSecond = (counted() - before) / seconds;
   console.log(`hidden and idle: ${perSecond.toFixed(0)} bytes a second, ${(perSecond * 0.0864).toFixed(1)} MB a day`);
   const sentMs = Date.now();
-  await post(writer, 'are you there?');
+  await composer(writer).fill('are you there?');
+  await composer(writer).press('Enter');
   while (notified.length === 0 && Date.now() - sentMs < 60_000) {
     await sleep(10);
   }

@@ -12,7 +12,7 @@ export async function hideTab(page: Page, isHidden = true): Promise<void> {
   }, isHidden);
 }
 
-/** Allows notifications, and returns a list that receives each one. Call it before opening the page. */
+/** Allows notifications, and returns a list that collects them. Call it before opening the page. */
 export async function noteNotifications(page: Page): Promise<{ body: string; atMs: number }[]> {
   const shown: { body: string; atMs: number }[] = [];
   await page.exposeFunction('notified', (body: string) => shown.push({ body, atMs: Date.now() }));

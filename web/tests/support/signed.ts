@@ -45,7 +45,7 @@ export function nonceOf(session: string, nonce: unknown, sequence = 0) {
   return { kind: 'next-nonce', session, sequence, next_nonce: nonce };
 }
 
-/** An entry of `/api/v1/changes` that replaces member 3. `signers` sign for `approvers`, in order. */
+/** An entry of `/api/v1/changes` that replaces member 3. `signers` sign for `approvers`. */
 export function signChange(cluster: TestCluster, newcomer: Member, approvers: number[], signers = approvers) {
   const writer = new Writer().u8(0).u64(BigInt(Date.now() + 3_600_000) * 1_000n);
   const change = writer.u32(1).u16(3).u32(1).fixed(newcomer.consensusKey, 32).fixed(newcomer.linkKey, 32).bytes();

@@ -1,4 +1,4 @@
-/** Compares the histories of verified committees. `border.ts` verifies them, and is loaded on demand. */
+/** Compares the histories of verified committees. `border.ts` verifies them. */
 
 import { areEqual } from '../bytes.ts';
 import type { Committee } from './committee.ts';
