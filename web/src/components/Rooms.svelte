@@ -43,7 +43,7 @@
       return 'Not sent';
     }
     if (room.latest === null) {
-      return isEmpty(room) ? 'Nobody has written yet' : room.access === 'public' ? 'Open to everybody here' : 'By invitation';
+      return isEmpty(room) ? 'No messages to show' : room.access === 'public' ? 'Open to everybody here' : 'By invitation';
     }
     if (room.latest.isHidden) {
       return 'A deleted message';

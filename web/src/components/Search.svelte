@@ -11,7 +11,7 @@
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Searching } from '../state/searching.svelte.ts';
-  import { shownTitle } from '../state/titles.ts';
+  import { shownTitle, titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Face from './Face.svelte';
@@ -242,12 +242,13 @@
     {/each}
   </div>
   {#if isSearching && matches.length > shownMatches}
-    <p class="note t13">
+    <p class="extra t13">
       <button class="link" onclick={() => press(() => (shownMatches += 5 * MOST_MESSAGES))}>Show more results</button>
     </p>
   {/if}
   {#if sought === '' && chat.rooms.current !== null}
-    <div class="note"><JumpTo room={chat.rooms.current.name} onjump={() => view.dismiss()} /></div>
+    <div class="h">In <bdi>{titleByName(chat, chat.rooms.current.name)}</bdi></div>
+    <div class="extra"><JumpTo room={chat.rooms.current.name} onjump={() => view.dismiss()} /></div>
   {:else if isSearching && searching.isBusy}
     <div class="none busy">
       <span role="status">Searching {searching.isExhaustive ? 'all' : 'recent'} messages …</span>
@@ -281,8 +282,8 @@
     max-height: max(120px, calc(100dvh - 340px));
     overflow: auto;
   }
-  .note {
-    padding: var(--s3) var(--s4) 0;
+  .extra {
+    padding: var(--s2) var(--s4) 0;
   }
   .busy {
     display: flex;
@@ -290,6 +291,6 @@
     gap: var(--s2) var(--s4);
   }
   .busy progress {
-    width: 100%;
+    max-width: none;
   }
 </style>

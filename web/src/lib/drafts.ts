@@ -33,14 +33,14 @@ export function keepEdit(room: string, edit: Edit | null, store: Drafts): void {
   keep(editPlace(room), edit === null ? '' : `${edit.index} ${edit.isOpen ? 'open' : 'aside'} ${edit.text}`, store);
 }
 
-/** The room that this tab had open last. `account` identifies the cluster and the user. */
-export function readOpenRoom(account: string, store: Drafts): string | null {
-  return store.getItem(`outvote.open-room.${account}`);
+/** The room that this tab had open last. `person` is the user's key. */
+export function readOpenRoom(person: string, store: Drafts): string | null {
+  return store.getItem(scoped(`outvote.open-room.${person}`));
 }
 
 /** An empty name clears the stored room. */
-export function keepOpenRoom(account: string, room: string, store: Drafts): void {
-  keep(`outvote.open-room.${account}`, room, store);
+export function keepOpenRoom(person: string, room: string, store: Drafts): void {
+  keep(scoped(`outvote.open-room.${person}`), room, store);
 }
 
 function keep(place: string, value: string, store: Drafts): void {

@@ -3,12 +3,9 @@
  * the sentence would be sent to the other room, possibly without encryption.
  */
 
-import { toHex } from '../lib/bytes.ts';
 import { keepOpenRoom, readOpenRoom } from '../lib/drafts.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
-
-const accountOf = ({ committee, me }: Chat) => `${toHex(committee.cluster)}.${me}`;
 
 /** The room that the address names, if any. */
 export function namedRoom(): string | null {
@@ -45,7 +42,7 @@ export function showRoom(chat: Chat, name: string | null): void {
   const { rooms, sender } = chat;
   view.isAtList = name === null && !view.isTyping;
   const previous = rooms.current;
-  const wanted = name ?? previous?.name ?? readOpenRoom(accountOf(chat), sessionStorage) ?? rooms.list[0]?.name;
+  const wanted = name ?? previous?.name ?? readOpenRoom(chat.me, sessionStorage) ?? rooms.list[0]?.name;
   if (wanted === undefined || wanted === previous?.name) {
     return;
   }
@@ -53,7 +50,7 @@ export function showRoom(chat: Chat, name: string | null): void {
   if (previous?.isLost && previous.writing.text === '' && !sender.waiting.some(({ room }) => room === previous.name)) {
     rooms.forget(previous.name);
   }
-  keepOpenRoom(accountOf(chat), wanted, sessionStorage);
+  keepOpenRoom(chat.me, wanted, sessionStorage);
   void rooms.open(wanted);
 }
 
@@ -62,7 +59,7 @@ export function closeRoom(chat: Chat, name: string): void {
   const wasOpen = chat.rooms.current?.name === name;
   chat.rooms.forget(name);
   if (wasOpen) {
-    keepOpenRoom(accountOf(chat), '', sessionStorage);
+    keepOpenRoom(chat.me, '', sessionStorage);
     [view.panel, view.isTyping] = [null, false];
     view.go(location.pathname + location.search);
     chat.follow();

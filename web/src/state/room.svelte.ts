@@ -124,12 +124,15 @@ export class Room {
     const { source } = this.#services;
     if (this.#hasPage) {
       const page = await source.entries(this.name, { after: this.lines.newest, limit: MOST });
-      if (page.nextIndex - this.lines.newest <= MOST_KEPT || !this.isFollowed || this.#reaching > 0) {
+      if (page.nextIndex - this.lines.newest <= MOST_KEPT || !this.isFollowed || this.hasLater || this.#reaching > 0) {
         return this.#take(page);
       }
     }
     // What lies in between would be forgotten as soon as it came.
     const page = await source.entries(this.name, { limit: PAGE });
+    if (this.lines.window !== null) {
+      return false; // The user has jumped meanwhile, and the window depends on the loaded entries.
+    }
     this.lines.beginAt(page.entries[0]?.index ?? 0);
     const wasLoaded = this.isLoaded;
     this.#floor = page.floor ?? 0;
@@ -229,8 +232,11 @@ export class Room {
    */
   async jumpTo(index: number, isWanted = () => true): Promise<void> {
     const { lines } = this;
+    await (index > lines.newest ? this.refresh() : undefined);
     const target = Math.max(index, this.#floor);
-    if (target >= lines.first) {
+    if (!isWanted()) {
+      return;
+    } else if (target >= lines.first) {
       this.closeWindow();
     } else if (target < lines.start || target >= (lines.window?.end ?? 0)) {
       const { RoomHistory } = await import('./room-history.svelte.ts');

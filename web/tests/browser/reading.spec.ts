@@ -130,7 +130,7 @@ test('a hundred thousand messages are read without a click, and only what is in 
   await expect(lines(page, `line ${count - 1}`)).toBeVisible();
   let top = count;
   const seen = async () => Number((await texts(page).first().textContent())?.slice('line '.length));
-  for (let round = 0; round < 60 && top > count - 2_000; round += 1) {
+  for (let round = 0; round < 60 && top >= count - 2_000; round += 1) {
     // A page that comes in the same frame puts the list back where it was.
     await expect.poll(() => scrollTo(page, 0).then(seen)).toBeLessThan(top);
     top = await seen();

@@ -106,6 +106,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   // A direct message is counted and shown in the list, also a long one.
   await noor.locator('.by').getByRole('button', { name: 'Mira' }).first().click();
   await press(noor, 'Write to Mira');
+  await expect(title(noor)).toHaveText('Mira');
   await expect(noor.locator('.title p')).toHaveText('End-to-end encrypted');
   // Mira's page lists the room while it is empty, and hears of the message afterwards.
   await expect(row(mira, 'Noor')).toBeVisible();

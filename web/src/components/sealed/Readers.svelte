@@ -1,5 +1,6 @@
 <script lang="ts">
   import { isLocal } from '../../lib/home.ts';
+  import { isDrawn } from '../../lib/chat/rooms.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { roomDigits } from '../../lib/sealed/digests.ts';
   import { newestId } from '../../lib/sealed/roster.ts';
@@ -39,7 +40,11 @@
 
 <div class="readers t13 dim">
   {#if chat.sealed.mustBeSealed(room)}
-    <p>Messages and files are end-to-end encrypted. The machines store them but cannot read them.</p>
+    <p>
+      Messages and files are end-to-end encrypted. The machines store them but cannot read them.
+      {#if !isDrawn(room) && (sealed?.checked.rotations[0]?.index ?? 0) > 0}This does not cover messages from before encryption
+        was turned on.{/if}
+    </p>
     <p>
       As with any web app, you must trust the server that delivers this page, because a modified page could read your messages.
       {#if host !== null}That server belongs to {host}, who is not in this room.{:else if !isServerKnown}
