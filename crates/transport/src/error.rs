@@ -50,7 +50,8 @@ pub enum TransportError {
     /// Somebody else answers.
     #[error(
         "{address} showed the link key {found}, and the committee file has link_key {expected} for it: the address belongs to \
-         another node or another cluster, or somebody sits in between; compare the committee files"
+         another node or another cluster, or somebody sits in between; compare the committee files. This is expected while a new \
+         machine waits to take over that address"
     )]
     WrongKey {
         /// Where.
@@ -127,8 +128,17 @@ pub enum TransportError {
         why: String,
     },
     /// The link key does not work with TLS.
-    #[error("the link key cannot be used for TLS: {0}; make a new one with `outvote init`")]
+    #[error(
+        "the link key cannot be used for TLS: {0}; restore keys/link.key from a backup, or have this replica replaced"
+    )]
     Key(#[from] rustls::Error),
+}
+
+impl TransportError {
+    /// Whether the other end was reached, and ended or rejected the handshake.
+    pub(crate) const fn is_rejection(&self) -> bool {
+        matches!(self, Self::Refused { .. } | Self::TurnedAway { .. } | Self::NotOurs { .. })
+    }
 }
 
 /// A key in words: all of it, so that people can compare.

@@ -22,10 +22,14 @@ use outvote_types::{PublicKey, ReplicaId};
 use std::net::{SocketAddr, TcpListener};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
+
+/// Members enter a new epoch at slightly different times, and reject each other until then. A
+/// rejection is logged only if it still happens this long after the links were started.
+const HANDOVER_GRACE: Duration = Duration::from_secs(3);
 
 /// Where a member listens and which key it must show.
 #[derive(Clone, Debug)]
@@ -100,6 +104,7 @@ pub(crate) struct Shared {
     stop: watch::Receiver<()>,
     refusals: Refusals,
     failures: Refusals,
+    started: Instant,
 }
 
 impl Shared {
@@ -189,7 +194,13 @@ impl Shared {
 
     pub(crate) fn refused(&self, why: impl Into<Reason>, remote: SocketAddr) {
         let why = why.into();
-        if self.refusals.count(Instant::now(), &why) {
+        if !self.refusals.count(Instant::now(), &why) {
+            return;
+        }
+        // A node without members is about to join or has left, and members dial it by mistake.
+        if self.slots.is_empty() {
+            tracing::debug!(%remote, "a connection was refused: {}", why.words());
+        } else {
             tracing::warn!(%remote, "a connection was refused: {}", why.words());
         }
     }
@@ -280,8 +291,9 @@ impl Shared {
     pub(crate) fn failed(&self, id: ReplicaId, error: &TransportError) {
         let mut peer = self.slots[id.index()].peer();
         let text = error.to_string();
-        // Each new reason is said once, not at every attempt.
-        if self.failures.count(Instant::now(), &Reason::Member(id, text.clone())) {
+        let is_early = self.started.elapsed() < HANDOVER_GRACE && error.is_rejection();
+        // Each new reason is logged once, not at every attempt.
+        if !is_early && self.failures.count(Instant::now(), &Reason::Member(id, text.clone())) {
             tracing::warn!(peer = %id, "no link: {text}");
             peer.is_said_down = true;
         }
@@ -354,6 +366,7 @@ impl Links {
             stop,
             refusals: Refusals::default(),
             failures: Refusals::default(),
+            started: Instant::now(),
         });
         let keys: Vec<_> = members.iter().map(|member| member.link_key).collect();
         let side = ServerSide::new(key, &keys)?;

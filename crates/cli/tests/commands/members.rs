@@ -181,6 +181,7 @@ fn replace(stage: &Stage) -> Running {
     );
     let new = Running::start(stage, NEW);
     new.says(&["this machine is member 2"]);
+    assert!(!["certificate", "NTP"].iter().any(|word| new.said().contains(word)), "{}", new.said());
     until_status(stage, "all have entered", |status| {
         status["epoch"] == 1 && status["entered"] == json!([0, 1, 2, 3])
     });
