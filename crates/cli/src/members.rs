@@ -148,7 +148,9 @@ pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
             reason.map(|reason| format!(". Meanwhile, {reason}")).unwrap_or_default()
         ),
     };
-    format!("change {id}: {}. Approved by {}. {state}", parts.join(", "), approvers.join(", "))
+    let approved =
+        if approvers.is_empty() { String::new() } else { format!(" Approved by {}.", approvers.join(", ")) };
+    format!("change {id}: {}.{approved} {state}", parts.join(", "))
 }
 
 /// The same description, followed by the remedy if an operator has to act.

@@ -2,12 +2,13 @@
 
 use outvote::Committee;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Entries of a list that are looked at in each report.
 const LISTED_MAX: usize = 256;
 
 /// Adds to the joined report what `reports`, one for each member, say of this committee.
-pub(crate) fn add(joined: &mut Value, committee: &Committee, reports: &[Option<Value>], f: usize) {
+pub fn add(joined: &mut Value, committee: &Committee, reports: &[Option<Value>], f: usize) {
     let name = committee.config_digest().to_hex();
     let present: Vec<&Value> =
         reports.iter().flatten().filter(|report| report["committee"] == name).collect();
@@ -28,7 +29,7 @@ pub(crate) fn add(joined: &mut Value, committee: &Committee, reports: &[Option<V
     }
     joined["entered"] = entered.into();
     let mut changes = backed(&present, "changes", "id", f);
-    changes.iter_mut().for_each(|change| confirm_obstacles(change, &present, f));
+    changes.iter_mut().for_each(|change| confirm(change, &present, f));
     joined["changes"] = changes.into();
     joined["forks"] = backed(&present, "forks", "epoch", f).into();
     joined["committee"] = name.into();
@@ -37,13 +38,26 @@ pub(crate) fn add(joined: &mut Value, committee: &Committee, reports: &[Option<V
 /// The fields that explain why a change or a new machine waits.
 const OBSTACLE_FIELDS: [&str; 3] = ["waits_for", "obstacle", "remedy"];
 
-/// Replaces the explanations in `change` by those that more than `f` members give, so that a liar
-/// can neither hide the true reason nor give advice of its own.
-fn confirm_obstacles(change: &mut Value, reports: &[&Value], f: usize) {
+/// Keeps only the approvals and explanations that more than `f` members report, so that a liar can
+/// neither invent an approval, nor hide the true reason, nor give advice of its own.
+fn confirm(change: &mut Value, reports: &[&Value], f: usize) {
     let lists = reports.iter().filter_map(|report| report["changes"].as_array());
     let versions: Vec<&Value> = lists
         .filter_map(|all| all.iter().take(LISTED_MAX).find(|other| other["id"] == change["id"]))
         .collect();
+    let approvers = |version: &Value| -> BTreeSet<u64> {
+        version["approved_by"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .take(LISTED_MAX)
+            .filter_map(Value::as_u64)
+            .collect()
+    };
+    let lists: Vec<_> = versions.iter().map(|version| approvers(version)).collect();
+    let is_confirmed = |id: &u64| lists.iter().filter(|list| list.contains(id)).count() > f;
+    change["approved_by"] =
+        lists.iter().flatten().copied().filter(is_confirmed).collect::<BTreeSet<_>>().into_iter().collect();
     let is_agreed = |version: &Value| version["waits_for"].as_str().is_some_and(|reason| !reason.is_empty());
     let agreed: Vec<&Value> = versions.iter().copied().filter(|version| is_agreed(version)).collect();
     let unconfirmed =

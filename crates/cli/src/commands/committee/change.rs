@@ -308,10 +308,13 @@ impl Announce {
         runtime.block_on(following::may_follow(&self.folder))?;
         let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
         let told = runtime.block_on(announcing).map_err(refused)?;
-        self.update_noted_address(&operator);
-        if runtime.block_on(Operator::link_key_at(address)).is_none() {
+        let keys = Home::new(self.folder.path()).keys()?;
+        let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+        self.update_noted_address(&operator, &own);
+        self.warn_of_shared_web_address(&operator, &own);
+        if runtime.block_on(Operator::link_key_at(address)) != Some(own.link_key) {
             note(&format!(
-                "warning: no replica answers at {address} from here. If the address is wrong, run this command again. For a new \
+                "warning: this replica does not answer at {address} from here. If the address is wrong, run this command again. For a new \
                  port, also change `network.listen` in config/config.toml and restart the replica"
             ));
         }
@@ -320,14 +323,28 @@ impl Announce {
         })
     }
 
+    /// This is not refused, because replicas behind one reverse proxy can share a web address.
+    fn warn_of_shared_web_address(&self, operator: &Operator, own: &Member) {
+        let (Some(http), file) = (self.http.as_ref().map(Reached::as_str), operator.committee()) else {
+            return;
+        };
+        let mut members = file.committee.members.iter().zip(&file.http);
+        if let Some(id) =
+            members.position(|(member, other)| member != own && other.eq_ignore_ascii_case(http))
+        {
+            note(&format!(
+                "warning: {http} is also the web address of replica {id}. If that is a mistake, run this command again with the \
+                 right --http"
+            ));
+        }
+    }
+
     /// A new machine signs the address in its `config/address` whenever it is proposed again, so
     /// that file must not keep the old address. The announcement is valid even if this fails.
-    fn update_noted_address(&self, operator: &Operator) {
+    fn update_noted_address(&self, operator: &Operator, own: &Member) {
         let home = Home::new(self.folder.path());
-        let Ok(keys) = home.keys() else { return };
-        let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-        let is_newcomer = !operator.committee().committee.members.contains(&own);
-        if let Some(place) = operator.place_of(&own).filter(|_| is_newcomer)
+        let is_newcomer = !operator.committee().committee.members.contains(own);
+        if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)
             && let Err(error) = home.note_address(&place.address, &place.http, &place.name)
         {
             note(&format!("warning: the old address stays in config/address: {error}"));
