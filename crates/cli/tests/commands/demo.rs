@@ -207,7 +207,7 @@ fn an_import_is_done_once(demo: &Demo) {
     let log =
         "[10:00] <ada> another ada\n[10:01] <ben> hi\nnonsense\n[10:02] <cy> \u{fc}ber\n[10:03] <ben> bye\n";
     fs::write(demo.stage.path("a.log"), log).unwrap();
-    let arguments = ["chat", "import", "a.log", "--room", "logs"];
+    let arguments = ["chat", "import", "a.log", "--room", "logs", "--skip-unreadable"];
     let report = demo.json(&arguments);
     // Ada's own words stand under her own name, as everybody's do, in the file's order.
     assert_eq!((report["messages"].as_u64(), report["posted"].as_u64()), (Some(4), Some(4)), "{report}");
