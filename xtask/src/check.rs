@@ -6,6 +6,7 @@ use crate::faults::{Shown, print_faults};
 use crate::fuzz;
 use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
+use crate::history;
 use crate::nightly;
 use crate::peers::peers;
 use crate::proof;
@@ -36,6 +37,8 @@ cargo xtask bench peers        what a user would pick instead, beside ours and i
 cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back;
                                real processes, into docs/reference/benchmarks.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
+cargo xtask bench history      the time of `chat show` and the memory of `chat history` in long rooms:
+                               [--messages N] [--port PORT] [--program PATH]
 cargo xtask faults             each fault of tests/faults.md: which tests play it, and what came of them
 cargo xtask faults --open      those that have no test yet, or not for all of it
 cargo xtask faults --settle    empties the state of rows that are open and have a test by now
@@ -61,6 +64,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         }
         ["bench", "peers", arguments @ ..] => peers(&Tree::own(), arguments),
         ["bench", "growth", arguments @ ..] => growth(&Tree::own(), arguments),
+        ["bench", "history", arguments @ ..] => history::measure(&Tree::own(), arguments),
         ["torture", arguments @ ..] => torture(&Tree::own(), arguments),
         ["faults"] => faults(&Tree::own(), &Shown::All),
         ["faults", "--open"] => faults(&Tree::own(), &Shown::Open),

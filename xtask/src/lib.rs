@@ -15,6 +15,7 @@ mod fuzz;
 mod gate;
 mod glossary;
 mod growth;
+mod history;
 mod layers;
 mod libtest;
 mod metadata;
