@@ -2,7 +2,8 @@
   import { onMount } from 'svelte';
   import { called, nounOf } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { home, isLocal } from '../../lib/home.ts';
+  import { isLocal } from '../../lib/home.ts';
+  import { linkAddress } from '../../lib/link-address.ts';
   import { getChat } from '../../state/context.ts';
   import { Offering } from '../../state/devices/offering.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -13,7 +14,8 @@
   const chat = getChat();
   const offering = new Offering(chat);
   let { asking, code, trouble } = $derived(offering);
-  const address = home().replace(/^https:\/\//, '');
+  const url = linkAddress(chat.description);
+  const address = url.replace(/^https:\/\//, '');
 
   onMount(() => {
     void offering.begin();
@@ -49,7 +51,7 @@
     <p role="status">A device has answered. Keep the chat open on both devices until they show a number.</p>
   {:else}
     <div class="invite">
-      {#if isLocal()}
+      {#if isLocal(url)}
         <p class="grow">
           Open this chat on the other device, at an address that it can reach. Press “I have another device” there, and type this
           code.
@@ -59,7 +61,7 @@
           <p><b>A phone:</b> point its camera here.</p>
           <p class="terms"><b>A laptop:</b> open {address} there, press “I have another device”, and type this code.</p>
         </div>
-        <Qr url={code === '' ? '' : `${home()}/#device=${code}`} label="QR code for the new phone" />
+        <Qr url={code === '' ? '' : `${url}/#device=${code}`} label="QR code for the new phone" />
       {/if}
     </div>
     <Signs signs={code} />

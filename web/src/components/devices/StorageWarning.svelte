@@ -5,7 +5,7 @@
   import { getChat } from '../../state/context.ts';
   import SafariHint from './SafariHint.svelte';
 
-  /** Warns that the browser has lost a name, or may lose one. `isReturning` shows only the latter. */
+  /** Warns that the browser may lose a name and, unless `isReturning`, that it has lost one. */
   let { isReturning = false }: { isReturning?: boolean } = $props();
   const { key, devices, committee, arrival } = getChat();
   const lost = list(devices.lostNames.map(escapeName));

@@ -20,7 +20,7 @@ const letter = (byte: number) => LETTERS.charAt(byte % LETTERS.length);
 const random = (count: number) => Array.from(crypto.getRandomValues(new Uint8Array(count)), letter).join('');
 const hashed = (text: string, count: number) => Array.from(digest(utf8(text)).slice(0, count), letter).join('');
 const checksum = (code: string) => hashed(`outvote recovery code${code.slice(0, SECRET_LETTERS)}`, 2);
-/** Says that a code is listed with an owner tag, so that replicas cannot pass it off as an older one. */
+/** Marks a code that has an owner tag, so that replicas cannot pass it off as an older one. */
 const marker = (code: string) => hashed(`outvote tagged recovery code${code.slice(0, RANDOM_LETTERS)}`, 4);
 
 export const derive = (letters: string, info: string, ...more: Uint8Array[]): Uint8Array =>

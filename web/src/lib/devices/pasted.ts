@@ -25,7 +25,7 @@ export function normalized(text: string): string {
 /** Splits normalized text into its runs of letters and digits. */
 export const wordsOf = (text: string): string[] => text.match(/[\p{Alphabetic}\p{N}]+/gu) ?? [];
 
-/** Returns the `count` letters that follow `prefix` at the start of the words and end with a word. */
+/** Returns the `count` letters after a leading `prefix`, if they end where a word ends. */
 export function after(prefix: string, words: readonly string[], count: number): string | null {
   const length = prefix.length + count;
   const joined = words.slice(0, length).reduce((text, word) => (text.length < length ? text + word : text), '');

@@ -32,7 +32,7 @@ const UNPROVEN =
 const NOT_ADDED = 'Your other device did not say yes. Let it show a new code.';
 const FORGED_OWNER =
   'The machines claim that this code belongs to a person who did not make it. Too many of them are lying, so nothing was changed. Tell the people who run them.';
-/** How often in a row both offers must be missing: a lagging replica may not know the second yet. */
+/** How often in a row both offers must be missing: a slow replica may not know the second. */
 const MOST_MISSES = 3;
 
 /** The devices that a recovery may remove: one of them by its key, or all. */
@@ -230,7 +230,7 @@ export class Joining {
         if (offer.answer === null) {
           const [answer, author] = nonce === null ? [commitment, first] : [own, second];
           const end = await sender.send({ kind: 'propose-device', ...answer }, null, author).end;
-          // After a reload the same answer may have been sent already. The next round shows whose won.
+          // A reload may have sent this answer already. The next round shows whose was accepted.
           const isOver = end.kind === 'rejected' && end.code === 'revoked';
           if (isOver ? await isOpen(chat, author) : whyNot(end) !== '') {
             return this.#giveUp(key, isOver ? NO_OFFER : whyNot(end));
@@ -246,7 +246,7 @@ export class Joining {
     return '';
   }
 
-  /** Returns the first nonce that any tab accepted for this key. A later one could be chosen to fit. */
+  /** Returns the first nonce that any tab accepted. An attacker could search for a later one. */
   #fixNonce(key: OwnKey, linked: Linked, offered: number): number {
     linked.nonce ??= (cameOf(this.#chat, key) as Linked | null)?.nonce;
     if (linked.nonce === undefined) {

@@ -87,7 +87,7 @@ export class Offering {
     }
   }
 
-  /** Polls an offer until `pick` finds something in it. Throws once the offer or the attempt ends. */
+  /** Polls an offer until `pick` finds something. Throws once the offer or the attempt ends. */
   async #wait<T>(code: string, key: Uint8Array, pick: (offer: Offer) => T | null): Promise<T> {
     // The chat's time stands still while nobody writes.
     const endMs = Date.now() + OFFER_MS;

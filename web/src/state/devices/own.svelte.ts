@@ -243,7 +243,7 @@ export class OwnDevices {
     keep(this.place('sleepers'), this.#keptUs);
   }
 
-  /** Whether to offer a recovery code. Owners are always asked, since others depend on their name. */
+  /** Whether to offer a recovery code. Owners are always asked, since others depend on them. */
   get wantsCode(): boolean {
     const { committee, rooms, ownMachine } = this.#chat;
     if (committee.demo || this.lists === null || this.listed.some(({ isCode }) => isCode)) {

@@ -123,7 +123,7 @@ impl Add {
         let name = escape_name(&own.told.name).into_owned();
         let device = match confirmed_device(speaker, (&code, &link), limit_us, &name).await {
             Err(failure) if failure.is_rejection() => {
-                // Withdrawing the offer tells the other device. Its failure must not hide the reason.
+                // This tells the other device. If it fails, the first reason matters more.
                 let _ = make_offer(speaker, key, WallTime(0)).await;
                 return Err(failure);
             }

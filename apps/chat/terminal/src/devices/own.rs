@@ -123,7 +123,7 @@ pub(super) fn lie(claim: impl std::fmt::Display) -> Failure {
     ))
 }
 
-/// The lists that [`Own::keep`] stored. If they cannot be read, they are fetched and verified again.
+/// The lists that [`Own::keep`] stored. Unreadable ones are fetched and verified again.
 pub(super) fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
     decode(&std::fs::read(speaker.notes(DEVICES).ok()??).ok()?).ok()
 }

@@ -96,7 +96,7 @@ pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> 
     })
 }
 
-/// Warns, and asks at a terminal, before a change that removes this device or the last recovery code.
+/// Warns, and asks at a terminal, before removing this device or the last recovery code.
 async fn confirm_loss(own: &Own, me: PublicKey, staying: &[PublicKey], yes: bool) -> Result<(), Failure> {
     let (chain, name) = (&own.chain, escape_name(&own.told.name));
     let is_code = |key: &PublicKey| chain.key(key).is_some_and(|known| known.is_code);
