@@ -65,6 +65,10 @@
 </div>
 
 <style>
+  .ends {
+    flex-wrap: wrap;
+  }
+
   .accept {
     display: flex;
     gap: var(--s2);
