@@ -88,7 +88,9 @@ impl Link {
     /// Returns the six digits that both devices show, such as `417 208`.
     #[must_use]
     pub fn digits(&self, device: &Proposal, nonce: LinkNonce) -> String {
-        let mac = self.mac(&[b"digits", &nonce.0.to_le_bytes(), &self.commitment(device)]);
+        // Not the commitment: that is public before the nonce is chosen, unlike the encryption key.
+        let Proposal { device, encryption_key, label } = device;
+        let mac = self.mac(&[b"digits", &nonce.0.to_le_bytes(), &device.0, encryption_key, label.as_bytes()]);
         let number = leading_number(&mac) % 1_000_000;
         format!("{:03} {:03}", number / 1000, number % 1000)
     }

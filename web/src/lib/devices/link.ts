@@ -48,8 +48,9 @@ export class Link {
   }
 
   /** Returns the six digits that both devices show. */
-  digits(device: Proposal, nonce: number): string {
-    const mac = this.#mac('digits', new Writer().u64(BigInt(nonce)).bytes(), this.commitment(device));
+  digits({ device, encryptionKey, label }: Proposal, nonce: number): string {
+    // Not the commitment: that is public before the nonce is chosen, unlike the encryption key.
+    const mac = this.#mac('digits', new Writer().u64(BigInt(nonce)).bytes(), bytesOf(device), encryptionKey, utf8(label));
     return String(leadingNumber(mac) % 1_000_000n).padStart(6, '0');
   }
 

@@ -7,6 +7,7 @@ use outvote_chat::devices::{
     Chain, CodeOwner, Link, LinkNonce, Listed, OfferCode, OfferView, PersonDevices, Proposal, RecoveryCode,
     SignedList,
 };
+use outvote_chat::sealed::primitives::{derive, extract};
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey, WallTime, encode};
 use serde_json::{Value, json};
@@ -77,6 +78,28 @@ fn the_commitment_and_the_digits_depend_on_the_letters_and_on_every_field() {
         let nonce = LinkNonce::generate();
         assert_eq!(LinkNonce::of_deadline(nonce.deadline(limit_us).0), nonce);
     }
+}
+
+/// The attacker knows the letters and the commitment, and wants the new device to show the digits
+/// that the old device shows for his own keys. He searches for a nonce without the encryption key.
+#[test]
+fn a_nonce_that_was_searched_from_the_commitment_gives_other_digits() {
+    let (_, link, offer) = first_offer();
+    let info = [b"outvote link", &offer.person.0[..], &offer.by.0, b"ada"].concat();
+    let key = derive(OFFER.replace(' ', "").as_bytes(), &info);
+    let guess = |nonce: u64, input: &[u8]| {
+        let mac = extract(&key, &[b"digits", &nonce.to_le_bytes()[..], input].concat());
+        u64::from_be_bytes(mac[..8].try_into().unwrap()) % 1_000_000
+    };
+    let shown = |device: &Proposal, nonce: u64| -> u64 {
+        link.digits(device, LinkNonce::of_deadline(nonce)).replace(' ', "").parse().unwrap()
+    };
+    let intruder = Proposal { encryption_key: [9; 32], ..phone() };
+    let opening = [&intruder.device.0[..], &intruder.encryption_key, intruder.label.as_bytes()].concat();
+    let (wanted, commitment) = (shown(&intruder, 7), link.commitment(&phone()));
+    assert_eq!(guess(7, &opening), wanted, "the attacker has the right key");
+    let nonce = (0..1 << 24).find(|nonce| guess(*nonce, &commitment) == wanted).unwrap();
+    assert_ne!(shown(&phone(), nonce), wanted);
 }
 
 /// The lists of a person whose first list adds this code.
