@@ -13,7 +13,7 @@ use outvote_chat::{
     BannedPerson, ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MemberView, PersonInRoom, Role,
 };
 use outvote_command::failure::Failure;
-use outvote_command::time_words::{now_us, span};
+use outvote_command::time_words::span;
 use serde_json::json;
 
 /// Lists who is in a room, and who is banned from it.
@@ -61,12 +61,14 @@ impl Members {
         let mut known = speaker.reader().await?.known_people();
         people.iter().for_each(|one| known.note(one.key, &one.name));
         banned.iter().for_each(|one| known.note(one.key, &one.name));
-        let mut lines: Vec<String> = people.iter().map(|one| line(one, &known)).collect();
+        let is_timed = !banned.is_empty() || people.iter().any(|one| one.muted_until_us > 0);
+        let now_us = if is_timed { speaker.cluster_now_us().await } else { 0 };
+        let mut lines: Vec<String> = people.iter().map(|one| line(one, &known, now_us)).collect();
         if lines.is_empty() {
             lines.push("there is no member yet".into());
         }
         lines.extend(banned.iter().map(|one| {
-            let left = span(one.until_us.saturating_sub(now_us()));
+            let left = span(one.until_us.saturating_sub(now_us));
             format!("{}, banned for {left} more  {}", known.shown(&one.key, &one.name), one.key.to_hex())
         }));
         Ok(Told::new(json!({"members": people, "banned": banned}), lines.join("\n")))
@@ -81,13 +83,13 @@ async fn roster(speaker: &Speaker, room: &str) -> Result<Vec<Seat>, Failure> {
     }
 }
 
-fn line(one: &PersonInRoom, known: &People) -> String {
+fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     let role = match one.role {
         Role::Member => "",
         Role::Moderator => ", moderator",
         Role::Owner => ", owner",
     };
-    let muted = match one.muted_until_us.saturating_sub(now_us()) {
+    let muted = match one.muted_until_us.saturating_sub(now_us) {
         0 => String::new(),
         left => format!(", may not write for {} more", span(left)),
     };

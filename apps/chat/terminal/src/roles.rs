@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, Restriction};
 use outvote_command::failure::Failure;
-use outvote_command::time_words::{now_us, span};
+use outvote_command::time_words::span;
 use outvote_types::WallTime;
 use std::time::Duration;
 
@@ -104,7 +104,7 @@ impl Role {
 impl Limit {
     async fn run(self, what: Restriction, speaker: &Speaker) -> Result<Told, Failure> {
         let PersonArgs { room, person: name } = self.somebody;
-        let until = Duration::from_micros(now_us()) + self.time;
+        let until = Duration::from_micros(speaker.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
         let (who, shown) = (escape_name(&name), escape_name(&room));
         let time = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
