@@ -1,6 +1,6 @@
 //! The URL at which other people open a replica's web app.
 
-use outvote_node::Network;
+use outvote_node::{Home, Network, NodeConfig, NodeHandle};
 use std::net::{IpAddr, SocketAddr};
 
 /// The web app's URL for people on other machines, or `None` if only this machine can open it.
@@ -35,4 +35,10 @@ pub fn public_url(network: &Network, address: &str) -> Option<String> {
             (!ip.is_loopback()).then(|| format!("http://{}", SocketAddr::new(ip, listen.port())))
         }
     }
+}
+
+/// [`public_url`] for a running replica, according to its configuration file.
+pub(crate) fn of_running(handle: &NodeHandle) -> Option<String> {
+    let network = NodeConfig::load(&Home::new(handle.home()).config()).ok()?.network;
+    public_url(&network, handle.committee().address(handle.me())?)
 }

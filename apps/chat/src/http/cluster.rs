@@ -38,6 +38,7 @@ pub(crate) fn about() -> Route {
         ("code", maybe(text())),
         ("committee_file", text()),
         ("folder", maybe(text())),
+        ("public_url", maybe(text())),
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
         ("handovers", list(hexadecimal())),
     ]);
@@ -105,6 +106,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "borders": lineage.proofs().iter().map(|proof| hex::encode(encode(proof))).collect::<Vec<_>>(),
         // For a terminal that has nothing but a link. What was written into it by hand stays here.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
+        "public_url": crate::public_url::of_running(&handle),
         "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),
         // A message up to there was agreed on by an earlier committee.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},
