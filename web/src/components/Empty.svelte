@@ -1,8 +1,7 @@
 <script lang="ts">
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { isLocal } from '../lib/home.ts';
-  import { linkAddress } from '../lib/link-address.ts';
+  import { home, isLocal } from '../lib/home.ts';
   import { sentence } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -22,16 +21,16 @@
   let isPublic = $derived(info?.access === 'public' && !chat.isShut);
   let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
   let isCopied = $state(false);
-  let wasCopied = $state(false);
+  let isLocalLink = $state(false);
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });
 
   async function copyInvitation() {
     const links = isPublic ? null : new (await import('./later.ts')).Links(room.name, chat);
     await links?.begin();
-    const url = links === null ? `${linkAddress(chat.description)}/#${encodeURIComponent(room.name)}` : links.shown?.url;
+    const url = links === null ? `${home()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {
       links?.give();
-      [isCopied, wasCopied] = [true, true];
+      [isCopied, isLocalLink] = [true, isLocal(url)];
       setTimeout(() => (isCopied = false), COPIED_MS);
     } else {
       // Some browsers copy only at once after a press. The dialog has the link ready.
@@ -70,7 +69,7 @@
         <button class="btn" onclick={copyInvitation}>
           <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}
         </button>
-        {#if wasCopied && isLocal(linkAddress(chat.description))}<p class="t13">
+        {#if isLocalLink}<p class="t13">
             It works on this machine alone. <button class="link" onclick={invite}>What to do</button>
           </p>{/if}
       {/if}
