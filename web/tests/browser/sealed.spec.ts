@@ -125,7 +125,8 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   for (const page of [mira, noor]) {
     await title(page).click();
     await expect(page.locator('.people')).toContainText('Only they can read this room.');
-    await expect(page.locator('body')).not.toContainText(/\bkeys?\b|seal|encrypt/i);
+    await expect(page.locator('.readers')).toContainText('Messages and files are end-to-end encrypted.');
+    await expect(page.locator('body')).not.toContainText(/\bkeys?\b|seal/i);
     await press(page, 'Check who reads');
     digits.push(await page.locator('.digits [aria-hidden]').textContent());
   }
