@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { until } from '../lib/chat/moderation.ts';
+  import { until } from '../lib/chat/restrictions.ts';
   import { isChipShown } from '../lib/trust.ts';
   import { plural } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { until } from '../lib/chat/moderation.ts';
+  import { until } from '../lib/chat/restrictions.ts';
   import type { Operation } from '../lib/chat/operations.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { clusterNowMs } from '../lib/cluster-clock.ts';

@@ -1,7 +1,8 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { fromHex } from '../lib/bytes.ts';
-  import { HOUR_US, NO_END_US, outranks, until } from '../lib/chat/moderation.ts';
+  import { outranks } from '../lib/chat/moderation.ts';
+  import { HOUR_US, NO_END_US, until } from '../lib/chat/restrictions.ts';
   import type { Operation, Role } from '../lib/chat/operations.ts';
   import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';

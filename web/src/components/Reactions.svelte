@@ -1,10 +1,10 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
-  import { wordFor } from '../lib/emoji.ts';
   import { isTouched } from '../lib/fields.ts';
   import { list } from '../lib/words.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { later } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
 
@@ -14,6 +14,8 @@
   const MOST_NAMED = 8;
   /** The sign at which the mouse or the keyboard points. */
   let pointed = $state<string | null>(null);
+  /** Until the names have loaded, a screen reader announces the emoji itself. */
+  const wordFor = (symbol: string) => later.parts?.wordFor(symbol) ?? symbol;
   const isMine = (keys: readonly string[]) => keys.includes(chat.me);
   const named = (keys: readonly string[]) => keys.filter((key) => key !== chat.me).slice(0, MOST_NAMED);
 

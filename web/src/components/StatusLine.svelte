@@ -9,7 +9,6 @@
   import { view } from '../state/view.svelte.ts';
   import Reminder from './devices/Reminder.svelte';
   import Icon from './Icon.svelte';
-  import Restart from './Restart.svelte';
 
   const chat = getChat();
 
@@ -47,8 +46,8 @@
 </script>
 
 <div class="slot" role="status">
-  {#if demo.restart !== null}
-    <Restart />
+  {#if demo.restart !== null && later.parts !== null}
+    <later.parts.Restart />
   {:else if chat.following.fork !== null}
     <span class="desk">The machines tell of two different changes, and this page follows neither.</span>
     <span class="phone">The machines contradict each other.</span>

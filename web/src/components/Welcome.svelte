@@ -6,8 +6,8 @@
   import { home } from '../lib/home.ts';
   import { whyNot } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { nameFromBefore } from '../state/restart-name.ts';
   import type { Sending } from '../state/sending.svelte.ts';
-  import { nameFromBefore } from '../state/traitor.ts';
   import Face from './Face.svelte';
   import KeepingHint from './KeepingHint.svelte';
   import Hello from './Hello.svelte';

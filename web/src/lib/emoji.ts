@@ -1,5 +1,7 @@
 /** The emoji that the page offers, each with the word by which it is found and read aloud. */
 
+import { isSameEmoji } from './emoji-comparison.ts';
+
 const WORDS = [
   '👍 Thumbs up|❤️ Heart|😂 Laughing|🎉 Party|🙋 Raised hand|👀 Eyes|🙏 Thank you|👎 Thumbs down|✅ Done|❓ Question',
   '🙂 Smile|😀 Grin|😅 Sweat|😉 Wink|😊 Blush|😍 In love|🥰 Loved|😘 Kiss|😋 Tasty|😎 Cool|🤔 Thinking|🤨 Doubt|😐 Neutral|🙄 Rolling eyes',
@@ -17,15 +19,6 @@ export const EMOJI: readonly { symbol: string; word: string }[] = WORDS.join('|'
 
 /** Those that stand first. */
 export const FAVOURITES = EMOJI.slice(0, 5);
-
-/** Keyboards write ❤ with and without a sign that nobody sees, which asks for colour. */
-export function bareEmoji(symbol: string): string {
-  return symbol.replace(/[\ufe0e\ufe0f]/g, '');
-}
-
-export function isSameEmoji(a: string, b: string): boolean {
-  return bareEmoji(a) === bareEmoji(b);
-}
 
 /** The emoji in a text that was typed or pasted, each whole: a family is one, and so is a flag. */
 export function emojiIn(text: string): string[] {

@@ -8,7 +8,7 @@ import type { Operation, Role } from '../lib/chat/operations.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/drafts.ts';
-import { isSameEmoji } from '../lib/emoji.ts';
+import { isSameEmoji } from '../lib/emoji-comparison.ts';
 import { directRoom } from '../lib/sealed/digests.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';

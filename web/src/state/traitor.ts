@@ -1,13 +1,11 @@
 /** Starts a demo again, or cancels that. */
 
 import { Refusal } from '../lib/replicas.ts';
-import { scoped } from '../lib/scope.ts';
 import type { Chat } from './chat.svelte.ts';
+import { rememberName } from './restart-name.ts';
 
 /** How long everybody in the chat can still keep it. */
 const NOTICE_S = 20;
-/** What the visitor is called in the next demonstration, for this tab alone. */
-const AGAIN = scoped('outvote.again');
 
 /** Asks one replica after the other. Says why it was not done; `''` if it was. */
 async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
@@ -31,16 +29,9 @@ async function postToAny({ replicas }: Chat, path: string, body: unknown): Promi
  * anew once it sees the new chat.
  */
 export async function startOver(chat: Chat): Promise<string> {
-  sessionStorage.setItem(AGAIN, chat.name ?? '');
+  rememberName(chat.name ?? '');
   return postToAny(chat, '/api/v1/start-over', { ...(await chat.source.wishToStartOver()), wait_s: NOTICE_S });
 }
 
 /** Calls that off. */
 export const keepChat = (chat: Chat) => postToAny(chat, '/api/v1/keep-chat', {});
-
-/** The name that was kept over a new beginning; asked for once. */
-export function nameFromBefore(): string {
-  const name = sessionStorage.getItem(AGAIN) ?? '';
-  sessionStorage.removeItem(AGAIN);
-  return name;
-}

@@ -1,13 +1,7 @@
 /** Who looks after a room, and what follows from that. */
 
-import { clusterNowMs } from '../cluster-clock.ts';
-import { clock, fullTime } from '../times.ts';
 import { type Role, ROLES } from './operations.ts';
 import type { Person, RoomInfo } from './rooms.ts';
-
-export const HOUR_US = 3_600 * 1_000_000;
-/** Stands for "until I allow it": replicas know only times. It lies in the year 2255. */
-export const NO_END_US = 9e15;
 
 /** A moderator acts on members, an owner on all but owners. */
 export function outranks(own: Role, other: Role): boolean {
@@ -41,12 +35,4 @@ export function heirsOf(
   return inOrder(people)
     .filter(({ key, bannedUntilUs }) => key !== leaver && bannedUntilUs === 0)
     .sort((a, b) => Number(isDistrusted(a)) - Number(isDistrusted(b)));
-}
-
-/** How a sentence about a restriction ends, as " until 21:00"; nothing for one without an end. */
-export function until(untilUs: number, fromUs = clusterNowMs() * 1_000): string {
-  if (untilUs >= NO_END_US) {
-    return '';
-  }
-  return ` until ${untilUs - fromUs < 12 * HOUR_US ? clock(untilUs) : fullTime(untilUs)}`;
 }

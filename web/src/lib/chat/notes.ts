@@ -2,7 +2,7 @@
 
 import { escapeName } from '../escape.ts';
 import { SEALING } from './content.ts';
-import { until } from './moderation.ts';
+import { until } from './restrictions.ts';
 import type { ChangeItem, RenamingItem } from './timeline.ts';
 
 export function noteOf(item: ChangeItem | RenamingItem): string {

@@ -4,7 +4,7 @@
  * mirror of the terminal's `Timeline`, with the same test vectors.
  */
 
-import { bareEmoji } from '../emoji.ts';
+import { bareEmoji } from '../emoji-comparison.ts';
 import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type LineAddress, type Text } from './content.ts';
 import type { Entry } from './entries.ts';
 
