@@ -1,4 +1,4 @@
-/** Compares emoji. This is separate from `emoji.ts` to keep the list of names out of the first load. */
+/** Compares emoji. It is separate from `emoji.ts` to keep the names out of the first load. */
 
 /** Removes variation selectors, because keyboards write an emoji such as ❤ with or without them. */
 export function bareEmoji(symbol: string): string {
