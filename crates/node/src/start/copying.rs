@@ -333,7 +333,7 @@ impl Copier {
         let is_due = {
             let (known, key) = (board.known(), &own.consensus_key);
             // H14: without its voting state it would become a member that can never vote.
-            known.own.may_vote && known.awaits_consent_of(key) && known.is_reached_by_quorum(key)
+            known.own.may_vote && known.awaits_consent_of(&own) && known.is_reached_by_quorum(key)
         };
         if is_due && ledger(&self.seat, flush_state).await {
             board.consent(&*self.seat.scheme, own);

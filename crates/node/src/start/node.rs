@@ -14,6 +14,7 @@ use crate::serving::{Attester, Desk, ExecutedSender, NodeHandle, ServingState, k
 use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
 use outvote_ledger::{Application, Ledger};
 use outvote_transport::{LinkKey, bind};
+use outvote_types::Member;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -145,8 +146,8 @@ impl Node {
         let (ends, mut failures) = Ends::new(execution.clone(), sockets.links.into());
         // Also where this is given up, or the application's routes panic.
         let guard = EndOnDrop(ends.clone());
-        let (hosts, key) = (config.network.http_hosts.clone(), scheme.public_key());
-        let (link, archive) = (LinkKey::new(keys.link), ledger.archive().clone());
+        let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
+        let (archive, own) = (ledger.archive().clone(), member(&*scheme, &link));
         state.attester.get_or_init(|| attester(&scheme, &link, page, &hosts));
         let desk = Arc::new(Desk::new(&state, execution.clone(), archive.clone(), link.public_key()));
         let starting = async {
@@ -186,12 +187,16 @@ impl Node {
                 return Err(error);
             }
         }
-        ends.add_task(keep_telling(state, key));
+        ends.add_task(keep_telling(state, own));
         let node = RunningNode::new(handle, guard, (failures, released));
         let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
         ends.add_http(http_runtime, http::serve(http_socket, router));
         Ok(node)
     }
+}
+
+fn member(scheme: &dyn Scheme, link: &LinkKey) -> Member {
+    Member { consensus_key: scheme.public_key(), link_key: link.public_key() }
 }
 
 fn attester(

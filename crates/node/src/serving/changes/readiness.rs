@@ -35,15 +35,16 @@ impl Known {
     }
 
     /// Whether an open change adds this machine and lacks its consent.
-    pub(crate) fn awaits_consent_of(&self, key: &PublicKey) -> bool {
-        self.open.wanted().any(|entry| entry.brings(key) && !entry.has_consent(key))
+    pub(crate) fn awaits_consent_of(&self, machine: &Member) -> bool {
+        let mut changes = self.open.wanted().filter(|entry| entry.change.come.contains(machine));
+        changes.any(|entry| !entry.has_consent(&machine.consensus_key))
     }
 
     /// H3: whether a quorum of the members has reached this node at the address that it signed. One
     /// liar can neither make up this quorum nor withhold it.
     pub(crate) fn is_reached_by_quorum(&self, me: &PublicKey) -> bool {
         let Some(address) = self.addresses.signed_address(me) else { return false };
-        self.is_quorum(|member| self.contacts.has_reached_us(&member.consensus_key, address))
+        self.is_quorum(|member| self.contacts.has_reached_us(member, address))
     }
 
     fn is_quorum(&self, counts: impl Fn(&Member) -> bool) -> bool {
@@ -71,7 +72,7 @@ impl Known {
             return NewcomerFacts { reach, may_vote, has_consented, has_caught_up: true, reported };
         }
         let heard = self.heard(member);
-        let reach = match self.contacts.reach(key, self.address_of(member)) {
+        let reach = match self.contacts.reach(member, self.address_of(member)) {
             Reach::Reached if heard.is_none() => Reach::NoAnswer,
             reach => reach,
         };
@@ -80,7 +81,7 @@ impl Known {
             may_vote: heard.is_some_and(|heard| heard.standing.may_vote),
             has_consented,
             has_caught_up: heard.is_some_and(|heard| heard.has_caught_up),
-            reported: self.contacts.reported(key),
+            reported: self.contacts.reported(member),
         }
     }
 

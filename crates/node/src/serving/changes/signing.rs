@@ -113,6 +113,10 @@ impl Known {
     /// Names the other machine that has this address. The key that answers there overrides the
     /// announced addresses, so a liar cannot reserve an address by announcing it.
     fn address_owner(&self, me: &PublicKey, address: &str, answered: Option<PublicKey>) -> Option<String> {
+        // A liar can propose this machine's link key together with another consensus key.
+        if self.newcomers().any(|own| own.consensus_key == *me && Some(own.link_key) == answered) {
+            return None;
+        }
         let is_there = |member: &Member| match answered {
             Some(link_key) => member.link_key == link_key,
             None => {

@@ -3,7 +3,6 @@
 
 use super::board::Heard;
 use super::contacts::PeerReport;
-use super::obstacles::Reach;
 use super::{Board, Line, Standing};
 use crate::serving::ServingState;
 use outvote_types::news::News;
@@ -114,52 +113,43 @@ impl Teller {
         }
     }
 
-    /// Exchanges news with a peer, and records whether that peer answered at this address. The peer
-    /// has caught up if it is near `goal`.
+    /// Exchanges news with a peer, and records which machine answered at its address. The peer has
+    /// caught up if it is near `goal`. Returns false if no machine answered.
     async fn visit(
         &mut self,
         board: &Board,
-        (me, peer): (&PublicKey, &Member),
+        (me, key): (&Member, PublicKey),
         address: &str,
         goal: Sequence,
     ) -> bool {
         let answer = tokio::time::timeout(2 * PATIENCE, self.exchange(board, address)).await;
-        let reach = match answer {
-            Ok(Ok((news, shown))) => {
-                let standing =
-                    Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
-                let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
-                // The news describes the machine that answered, even if another one was expected.
-                board.on_heard(
-                    shown,
-                    Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up },
-                );
-                if shown == peer.link_key { Reach::Reached } else { Reach::OtherKey }
-            }
-            _ => Reach::NoAnswer,
+        let Ok(Ok((news, shown))) = answer else {
+            board.on_contact(|contacts| contacts.on_attempt(key, address, None));
+            return false;
         };
-        let key = &peer.consensus_key;
-        board.on_contact(|contacts| contacts.on_attempt(*key, address, reach));
-        let is_consent_pending = [me, key].into_iter().any(|one| board.known().awaits_consent_of(one));
-        if reach == Reach::Reached
-            && is_consent_pending
-            && let Some(report) = self.report(address, peer).await
-        {
-            board.on_contact(|contacts| contacts.on_report(key, me, &report));
+        let standing = Standing { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
+        let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
+        // The news describes the machine that answered, even if another one was expected.
+        board.on_heard(shown, Heard { at: Instant::now(), standing, executed: news.executed, has_caught_up });
+        board.on_contact(|contacts| contacts.on_attempt(key, address, Some(shown)));
+        let peer = Member { consensus_key: key, link_key: shown };
+        let is_consent_pending = [me, &peer].into_iter().any(|one| board.known().awaits_consent_of(one));
+        if is_consent_pending && let Some(report) = self.report(address, &peer).await {
+            board.on_contact(|contacts| contacts.on_report(&peer, me, &report));
         }
-        reach != Reach::NoAnswer
+        true
     }
 }
 
 /// Has one task speak with each of those who matter, for as long as the node runs.
-pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
+pub(crate) async fn keep_telling(state: Arc<ServingState>, me: Member) {
     let (mut tasks, mut running) = (JoinSet::new(), BTreeMap::<PublicKey, AbortHandle>::new());
     let mut versions = state.changes.versions();
     let mut is_first = true;
     loop {
         let peers = state.changes.known().peers();
         running.extract_if(.., |key, _| !peers.contains_key(key)).for_each(|(_, task)| task.abort());
-        for key in peers.into_keys().filter(|key| *key != me) {
+        for key in peers.into_keys().filter(|key| *key != me.consensus_key) {
             running.entry(key).or_insert_with(|| tasks.spawn(tell(Arc::clone(&state), me, key, is_first)));
         }
         is_first = false;
@@ -172,7 +162,7 @@ pub(crate) async fn keep_telling(state: Arc<ServingState>, me: PublicKey) {
     }
 }
 
-async fn tell(state: Arc<ServingState>, me: PublicKey, key: PublicKey, is_start: bool) {
+async fn tell(state: Arc<ServingState>, me: Member, key: PublicKey, is_start: bool) {
     let board = &state.changes;
     let (mut teller, mut versions) = (Teller::default(), board.versions());
     let (mut told, mut news_at, mut trail) = (None, Instant::now(), Trail::default());
@@ -183,20 +173,16 @@ async fn tell(state: Arc<ServingState>, me: PublicKey, key: PublicKey, is_start:
     }
     loop {
         let version = *versions.borrow_and_update();
-        let (target, is_needed, is_urgent) = {
+        let (address, is_needed, is_urgent) = {
             let known = board.known();
             let is_changing = known.own.entered != Some(known.lineage.epoch()) || !known.is_settled();
             let is_needed = is_changing || known.open.wanted().next().is_some() || !is_linked(&state, &key);
             let address = known.addresses.place(&key).map(|place| place.address.clone());
-            (
-                address.zip(known.peers().remove(&key)),
-                is_needed || told != Some(version),
-                is_changing || known.has_agreed_change(),
-            )
+            (address, is_needed || told != Some(version), is_changing || known.has_agreed_change())
         };
-        if let Some((address, peer)) = target.filter(|_| is_needed) {
+        if let Some(address) = address.filter(|_| is_needed) {
             let goal = trail.goal(*state.status.executed().borrow());
-            if teller.visit(board, (&me, &peer), &address, goal).await {
+            if teller.visit(board, (&me, key), &address, goal).await {
                 told = Some(version);
             }
         } else {

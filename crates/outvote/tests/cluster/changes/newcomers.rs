@@ -2,8 +2,8 @@
 
 use super::fleet::{Fleet, Journal};
 use outvote::{
-    Answer, Application, ChangeRefusal, Cluster, Context, Home, Mode, Node, Operator, ReplicaId, StateReader,
-    StateWriter,
+    Answer, Application, ChangeRefusal, Cluster, Context, Home, KeyPair, Member, Mode, Newcomer, Node,
+    Operator, ReplicaId, StateReader, StateWriter, Wish,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -73,7 +73,7 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     fleet.until_executed(0).await;
     let written = *fleet.handle(0).last_executed().borrow();
     let (new, newcomer) = fleet.add_machine().await;
-    let wish = outvote::Wish { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
+    let wish = Wish { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
     let id = fleet.handle(0).propose_change(wish).unwrap();
     let has = |machine: u16, holds: fn(&outvote::NewcomerReport) -> bool| {
         fleet.handle(machine).changes().first().is_some_and(|change| holds(&change.come[0]))
@@ -97,6 +97,46 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     // The member may have been killed before it had saved its approval.
     let _ = fleet.handle(1).approve_change(id);
     fleet.until_changed(1).await;
+    fleet.assert_nothing_lost().await;
+}
+
+// H3, H6, H25
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_liar_cannot_block_its_replacement_by_proposing_one_of_the_new_machines_keys() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(1).await;
+    let (new, newcomer) = fleet.add_machine().await;
+    fleet.kill(new).await;
+    let wish = |member| Wish {
+        mode: None,
+        leave: vec![ReplicaId(3)],
+        come: vec![Newcomer { member, ..newcomer.clone() }],
+    };
+    let (real, random_key) = (newcomer.member, KeyPair::generate().unwrap().public_key());
+    let id = fleet.handle(0).propose_change(wish(real)).unwrap();
+    // Changes are listed by ID, so the liar puts a decoy on each side of the real change.
+    let liar = Operator::of(&home(&fleet, 3)).unwrap();
+    for is_listed_first in [true, false] {
+        let mut drafts =
+            std::iter::repeat_with(|| liar.draft(wish(Member { link_key: random_key, ..real })).unwrap());
+        let decoy = drafts.find(|decoy| (decoy.change.id() < id) == is_listed_first).unwrap();
+        liar.propose(&decoy).await.unwrap();
+    }
+    fleet.handle(3).propose_change(wish(Member { consensus_key: random_key, ..real })).unwrap();
+    fleet
+        .until("all changes are known", || (0..4).all(|machine| fleet.handle(machine).changes().len() == 4))
+        .await;
+    fleet.restart(new).await;
+
+    let operator = Operator::of(&home(&fleet, new)).unwrap();
+    operator.changes().await.unwrap();
+    let announced = operator.announce(&newcomer.address, None).await;
+    for machine in 1..3 {
+        fleet.handle(machine).approve_change(id).unwrap();
+    }
+    fleet.until_changed(1).await;
+    assert_eq!(fleet.members(), [0, 1, 2, new]);
+    assert!(!matches!(announced, Err(ChangeRefusal::AddressTaken { .. })), "{announced:?}");
     fleet.assert_nothing_lost().await;
 }
 
