@@ -101,6 +101,13 @@ impl PastEvidence {
         })
     }
 
+    /// Replaces the proofs from earlier epochs in a report's list. Appending them instead would let
+    /// a liar exceed the size limit by providing ever shorter proofs.
+    pub(crate) fn refresh(&self, identity: &Identity, listed: &mut Vec<EvidenceReport>) {
+        listed.retain(|entry| self.proofs().all.iter().all(|past| past.id != entry.id));
+        listed.extend(self.against_members(identity));
+    }
+
     /// The proofs against replicas that have left the committee.
     pub(crate) fn against_former_members(&self, identity: &Identity) -> Vec<FormerEvidence> {
         self.reported(|proof| {

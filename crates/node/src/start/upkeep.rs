@@ -221,10 +221,9 @@ async fn keep_fetched_evidence(seat: &Arc<Seat>) {
     if let Err(error) = blocking(seat, save).await {
         tracing::warn!(%error, "cannot save evidence from an earlier epoch; it is fetched again after a restart");
     }
-    let mut proofs = state.past_evidence.against_members(state.identity());
+    let identity = state.identity();
     state.status.change(|report| {
-        proofs.retain(|proof| report.evidence.iter().all(|known| known.id != proof.id));
-        report.evidence.append(&mut proofs);
+        state.past_evidence.refresh(identity, &mut report.evidence);
         true
     });
 }
