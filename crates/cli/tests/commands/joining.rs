@@ -196,9 +196,11 @@ fn a_link_leads_to_the_successor_of_its_cluster_only_if_the_handover_is_signed()
     let set_up = |home: &str, url: &str, replicas: &[String]| {
         stage.run(&["join", &invitation.link(url, "", replicas), "--setup-only", "--home", home])
     };
+    let padded = with_handovers(&file.to_toml(), &[&handovers[..], &handovers[..]].concat());
     for (home, url, replicas) in [
         ("by-port", "https://127.0.0.1".into(), &file.addresses[..]),
         ("by-web", web_app_with(&text), &stopped),
+        ("with-an-invented-handover", web_app_with(&padded), &stopped),
     ] {
         let found = set_up(home, &url, replicas);
         assert_eq!(found.code, 0, "{found:?}");

@@ -7,7 +7,7 @@ use outvote_crypto::{Verifier, names_successor};
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
 use outvote_session::handovers_in;
 use outvote_types::limits::MAX_REPLICAS;
-use outvote_types::{Epoch, Handovers};
+use outvote_types::{Epoch, Handover, Handovers};
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -112,6 +112,16 @@ pub(super) fn split_url(url: &str) -> Option<(&str, Option<u16>, &str)> {
     is_plain_address(&format!("{host}:0")).then_some((host, port, path))
 }
 
+/// Drops the handovers that `first` does not prove. The salt of a cluster's first committee is the
+/// digest of the handover before it, so the chain can be followed until a committee had changed.
+fn proven_handovers(first: &Committee, listed: &[Handover]) -> Handovers {
+    let successors = std::iter::once(first).chain(listed.iter().map(|handover| &handover.record.committee));
+    let proven = listed.iter().zip(successors).take_while(|(handover, successor)| {
+        successor.epoch() == Epoch(0) && handover.record.digest().0 == successor.genesis_salt
+    });
+    Handovers::truncated(proven.map(|(handover, _)| handover.clone()).collect())
+}
+
 impl Directory {
     fn new(
         sender: Option<PublicKey>,
@@ -127,7 +137,8 @@ impl Directory {
                 && (name.is_empty() || is_machine_name(name))
         };
         let places = places.filter(|(_, place)| is_usable(place)).collect();
-        Ok(Self { sender, first: lineage.first().clone(), handovers: handovers_in(committee_file), places })
+        let first = lineage.first().clone();
+        Ok(Self { sender, handovers: proven_handovers(&first, &handovers_in(committee_file)), first, places })
     }
 
     /// How many signed handovers lead from the cluster with this ID to the described one: zero if
