@@ -66,13 +66,12 @@ export async function followHandover(cluster: Json, shown: Committee, store: Sto
 }
 
 /**
- * What is kept by a cluster's name is kept by the next one's as well. The number of the next
- * request is not: the replicas are asked, since the chat may have been saved before the latest
- * ones.
+ * Copies the browser's data to the next cluster. The chat may continue from an older snapshot, so
+ * the next request number is not copied, and neither are verified names, which may be free again.
  */
-async function carry(from: string, to: string): Promise<void> {
+export async function carry(from: string, to: string): Promise<void> {
   await carryKeys(from, to);
-  for (const name of Object.keys(localStorage).filter((name) => name.includes(from))) {
+  for (const name of Object.keys(localStorage).filter((name) => name.includes(from) && !name.startsWith('outvote.names.'))) {
     localStorage.setItem(name.replace(from, to), localStorage.getItem(name) ?? '');
   }
   localStorage.setItem(place(to), from);

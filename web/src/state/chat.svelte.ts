@@ -155,7 +155,7 @@ export class Chat {
     this.name = localStorage.getItem(this.#nameSlot);
     // Nobody knows a key that was made just now.
     const asked = this.key.isNew ? Promise.resolve(null) : this.source.nameOf(this.me);
-    const named = asked.then((name) => this.#named(name ?? this.name));
+    const named = asked.then((name) => this.#named(this.people.verifiedName(this.me) ?? name ?? this.name));
     if (this.name === null) {
       await Promise.race([named, new Promise((resolve) => setTimeout(resolve, NAME_MS))]);
     }

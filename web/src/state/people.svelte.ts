@@ -43,7 +43,8 @@ export class People {
     }
   }
 
-  #verifiedName(key: string): string | undefined {
+  /** Returns the name that this browser has bound to the key, if any. */
+  verifiedName(key: string): string | undefined {
     const name = this.#names.get(key);
     return name !== undefined && this.#verified.get(name) === key ? name : undefined;
   }
@@ -60,12 +61,12 @@ export class People {
 
   /** Returns the name to show for a person whom the replicas call `name`. */
   corrected(key: string, name: string): string {
-    return this.#verifiedName(key) ?? (this.#verified.has(name) ? UNVERIFIED : name);
+    return this.verifiedName(key) ?? (this.#verified.has(name) ? UNVERIFIED : name);
   }
 
   /** Binds a name to a key permanently, unless that contradicts an earlier binding. */
   verify(key: string, name: string): void {
-    if (this.#verified.has(name) || this.#verifiedName(key) !== undefined) {
+    if (this.#verified.has(name) || this.verifiedName(key) !== undefined) {
       return;
     }
     const impostors = (this.#alike.get(this.#look(name).look) ?? []).filter((other) => this.#names.get(other) === name);
@@ -128,12 +129,12 @@ export class People {
   /** Returns the key of a name. A response that contradicts a verified name is ignored. */
   async keyOf(name: string): Promise<string | null> {
     const key = this.#verified.get(name) ?? this.#verified.get(name.normalize()) ?? (await this.#source.keyOf(name));
-    return key === null || (this.#verifiedName(key) ?? name).normalize() === name.normalize() ? key : null;
+    return key === null || (this.verifiedName(key) ?? name).normalize() === name.normalize() ? key : null;
   }
 
   /** Returns the verified names that are this name or look like it. */
   verifiedLike(name: string): string[] {
-    return (this.#alike.get(lookOf(name)) ?? []).flatMap((key) => this.#verifiedName(key) ?? []);
+    return (this.#alike.get(lookOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
   }
 
   /** Everybody who was heard of. */

@@ -11,7 +11,7 @@ import { type DeviceList, type Listed, NO_KEY } from '../../src/lib/devices/list
 import { Writer } from '../../src/lib/borsh.ts';
 import { type Signer, signRequest } from '../../src/lib/request.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
-import { LyingReplicas, QUERY } from '../support/all-lie.ts';
+import { LyingReplicas, QUERY, replaced } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
 import { Client, committeeAt } from '../support/client.ts';
 import { test } from '../support/real.ts';
@@ -124,8 +124,19 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
   await press(old, 'Add a device');
   await answer(await signsOn(old, 12));
   expect(await signsOn(old, 6)).toBe(await signsOn(added, 6));
+  // The new device has revealed its keys, so a second nonce could be chosen to fit.
+  lieAboutOffers(toNew, ({ untilUs }) => ({ untilUs: untilUs + 1 }));
+  await added.reload();
+  expect(await signsOn(added, 6)).toBe(await signsOn(old, 6));
+  toNew.stopLying();
+  // The new device keeps the name that the handshake authenticated.
+  toNew.lie(({ kind }, response) =>
+    kind === QUERY.myDevices || kind === QUERY.identity ? replaced(response, utf8('Linda'), utf8('Lydia')) : undefined,
+  );
   await press(old, 'Yes, the same number');
   await expect(added.getByRole('button', { name: 'Your profile, Linda' })).toBeVisible();
+  await expect.poll(() => toNew.altered).toBeGreaterThan(1);
+  expect(await stored(added)).not.toContain('Lydia');
 });
 
 /** A person whose device lists the test signs itself. */

@@ -9,14 +9,16 @@ import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { Source } from '../../src/lib/chat/source.ts';
+import { carry } from '../../src/lib/handover.ts';
 import type { Seal } from '../../src/lib/sealed/answers.ts';
-import { directRoom, NO_ID } from '../../src/lib/sealed/digests.ts';
+import { directRoom, NO_ID, rosterDigest, rotationBytes, rotationId } from '../../src/lib/sealed/digests.ts';
 import { Keyring } from '../../src/lib/sealed/keyring.ts';
 import { seal } from '../../src/lib/sealed/message.ts';
 import { unsealed } from '../../src/lib/sealed/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import { freshness } from '../../src/state/letters.ts';
 import { People } from '../../src/state/people.svelte.ts';
+import { findInvitee } from '../../src/state/sealed/inviting.ts';
 import type { SealedRoom } from '../../src/state/sealed/room.svelte.ts';
 import { Sealed } from '../../src/state/sealed/sealed.svelte.ts';
 
@@ -128,6 +130,50 @@ test('K13: a verified name outlasts the visit, and no response overrides it in e
     // A look-alike gets a tag even though Bob has written nothing.
     assert.equal(people.shown(alice, 'B\u043eb'), 'B\u043eb · 0101');
   }
+});
+
+/** Returns the responses for a room whose only rotation was made with this secret key. */
+function foundedBy(founder: Uint8Array, room: string) {
+  const [person, commitment] = [toHex(ed25519.getPublicKey(founder)), '08'.repeat(32)];
+  const seat = { person, name: person.slice(0, 8), firstKey: 1, list: 0, keys: [person] };
+  const id = rotationId({ device: person, room, previous: NO_ID, roster: rosterDigest([seat], []), commitment });
+  const answer = new Writer().u8(155).u32(1).u32(0).u32(0).u32(1);
+  answer.fixed(bytesOf(person), 32).string(seat.name).u64(1n).u32(0).u32(1).fixed(bytesOf(person), 32).u32(0);
+  answer.fixed(bytesOf(person + person + commitment), 96).fixed(ed25519.sign(rotationBytes(id, commitment), founder), 64);
+  return { rotations: answer.u64(0n).u64(0n).u8(0).bytes(), seal: { room, id, number: 1, firstKey: 1, shares: 0 } as Seal };
+}
+
+test('K3, K13: after a move to a new cluster a room keeps its founder, and names are free again', async () => {
+  const room = 'ab'.repeat(16);
+  const cluster = (number: number) => new Uint8Array(32).fill(number);
+  const follow = async (number: number, founder: Uint8Array) => {
+    const { rotations, seal } = foundedBy(founder, room);
+    const [source, rooms] = [{ ask: () => Promise.resolve(rotations) }, { reopen: () => undefined }];
+    const shown = visit({ committee: { cluster: cluster(number) }, key: signer, source, rooms }).room(room);
+    await shown.follow(seal);
+    return [shown.number, shown.lie];
+  };
+  const isTaken = (number: number) => {
+    const people = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
+    people.recall(toHex(cluster(number)));
+    return people.contradicts(mallory, bob.slice(0, 8));
+  };
+  assert.deepEqual(await follow(1, secret), [1, '']);
+  await carry(toHex(cluster(1)), toHex(cluster(2)));
+  assert.deepEqual([isTaken(1), isTaken(2)], [true, false]);
+  assert.deepEqual(await follow(2, new Uint8Array(32).fill(3)), [0, 'fork']);
+  assert.deepEqual(await follow(2, secret), [1, '']);
+});
+
+test('K13: an invitation pins the registered form of a name, which the roster will have', async () => {
+  const invite = async (registered: string) => {
+    const source = { nameOf: () => Promise.resolve(registered), keyOf: () => Promise.resolve(bob) };
+    const people = new People(source);
+    const chat = { people, source, memberKey: () => Promise.resolve(signer.publicKey) } as unknown as Chat;
+    return [typeof (await findInvitee(chat, 'Ren\u00e9')), people.verifiedName(bob)];
+  };
+  assert.deepEqual(await invite('Rene\u0301'), ['object', 'Rene\u0301']);
+  assert.deepEqual(await invite('Eve'), ['string', undefined]);
 });
 
 test('a slower tab overwrites neither newer rotations nor a newer title', async () => {

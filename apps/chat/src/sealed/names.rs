@@ -111,6 +111,7 @@ impl VerifiedNames {
             ChatAnswer::Room { room } => self.correct(&room.owner, &mut room.owner_name),
             ChatAnswer::Members { members, .. } => any(members, |one| self.correct(&one.key, &mut one.name)),
             ChatAnswer::Identity { identity } => self.correct(&identity.key, &mut identity.name),
+            ChatAnswer::MyDevices { own } => self.correct(&own.person, &mut own.name),
             ChatAnswer::Directory { people, .. } => any(people, |one| self.correct(&one.key, &mut one.name)),
             ChatAnswer::MyRooms { rooms, .. } => any(rooms, |room| self.correct_summary(room)),
             ChatAnswer::Summary { summary } => self.correct_summary(summary),

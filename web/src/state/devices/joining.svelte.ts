@@ -81,7 +81,11 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   if (key.person !== chat.me) {
     sessionStorage.clear();
   }
-  localStorage.setItem(chat.nameSlotOf(key.person), mine.name);
+  // The handshake has authenticated the name. After a recovery only the replicas know it.
+  if (came?.by === 'device') {
+    chat.people.verify(key.person, came.name);
+  }
+  localStorage.setItem(chat.nameSlotOf(key.person), chat.people.verifiedName(key.person) ?? mine.name);
   keep(chat.devices.place('replaced'), true);
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();

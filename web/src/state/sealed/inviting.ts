@@ -116,10 +116,12 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
     people.hear(stranger, wanted);
     return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(stranger)}”? Type one of these names.`;
   }
-  // The replicas may store an unnormalised name in either form.
-  if (name === name.normalize()) {
-    people.verify(key, name);
+  // Rosters have the name as it was registered, which may be another Unicode form of the typed one.
+  const registered = people.verifiedName(key) ?? (await chat.source.nameOf(key));
+  if (registered?.normalize() !== name.normalize()) {
+    return `The machines did not confirm who “${typed}” is. Try again, or send them an invitation link.`;
   }
+  people.verify(key, registered);
   return { key, name };
 }
 

@@ -14,6 +14,8 @@ export type Mark = {
   since?: number;
   /** K3: the visitor made the room, or came by this link, and the roster is yet to show that. */
   origin?: 'own' | { link: string; inviter: string } | undefined;
+  /** K3: the verified founder of an ID-named room. */
+  founder?: string;
 };
 
 const isNewer = (title: Said, known?: Said) =>

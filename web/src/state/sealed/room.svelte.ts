@@ -1,6 +1,7 @@
 /** One sealed room: its rotations as far as they are checked, and the keys that this device has. */
 
 import { areEqual, bytesOf, toHex } from '../../lib/bytes.ts';
+import { isDrawn } from '../../lib/chat/rooms.ts';
 import {
   readNextRoster,
   readRotations,
@@ -117,6 +118,7 @@ export class SealedRoom {
     if (!this.#isRead) {
       [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
       this.#isRead = true;
+      this.#pinFounder(this.checked);
       this.#verifyNames(this.checked.names ?? this.checked.seats.map(({ person, name }) => [person, name] as const));
     }
     if (seal === null || seal.number < this.number) {
@@ -150,6 +152,21 @@ export class SealedRoom {
     return rotations;
   }
 
+  /**
+   * K3: rotations are verified again after a move to a new cluster, which replicas can announce at
+   * any time. The founder stays pinned, so they cannot follow it with a history of their own.
+   */
+  #pinFounder({ rotations: [first] }: Checked): void {
+    const { marks } = this.#chat.sealed;
+    const founder = marks.of(this.name)?.founder;
+    if (first !== undefined && first.person !== founder && isDrawn(this.name)) {
+      if (founder !== undefined) {
+        throw new Lie('fork');
+      }
+      marks.set(this.name, { founder: first.person });
+    }
+  }
+
   /** K13: stores the names of a verified roster. One that was heard differently halts the room. */
   #verifyNames(names: Iterable<readonly [string, string]>): void {
     const { people } = this.#chat;
@@ -167,6 +184,7 @@ export class SealedRoom {
     try {
       for (const rotation of rotations) {
         const [next, { seats }] = [await take(checked, rotation, sealed.devices.listOf), rotation.step];
+        this.#pinFounder(next);
         if (!agree(next, this.checked)) {
           throw new Lie('fork');
         } else if (seats.some(({ person, name }) => people.contradicts(person, name))) {

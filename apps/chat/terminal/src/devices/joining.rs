@@ -63,6 +63,8 @@ impl Join {
         let linked =
             timeout(PATIENCE, handshake(&arrival, (&code, &link), &first)).await.unwrap_or_else(late);
         let mut own = linked.map_err(|failure| arrival.failed(failure))?;
+        // The handshake has authenticated the name.
+        own.told.name.clone_from(&first.name);
         let device = arrival.listed.key.to_hex();
         let value = json!({"name": first.name, "person": first.person.to_hex(), "device": device});
         arrival.done(&mut own)?;

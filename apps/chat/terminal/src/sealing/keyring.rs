@@ -1,7 +1,7 @@
 //! What a device keeps for sealed rooms, in one file beside its key.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_chat::sealed::{DecryptionKey, RoomKey, TitleLine};
+use outvote_chat::sealed::{Checked, DecryptionKey, RoomKey, TitleLine, is_drawn_name};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::note;
@@ -66,6 +66,8 @@ pub(super) struct KeptRoom {
     pub(super) is_own: bool,
     /// K3: the link by which this device came, and who made it by the link's word.
     pub(super) link: Hex,
+    /// K3: the founder of an ID-named room, as verified before the chat moved to a new cluster.
+    pub(super) founder: Hex,
     pub(super) progress: Progress,
 }
 
@@ -125,6 +127,17 @@ impl Kept {
 }
 
 impl KeptRoom {
+    /// Forgets the verified rotations, but not the founder. Replicas can announce a move at any
+    /// time, and could otherwise follow it with a history that no member has signed.
+    fn start_over(&mut self, room: &str) {
+        let checked = std::mem::take(&mut self.progress).checked.read::<Checked>();
+        if let Some(first) = checked.as_ref().and_then(|checked| checked.key(1))
+            && is_drawn_name(room)
+        {
+            self.founder = Hex::of(&first.person);
+        }
+    }
+
     pub(super) fn key(&self, rotation: &Digest) -> Option<RoomKey> {
         self.keys.get(&rotation.to_hex())?.read().map(RoomKey::from_secret)
     }
@@ -279,7 +292,7 @@ impl Keyring {
         })?;
         if kept.cluster.read() != Some(self.cluster) {
             // A chat that moved may have gone on from an earlier state.
-            kept.rooms.values_mut().for_each(|room| room.progress = Progress::default());
+            kept.rooms.iter_mut().for_each(|(name, room)| room.start_over(name));
             kept.lists.clear();
             kept.names.clear();
             (kept.cluster, kept.notebook) = (Hex::of(&self.cluster), 0);

@@ -167,6 +167,7 @@ impl Device {
     async fn take_rotations(&self, room: &str, newest: u64) -> Result<Checked, Failure> {
         let known = self.checked(room);
         let newest = newest.max(known.number());
+        let founder: Option<PublicKey> = self.keyring.room(room, |kept| kept.founder.read());
         // The names of former members are only in the rotations, so those are verified again.
         let mut checked =
             if self.keyring.room(room, KeptRoom::lacks_names) { Checked::new(room) } else { known };
@@ -178,6 +179,9 @@ impl Device {
             let (chains, after, mut names) = (self.chains(), checked.number(), self.keyring.verified_names());
             let taken = rotations.iter().try_for_each(|rotation| {
                 let seats = &rotation.step.seats;
+                if checked.number() == 0 && founder.is_some_and(|founder| founder != rotation.person) {
+                    return Err(Stop::Lie(Lie::Fork));
+                }
                 if names.contradicts_any(seats) {
                     return Err(Stop::Lie(Lie::Name));
                 }

@@ -5,7 +5,10 @@ use super::sealed::own_file;
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, ended, until};
-use outvote_chat::sealed::{DecryptionKey, RoomKey, Sealed, Seat, WRAPPED_KEY_BYTES};
+use outvote::KeyPair;
+use outvote_chat::sealed::{
+    DecryptionKey, RoomKey, Roster, Rotation, RotationHeader, Sealed, Seat, Step, WRAPPED_KEY_BYTES,
+};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName};
 use outvote_torture::clock_library;
 use outvote_types::{Digest, PublicKey};
@@ -163,6 +166,49 @@ fn all_replicas_together_cannot_add_a_reader() {
     let names_spy = |operation: &ChatOperation| matches!(operation, ChatOperation::Admit { person, .. } | ChatOperation::OpenDirect { person } if *person == spy);
     assert!(!replicas.operations().iter().any(names_spy));
     replicas.done("ada", &["invite", "attic", refused.err.rsplit('\'').nth(1).unwrap()]);
+    a_move_to_a_new_cluster_cannot_replace_a_room(&demo, &replicas);
+}
+
+/// The replicas announce a move, after which Ben verifies all rotations again. They then claim that
+/// the spy founded `plans`, with a room key of their own.
+fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingReplicas<'_>) {
+    let room = replicas.json("ben", &["send", "plans", "before"])["room_id"].as_str().unwrap().to_string();
+    let mut moved = keyring(demo, "ben");
+    moved["cluster"] = Digest::ZERO.to_hex().into();
+    fs::write(own_file(&demo.stage.path(DECEIVED), "ben", "keyring").unwrap(), moved.to_string()).unwrap();
+
+    let (spy, key) = (KeyPair::from_seed([7; 32]), RoomKey::generate());
+    let (person, commitment) = (spy.public_key(), key.commitment().0);
+    let seats = vec![Seat { person, name: "eve".into(), first_key: 1, list: 0, keys: vec![person] }];
+    let roster = Roster { seats: seats.clone(), links: Vec::new() }.digest();
+    let header = RotationHeader { device: person, room: &room, previous: Digest::ZERO, roster, commitment };
+    let (id, signature) = (header.id(), spy.sign_bytes(&header.signing_bytes()));
+    let (step, wrapped) = (
+        Step { seats, ..Step::default() },
+        Some(key.wrap(&id, &device_secret(demo, "ben").encryption_key())),
+    );
+    let first =
+        Rotation { step, person, device: person, commitment, signature, index: 0, time_us: 0, wrapped };
+    replicas.lie(move |query, answer| match (query, answer) {
+        (_, ChatAnswer::Seals { seals }) => {
+            seals
+                .iter_mut()
+                .filter(|seal| seal.room == room)
+                .for_each(|seal| (seal.number, seal.id) = (1, id));
+        }
+        (ChatQuestion::Rotations { room: asked, .. }, ChatAnswer::Rotations { rotations, newest })
+            if *asked == room =>
+        {
+            (*rotations, *newest) = (vec![first.clone()], 1);
+        }
+        _ => {}
+    });
+    let refused = replicas.run("ben", &["send", "plans", "not for the spy"]);
+    assert!(posted(replicas).iter().filter_map(|content| Sealed::read(content)).all(|it| it.rotation != id));
+    assert!(refused.code == 3 && refused.err.contains("a different history"), "{refused:?}");
+    replicas.stop_lying();
+    replicas.done("ben", &["send", "plans", "after the move"]);
+    reads(replicas, "ada", "after the move");
 }
 
 // K10, K13

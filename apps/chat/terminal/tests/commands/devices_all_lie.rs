@@ -191,7 +191,15 @@ fn the_new_device_refuses_a_list_from_another_signer(scene: &Scene<'_>) {
         add.end("y");
         join.end("")
     };
-    assert_eq!(link(DECEIVED, PHONE).code, 0);
+    // The old device passes on its verified name, and not the one that the replicas give it.
+    scene.replicas.lie(|_, answer| {
+        if let ChatAnswer::MyDevices { own } = answer {
+            own.name = "eve".into();
+        }
+    });
+    let linked = link(DECEIVED, PHONE);
+    assert!(linked.code == 0 && linked.out.contains("you are ada"), "{linked:?}");
+    scene.replicas.stop_lying();
     // The first device stands for a stolen one, whose key the replicas have.
     scene.lie_about_list(2, &scene.ada, |_| {});
     scene.expect_refusal(&link(PHONE, TABLET), "that your other device did not sign");
