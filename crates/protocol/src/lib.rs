@@ -1,7 +1,7 @@
 //! Ring 1: the rules of one replica. Pure: no bytes, no keys, no clock, no I/O.
 //!
 //! Everything that can happen to a replica is an [`Input`]; everything that it can ask for is an
-//! [`Output`]. The rules carry the numbers of `docs/protocol-rules.md`.
+//! [`Output`]. The rules carry the numbers of `docs/reference/protocol-rules.md`.
 //!
 //! Read `replica` first, then the rooms in this order: `agreement` and `durable` are all that can
 //! break safety; `leadership`, `requests` and `catch_up` cost time at most.

@@ -1,5 +1,5 @@
 //! Answers and status statements as they are handed on: anybody who knows the committee can check
-//! them. `docs/answers.md` specifies both byte by byte.
+//! them. `docs/reference/answers.md` specifies both byte by byte.
 
 use crate::output::Answered;
 use crate::receipt::{Hex, HexBytes};

@@ -1,4 +1,4 @@
-//! A person's devices and recovery codes (`docs/devices.md`).
+//! A person's devices and recovery codes (`docs/reference/devices.md`).
 //!
 //! `list` is what is signed, and `lists` judges it: replicas do that for each new list, and clients
 //! for all of a person's lists again, in a [`Chain`]. So all replicas together cannot give somebody

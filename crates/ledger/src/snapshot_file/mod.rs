@@ -1,7 +1,7 @@
 //! A state in a file, with what its committee signed of it, for another committee to go on from.
 //!
-//! `docs/snapshot.md` has the format. A file is written by one function and read by one reader,
-//! both a part at a time: neither holds the state in memory.
+//! `docs/reference/snapshot.md` has the format. A file is written by one function and read by one
+//! reader, both a part at a time: neither holds the state in memory.
 
 mod found;
 mod reader;

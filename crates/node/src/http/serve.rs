@@ -80,7 +80,7 @@ fn tell_of_plain_http(listener: &TcpListener) {
         tracing::info!(
             %address,
             "the page is served to other machines over plain HTTP: anybody on the way can change it, and take the keys of people who write \
-             there. Put a proxy with HTTPS before it, as docs/operating.md shows"
+             there. Put a proxy with HTTPS before it, as docs/deploy.md shows"
         );
     }
 }

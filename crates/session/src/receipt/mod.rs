@@ -1,9 +1,9 @@
 //! Receipts: proof to anyone who knows the committee that an operation stands in the agreed order,
 //! and what came of it.
 //!
-//! `docs/receipt.md` specifies the format byte by byte. Nothing in a receipt is decoration: each
-//! digest and each signature in it is either hashed or checked, fields that could be derived are
-//! left out, and unknown fields are refused.
+//! `docs/reference/receipt.md` specifies the format byte by byte. Nothing in a receipt is
+//! decoration: each digest and each signature in it is either hashed or checked, fields that could
+//! be derived are left out, and unknown fields are refused.
 
 mod build;
 mod conclusion;

@@ -1,5 +1,5 @@
 //! The bug bank: one line for each mistake, with the rule that it breaks and what it comes to. A
-//! rule is one of `docs/protocol-rules.md`, or a row of the catalogue of faults.
+//! rule is one of `docs/reference/protocol-rules.md`, or a row of the catalogue of faults.
 
 macro_rules! bugs {
     ($($name:ident: $rule:literal, $what:literal;)*) => {
