@@ -1,17 +1,18 @@
-//! What a member agrees to outside of the protocol, such as the next rules of the application.
+//! Approvals: a replica's signed support for a decision outside the consensus protocol, such as an
+//! upgrade of the application's rules.
 
 use crate::digest::Digest;
 use crate::id::{ReplicaId, WallTime};
 use crate::signing::{Kind, Signable};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// A member's yes to a statement of the application. Its kind is signed with it, so it is never a
-/// vote, and no vote is one.
+/// A replica's approval of a statement defined by the application. The signature covers the message
+/// kind, so an approval cannot be passed off as a consensus vote, or the reverse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Approval {
-    /// Who agrees.
+    /// The approving replica.
     pub replica: ReplicaId,
-    /// When, by that replica's clock.
+    /// The time of the approval, by the approving replica's clock.
     pub time: WallTime,
     /// The digest of the statement.
     pub statement: Digest,

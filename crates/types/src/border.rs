@@ -1,4 +1,6 @@
-//! The border between two epochs: its proof, the committee behind it, and where that one begins.
+//! Epoch changes. The final block of an epoch, called its border, contains a membership change.
+//! This module defines the proof that a border was committed, the next committee, and the starting
+//! point of the next epoch.
 
 use crate::block::Header;
 use crate::bounded::BoundedVec;
@@ -16,52 +18,54 @@ use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Headers in a border proof at most: one more for each view that ended between the border's
-/// proposal and its commit.
+/// Maximum number of headers in a `BorderProof`. A proof grows by one header for each view that
+/// ended between the proposal of the epoch's final block and its commit.
 pub const MAX_BORDER_HEADERS: usize = 4096;
 
-/// That an epoch has ended with this block.
+/// An epoch change proof: shows that the final block of an epoch (its border) was committed.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct BorderProof {
-    /// The border, and the empty blocks from there up to the certified one.
+    /// The header of the epoch's final block, followed by those of the empty blocks up to the
+    /// certified block.
     pub headers: BoundedVec<Header, MAX_BORDER_HEADERS>,
-    /// COMMITs of the committee that ends, for the last of them.
+    /// The outgoing committee's commit certificate for the last header in `headers`.
     pub certificate: Certificate,
 }
 
-/// Why a border proof is not believed.
+/// The reason why an epoch change proof was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BorderError {
-    /// A line of committees begins with another than the first one.
+    /// A chain of committees does not start with the genesis committee.
     #[error("a committee of epoch {0} is believed only with the proofs from the first committee on")]
     NotFirst(Epoch),
-    /// It is for another committee to judge.
+    /// The proof ends a different epoch than the verifying committee's.
     #[error("the proof ends epoch {found}, and the one of epoch {expected} is needed")]
     OtherEpoch {
-        /// The epoch of the committee that was to judge it.
+        /// The epoch of the verifying committee.
         expected: Epoch,
-        /// The proof's.
+        /// The epoch that the proof ends.
         found: Epoch,
     },
-    /// The headers are not what H10 asks for.
+    /// The headers do not form a chain from a membership change through empty blocks to the
+    /// certified block (H10).
     #[error("the proof's headers do not lead from a change over empty blocks to the certified block")]
     NoChain,
-    /// The certificate does not hold.
+    /// The commit certificate is invalid.
     #[error("no quorum of the committee that ends has signed COMMIT for the border")]
     NotCommitted,
-    /// The change does not hold.
+    /// The membership change is invalid.
     #[error("the border's change is not valid: {0}")]
     Change(#[from] ChangeError),
-    /// One epoch has ended in two ways.
+    /// Two valid proofs name different final blocks for the same epoch.
     #[error(
         "epoch {epoch} has two borders, so more of its members' keys lie than can be outvoted; these signed both: {}. \
          Ask the members which committee is theirs",
         names(signers)
     )]
     TwoBorders {
-        /// Which.
+        /// The epoch with two final blocks.
         epoch: Epoch,
-        /// The members of that epoch whose COMMITs are in both proofs.
+        /// The replicas of that epoch whose COMMIT votes appear in both proofs.
         signers: Vec<ReplicaId>,
     },
 }
@@ -71,22 +75,23 @@ fn names(signers: &[ReplicaId]) -> alloc::string::String {
 }
 
 impl BorderProof {
-    /// The border's header; `None` in a proof without any.
+    /// Returns the header of the epoch's final block, or `None` if the proof has no headers.
     #[must_use]
     pub fn border(&self) -> Option<&Header> {
         self.headers.first()
     }
 
-    /// The epoch that it claims to end.
+    /// Returns the epoch that the proof claims to end.
     #[must_use]
     pub fn epoch(&self) -> Option<Epoch> {
         self.border().map(|border| border.epoch)
     }
 
-    /// All that can be judged without keys; gives the border.
+    /// Checks everything except signatures, and returns the header of the epoch's final block.
     ///
     /// # Errors
-    /// When no signatures could make it a proof for a committee of these sizes and this epoch.
+    /// Fails if the proof is malformed for a committee with this `quorum` and `epoch`, regardless
+    /// of its signatures.
     pub fn check_form(&self, quorum: Quorum, epoch: Epoch) -> Result<&Header, BorderError> {
         let (border, above) = self.headers.split_first().ok_or(BorderError::NoChain)?;
         if border.epoch != epoch {
@@ -95,7 +100,8 @@ impl BorderProof {
         Control::in_header(border, quorum)?;
         let mut last = border;
         for header in above {
-            // H8, H10: whatever stood above the border would be certified and never executed.
+            // H8, H10: blocks after the epoch's final block must be empty, because their contents
+            // would be certified but never executed.
             let is_child = header.parent == last.id() && header.sequence.since(last.sequence) == 1;
             if !is_child || !header.batches.is_empty() || header.is_change() {
                 return Err(BorderError::NoChain);
@@ -114,13 +120,15 @@ impl BorderProof {
 }
 
 impl Committee {
-    /// The committee that follows this one if this header is its border. Checks no signature.
+    /// Returns the next committee, assuming that `border` is the final block of this committee's
+    /// epoch. Does not verify signatures.
     ///
     /// # Errors
-    /// When the header carries no change that this committee may make.
+    /// Fails if the header does not carry a membership change that this committee may make.
     pub fn after(&self, border: &Header) -> Result<Self, ChangeError> {
         let change = Control::in_header(border, self.quorum()?)?.change;
-        // H11: so each committee's digest covers all that led to it.
+        // H11: the salt chains the committees, so each committee's digest covers its entire
+        // history.
         let salt = Digest::of_parts(&[b"outvote/border", &self.config_digest().0, &border.id().0]);
         let next = Self {
             genesis_salt: marked_salt(salt.0, self.initial_rules()),
@@ -138,21 +146,21 @@ impl Committee {
     }
 }
 
-/// Where an epoch begins: at genesis, or at the border of the one before.
+/// The block on which an epoch builds: genesis, or the final block of the previous epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Base {
-    /// That block's place.
+    /// The base block's sequence number.
     pub sequence: Sequence,
-    /// The block.
+    /// The base block's ID.
     pub id: Digest,
-    /// Its time.
+    /// The base block's timestamp.
     pub time: WallTime,
     /// The keys of all earlier committees (H1).
     pub former_keys: BTreeSet<PublicKey>,
 }
 
 impl Base {
-    /// Of a cluster's first committee.
+    /// Returns the base of a cluster's first epoch.
     #[must_use]
     pub fn genesis(first: &Committee) -> Self {
         Self {
@@ -163,13 +171,14 @@ impl Base {
         }
     }
 
-    /// The rank of a lock on it.
+    /// Returns the rank of a lock on the base block.
     #[must_use]
     pub fn rank(&self) -> Rank {
         if planted::is_on(Bug::BorderRanksAsGenesis) {
             return Rank::default();
         }
-        // H15: below each certificate of the epoch, whichever view ordered the border.
+        // H15: view 0 ranks below every certificate of the new epoch, no matter in which view the
+        // base block was ordered.
         Rank { view: View(0), sequence: self.sequence }
     }
 }

@@ -1,4 +1,5 @@
-//! Vectors whose decoder knows their longest length, so that a lying length field cannot allocate.
+//! Vectors with a maximum length that is enforced during decoding, so that a forged length prefix
+//! cannot cause a large allocation.
 
 use crate::digest::Digest;
 use alloc::boxed::Box;
@@ -11,21 +12,22 @@ use core::fmt;
 use core::hash::{Hash, Hasher};
 use core::ops::Deref;
 
-/// What a decoder reserves before it has seen the bytes.
+/// Maximum number of items for which the decoder reserves memory before it has read them.
 const FIRST_ALLOCATION_ITEMS: usize = 64;
-/// How many bytes of a blob are read at a time.
+/// Number of bytes that the decoder reads from a byte string per step.
 const READ_STEP_BYTES: usize = 4096;
 
-/// At most `MAX` items.
+/// A vector of at most `MAX` items.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BoundedVec<T, const MAX: usize>(Items<T>);
 
-/// No larger than a `Vec`, and compared as one.
+/// The storage of a `BoundedVec`. It takes no more space than a `Vec` and compares like one.
 #[derive(Clone)]
 enum Items<T> {
     Plain(Vec<T>),
-    /// The members of a later committee, and the name of their cluster. Programs build a committee
-    /// field by field, and no other of its fields has a private part.
+    /// The members of a committee after the first epoch, together with their cluster ID. The ID is
+    /// hidden here because programs construct `Committee` field by field, and no other field has
+    /// private contents.
     OfCluster(Box<(Vec<T>, Digest)>),
 }
 
@@ -78,21 +80,21 @@ impl<T, const MAX: usize> Default for BoundedVec<T, MAX> {
 }
 
 impl<T, const MAX: usize> BoundedVec<T, MAX> {
-    /// Takes the items, unless they are too many.
+    /// Wraps `items`, or returns `None` if there are more than `MAX`.
     #[must_use]
     pub fn new(items: Vec<T>) -> Option<Self> {
         (items.len() <= MAX).then_some(Self(Items::Plain(items)))
     }
 
-    /// Takes the first `MAX` items and drops the rest. For our own output, where the producer
-    /// already keeps the bound.
+    /// Keeps the first `MAX` items and drops the rest. Intended for locally produced values that
+    /// already respect the limit.
     #[must_use]
     pub fn truncated(mut items: Vec<T>) -> Self {
         items.truncate(MAX);
         Self(Items::Plain(items))
     }
 
-    /// Gives the vector back.
+    /// Returns the underlying vector.
     #[must_use]
     pub fn into_inner(self) -> Vec<T> {
         match self.0 {
@@ -101,7 +103,7 @@ impl<T, const MAX: usize> BoundedVec<T, MAX> {
         }
     }
 
-    /// The same items as members of this cluster.
+    /// Attaches a cluster ID to this list of committee members.
     pub(crate) fn of_cluster(self, cluster: Digest) -> Self {
         Self(Items::OfCluster(Box::new((self.into_inner(), cluster))))
     }
@@ -147,18 +149,18 @@ impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for BoundedVec<T, M
     }
 }
 
-/// At most `MAX` bytes.
+/// A byte string of at most `MAX` bytes.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Blob<const MAX: usize>(Vec<u8>);
 
 impl<const MAX: usize> Blob<MAX> {
-    /// Takes the bytes, unless they are too many.
+    /// Wraps `bytes`, or returns `None` if there are more than `MAX`.
     #[must_use]
     pub fn new(bytes: Vec<u8>) -> Option<Self> {
         (bytes.len() <= MAX).then_some(Self(bytes))
     }
 
-    /// Gives the bytes back.
+    /// Returns the underlying bytes.
     #[must_use]
     pub fn into_inner(self) -> Vec<u8> {
         self.0
@@ -192,7 +194,8 @@ impl<const MAX: usize> BorshDeserialize for Blob<MAX> {
     }
 }
 
-/// Reads so many bytes as they come: a length that lies costs a step and no more.
+/// Reads `count` bytes in small steps, so that a forged length wastes at most one step's worth of
+/// memory.
 fn read_steps<R: Read>(reader: &mut R, count: usize) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(count.min(READ_STEP_BYTES));
     while bytes.len() < count {
@@ -203,37 +206,38 @@ fn read_steps<R: Read>(reader: &mut R, count: usize) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Reads bytes without a bound of their own. What derives its decoder names this with
-/// `#[borsh(deserialize_with = ...)]`: the library's own way believes any length up to 1 MiB.
+/// Decodes a byte string that has no maximum length, allocating only as data arrives. Use it
+/// through `#[borsh(deserialize_with = ...)]`, because borsh's own decoder preallocates up to 1 MiB
+/// based on the length prefix alone.
 ///
 /// # Errors
-/// When there are fewer bytes than the length says.
+/// Fails if the input is shorter than its length prefix claims.
 pub fn bytes<R: Read>(reader: &mut R) -> Result<Vec<u8>> {
     let count = usize::try_from(u32::deserialize_reader(reader)?);
-    // M1: what was not sent is never allocated.
+    // M1: never allocate memory for bytes that were not actually sent.
     read_steps(reader, count.map_err(|_| Error::new(ErrorKind::InvalidData, "a length beyond memory"))?)
 }
 
-/// The same for bytes that may be missing.
+/// Decodes an optional byte string in the same way as `bytes`.
 ///
 /// # Errors
-/// As [`bytes`].
+/// Fails in the same cases as [`bytes`].
 pub fn maybe_bytes<R: Read>(reader: &mut R) -> Result<Option<Vec<u8>>> {
     is_some(reader)?.then(|| bytes(reader)).transpose()
 }
 
-/// The same for text.
+/// Decodes a string in the same way as `bytes`.
 ///
 /// # Errors
-/// As [`bytes`], and when it is not UTF-8.
+/// Fails in the same cases as [`bytes`], and if the string is not UTF-8.
 pub fn text<R: Read>(reader: &mut R) -> Result<String> {
     String::from_utf8(bytes(reader)?).map_err(|_| Error::new(ErrorKind::InvalidData, "a text is not UTF-8"))
 }
 
-/// The same for a text that may be missing.
+/// Decodes an optional string in the same way as `text`.
 ///
 /// # Errors
-/// As [`text`].
+/// Fails in the same cases as [`text`].
 pub fn maybe_text<R: Read>(reader: &mut R) -> Result<Option<String>> {
     is_some(reader)?.then(|| text(reader)).transpose()
 }
@@ -255,7 +259,7 @@ fn bounded_length<R: Read, const MAX: usize>(reader: &mut R) -> Result<usize> {
     let count = u32::deserialize_reader(reader)?;
     usize::try_from(count)
         .ok()
-        // M1: refused before anything is allocated.
+        // M1: reject an excessive length before allocating anything.
         .filter(|count| *count <= MAX)
         .ok_or_else(|| Error::new(ErrorKind::InvalidData, "a length exceeds its bound"))
 }

@@ -1,4 +1,5 @@
-//! A change of the members, and the signatures that let it be ordered.
+//! Membership changes, and the signatures required before a change can be ordered. The wire format
+//! is:
 //!
 //! ```text
 //! change  = mode u8 ‖ expires_us u64 ‖ list(leaves u16) ‖ list(consensus_key[32] ‖ link_key[32])
@@ -18,99 +19,104 @@ use crate::vote::is_ascending_quorum;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// What a header's `control` begins with when it changes the members. There is no other kind.
+/// The tag byte at the start of a header's `control` field for a membership change. No other tag
+/// exists.
 const CHANGE_OF_MEMBERS: u8 = 1;
 
-/// Who the next committee is, said as its difference from the present one.
+/// A membership change: the difference between the current committee and the next one.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Change {
-    /// The next committee's kind of trust.
+    /// The next committee's fault tolerance mode.
     pub mode: Mode,
-    /// No block of a later time may carry it.
+    /// The expiry time. A block with a later timestamp must not carry this change.
     pub expires: WallTime,
-    /// Who leaves, ascending.
+    /// The replicas that leave, in ascending order.
     pub leave: BoundedVec<ReplicaId, MAX_REPLICAS>,
-    /// Who comes, in the order of their places.
+    /// The replicas that join, in the order in which they are assigned replica IDs.
     pub come: BoundedVec<Member, MAX_REPLICAS>,
 }
 
-/// Why a change cannot be made.
+/// The reason why a membership change is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
-    /// The header has no `control`, or other bytes there.
+    /// The header's `control` field is absent or does not encode a membership change.
     #[error("the block carries no change of the members")]
     NoChange,
-    /// All would stay as it is.
+    /// The change would leave both the members and the mode unchanged.
     #[error("nobody leaves, nobody comes, and the mode stays: there is nothing to change")]
     Empty,
-    /// Those who leave are not members in ascending order.
+    /// The list of leaving replicas names a non-member or is not strictly ascending.
     #[error("those who leave must be members of the present committee, each named once, in ascending order")]
     Strangers,
     /// The next committee is too small or too large for its mode.
     #[error(transparent)]
     Size(#[from] QuorumError),
-    /// Too many leave at once.
+    /// Too many replicas leave in one change.
     #[error("{count} members would leave at once, and {most} may: make several changes, one after the other")]
     TooManyLeave {
-        /// How many would.
+        /// The number of replicas that would leave.
         count: usize,
-        /// How many may.
+        /// The maximum number that may leave.
         most: usize,
     },
-    /// Too many come at once.
+    /// Too many replicas join in one change.
     #[error("{count} members would come at once, and {most} may: make several changes, one after the other")]
     TooManyCome {
-        /// How many would.
+        /// The number of replicas that would join.
         count: usize,
-        /// How many may.
+        /// The maximum number that may join.
         most: usize,
     },
-    /// A newcomer's key is or was a member's, or stands twice in the change.
+    /// A joining replica's key belongs to a current or former member, or appears twice in the
+    /// change.
     #[error(
         "the key {} is or was a member's, or is named twice: a newcomer needs the keys of a new home (`outvote init`)",
         .0.to_hex()
     )]
     UsedKey(PublicKey),
-    /// A key that no honest key generator makes.
+    /// A joining replica's key is malformed or weak, so no honest key generator could have produced
+    /// it.
     #[error("the key {} is unusable: ask its owner for the one that `outvote init` printed", .0.to_hex())]
     UnusableKey(PublicKey),
-    /// Not exactly a quorum of approvals.
+    /// The change does not have exactly a quorum of approvals.
     #[error("a change takes the approvals of exactly {0} different members, in ascending order")]
     Approvals(usize),
-    /// Not one consent for each newcomer.
+    /// The change does not have exactly one consent from each joining replica.
     #[error("a change takes the consent of each newcomer, in their order")]
     Consents,
-    /// An approval or a consent does not hold.
+    /// The signature of an approval or a consent is invalid.
     #[error("an approval or a consent is not signed for this change and the present committee")]
     BadSignature,
-    /// The block that carries it is too late, or has batches as well.
+    /// The block that carries the change is dated after the change's expiry, or also contains
+    /// batches.
     #[error("the block that carries the change is later than the change allows, or is not empty")]
     Misplaced,
 }
 
 impl Change {
-    /// The change's identity.
+    /// Returns the change's ID, which is the digest of its encoding.
     #[must_use]
     pub fn id(&self) -> Digest {
         Digest::of_canonical(self)
     }
 
-    /// What a member signs to approve it.
+    /// Returns the message that `replica` signs to approve this change.
     #[must_use]
     pub fn approval_of(&self, replica: ReplicaId) -> ChangeApproval {
         ChangeApproval { change: self.id(), replica }
     }
 
-    /// What the newcomer with this consensus key signs, in the present committee's domain.
+    /// Returns the bytes that the joining replica with consensus key `key` signs to consent, in the
+    /// current committee's signing domain.
     #[must_use]
     pub fn consent_bytes(&self, present: &Domain, key: &PublicKey) -> [u8; 65] {
         present.signing_bytes(Kind::Consent, &Digest::of_parts(&[&self.id().0, &key.0]))
     }
 
-    /// The sizes of the next committee.
+    /// Returns the quorum sizes of the next committee.
     ///
     /// # Errors
-    /// When a committee of the present sizes may not make this change.
+    /// Fails if a committee with the quorum sizes `present` may not make this change.
     pub fn quorum_after(&self, present: Quorum) -> Result<Quorum, ChangeError> {
         let (leave, come) = (self.leave.len(), self.come.len());
         if !self.leave.is_sorted_by(|a, b| a < b) || !self.leave.iter().all(|id| present.has(*id)) {
@@ -120,34 +126,36 @@ impl Change {
         if leave == 0 && come == 0 && next == present {
             return Err(ChangeError::Empty);
         }
-        // H4: a correct member that stays has the border, and those who stay are the next quorum.
+        // H4: this limit ensures that an honest remaining replica has the epoch's final block, and
+        // that the remaining replicas form a quorum of the next committee.
         if leave > present.changes_at_once() {
             return Err(ChangeError::TooManyLeave { count: leave, most: present.changes_at_once() });
         }
-        // H4: of two members none may be away, so one that is alone takes in all at once.
+        // H4: a single replica may add any number at once, because growing one by one would pass
+        // through a committee of two, which tolerates no failure.
         if come > next.changes_at_once() && present.n() > 1 {
             return Err(ChangeError::TooManyCome { count: come, most: next.changes_at_once() });
         }
         Ok(next)
     }
 
-    /// The members of the next committee. Knows nothing of former members' keys.
+    /// Returns the members of the next committee. Does not check for reuse of former members' keys.
     ///
     /// # Errors
-    /// When the present committee may not make this change.
+    /// Fails if the committee `present` may not make this change.
     pub fn members_after(&self, present: &Committee) -> Result<Vec<Member>, ChangeError> {
         self.quorum_after(present.quorum()?)?;
         let mut keys: alloc::collections::BTreeSet<PublicKey> = present.keys().collect();
         if let Some(key) = self.come.iter().flat_map(Member::keys).find(|key| !keys.insert(*key)) {
             return Err(ChangeError::UsedKey(key));
         }
-        // H1: newcomers take the places of those who leave, and more are appended.
+        // H1: joining replicas take over the IDs of leaving replicas, and any others are appended.
         let mut members = present.members.to_vec();
         for (place, newcomer) in self.leave.iter().zip(self.come.iter()) {
             members[place.index()] = *newcomer;
         }
         members.extend(self.come.iter().skip(self.leave.len()));
-        // H1: the last member moves into the highest place that is left over, and so on.
+        // H1: fill the remaining gaps, highest first, by moving the last member into each.
         for place in self.leave.iter().skip(self.come.len()).rev() {
             members.swap_remove(place.index());
         }
@@ -155,18 +163,19 @@ impl Change {
     }
 }
 
-/// A member's yes to a change, which its operator gave.
+/// A replica's approval of a membership change, given on its operator's instruction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ChangeApproval {
-    /// The change's identity.
+    /// The ID of the approved change.
     pub change: Digest,
-    /// Who agrees.
+    /// The approving replica.
     pub replica: ReplicaId,
 }
 
 impl Signable for ChangeApproval {
     fn kind(&self) -> Kind {
-        // H2: a member signs an `Approval` for whatever the application asks.
+        // H2: use a separate kind, because a replica signs an `Approval` for any statement that the
+        // application asks it to.
         Kind::ChangeApproval
     }
     fn signer(&self) -> ReplicaId {
@@ -174,38 +183,38 @@ impl Signable for ChangeApproval {
     }
 }
 
-/// A change with all the signatures that it takes: what a header's `control` holds.
+/// A membership change with all required signatures, as stored in a header's `control` field.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Control {
-    /// The change.
+    /// The membership change.
     pub change: Change,
-    /// Of exactly a quorum, ascending.
+    /// Approvals from exactly a quorum of the current committee, in ascending order of replica ID.
     pub approvals: BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>,
-    /// Of each newcomer, in their order.
+    /// One consent signature per joining replica, in the order of `change.come`.
     pub consents: BoundedVec<Signature, MAX_REPLICAS>,
 }
 
 impl Control {
-    /// What this header carries, if that is a change.
+    /// Decodes the membership change in `header`, if there is one.
     #[must_use]
     pub fn of(header: &Header) -> Option<Self> {
         let (kind, rest) = header.control.as_ref()?.split_first()?;
         (*kind == CHANGE_OF_MEMBERS).then(|| decode(rest).ok())?
     }
 
-    /// As a header carries it. Each one that is well-formed fits.
+    /// Encodes the change for a header's `control` field. A well-formed change always fits.
     #[must_use]
     pub fn to_blob(&self) -> Option<Blob<MAX_CONTROL_BYTES>> {
         Blob::new(encode(&(CHANGE_OF_MEMBERS, self)))
     }
 
-    /// All that can be judged without keys.
+    /// Checks everything except signatures.
     ///
     /// # Errors
-    /// When a committee of these sizes may not order it.
+    /// Fails if a committee with the quorum sizes `present` may not order this change.
     pub fn check_form(&self, present: Quorum) -> Result<(), ChangeError> {
         self.change.quorum_after(present)?;
-        // H2, H5: exactly so many, so that a change has a bounded size.
+        // H2, H5: require exactly a quorum of approvals, so that the size of a change is bounded.
         let signers = self.approvals.iter().map(|(id, _)| *id);
         if self.approvals.len() != present.quorum() || !is_ascending_quorum(signers, present) {
             return Err(ChangeError::Approvals(present.quorum()));
@@ -213,14 +222,14 @@ impl Control {
         if self.consents.len() == self.change.come.len() { Ok(()) } else { Err(ChangeError::Consents) }
     }
 
-    /// The change in this header, as far as it can be judged without keys.
+    /// Decodes the membership change in `header` and checks everything except signatures.
     ///
     /// # Errors
-    /// When there is none, or none that this header may carry.
+    /// Fails if the header carries no change, or a change that is not allowed in this header.
     pub fn in_header(header: &Header, present: Quorum) -> Result<Self, ChangeError> {
         let control = Self::of(header).ok_or(ChangeError::NoChange)?;
         control.check_form(present)?;
-        // H2: the block's own time decides, and no clock.
+        // H2: judge expiry by the block's timestamp, never by the local clock.
         let is_late = header.time > control.change.expires;
         if is_late || !header.batches.is_empty() { Err(ChangeError::Misplaced) } else { Ok(control) }
     }

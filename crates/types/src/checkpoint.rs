@@ -9,14 +9,14 @@ use crate::signing::{Kind, Signable, Signature};
 use crate::vote::is_ascending_quorum;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// "After executing this block my state has this root."
+/// A replica's statement of the state root that it computed after executing a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct CheckpointVote {
-    /// The executed block's place.
+    /// The executed block's sequence number.
     pub sequence: Sequence,
-    /// The executed block.
+    /// The executed block's ID.
     pub id: Digest,
-    /// The state's root after it.
+    /// The state root after executing the block.
     pub state_root: Digest,
     /// The signer.
     pub replica: ReplicaId,
@@ -31,28 +31,28 @@ impl Signable for CheckpointVote {
     }
 }
 
-/// A quorum of equal CHECKPOINT votes: the checkpoint is stable.
+/// A quorum of matching CHECKPOINT votes, which makes the checkpoint stable.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct CheckpointCertificate {
-    /// The block's place.
+    /// The sequence number of the checkpoint's block.
     pub sequence: Sequence,
-    /// The block.
+    /// The ID of the checkpoint's block.
     pub id: Digest,
-    /// The state's root after it.
+    /// The state root after executing the block.
     pub state_root: Digest,
-    /// The signers, ascending without repetition.
+    /// The signers and their signatures, in strictly ascending order of replica ID.
     pub votes: BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>,
 }
 
 impl CheckpointCertificate {
-    /// The vote that `replica` signed for this certificate.
+    /// Returns the vote that `replica` signed for this certificate.
     #[must_use]
     pub const fn vote_of(&self, replica: ReplicaId) -> CheckpointVote {
         CheckpointVote { sequence: self.sequence, id: self.id, state_root: self.state_root, replica }
     }
 
-    /// Whether the signers are a quorum of distinct members in ascending order. Says nothing of
-    /// signatures.
+    /// Returns true if the signers are a quorum of distinct members in ascending order. Does not
+    /// verify signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: Quorum) -> bool {
         is_ascending_quorum(self.votes.iter().map(|(id, _)| *id), quorum)

@@ -1,4 +1,4 @@
-//! What clients and replicas say to each other.
+//! The messages exchanged between clients and replicas.
 
 use crate::block::SignedHeader;
 use crate::bounded::{Blob, BoundedVec};
@@ -14,194 +14,201 @@ use crate::vote::Certificate;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Sessions in one WATCH at most.
+/// Maximum number of sessions in one WATCH message.
 pub const MAX_WATCHED_SESSIONS: usize = 4096;
-/// Requests in one message at most.
+/// Maximum number of requests in one message.
 pub const MAX_REQUESTS_PER_MESSAGE: usize = 256;
-/// Requests whose results are in one bundle at most, and operations of all of them.
+/// Maximum number of requests in one result bundle, and also of operations across those requests.
 pub const MAX_RESULTS_PER_BUNDLE: usize = 65_536;
-/// Headers between a block and the nearest one with a commit certificate at most.
+/// Maximum number of headers from a block to the nearest descendant that has a commit certificate.
 pub const MAX_PROOF_HEADERS: usize = 256;
-/// Committed operations in one page of the stream at most.
+/// Maximum number of committed operations in one message of the block stream.
 pub const MAX_STREAM_PAGE: usize = 65_536;
-/// Blocks that a replica sends on the stream beyond the last [`ToReplica::More`] (or the start) at
-/// most.
+/// The block stream's flow control window: the maximum number of blocks that a replica sends beyond
+/// the last [`ToReplica::More`], or beyond the start of the stream.
 pub const FOLLOW_WINDOW_BLOCKS: u64 = 64;
 
-/// Blocks by which a question may lead at most (R11).
+/// Maximum lead of a query, in blocks (R11). See `id_with_lead`.
 pub const MAX_LEAD: u16 = 256;
-/// The bits of a question's id below its lead.
+/// Number of low bits in a query ID that hold the client's own number. The remaining bits hold the
+/// lead.
 const ID_BITS: u32 = 48;
-/// R12: the bit in a question's id by which its asker accepts [`ToClient::Answers`]. A replica that
-/// does not know it signs the answer by itself.
+/// R12: the flag in a query ID by which the client accepts a batched response
+/// ([`ToClient::Answers`]). A replica that predates the flag signs each response separately.
 pub const SHARES_SIGNATURE: u64 = 1 << (ID_BITS - 1);
 
-/// R11: the id of a question that is to be answered exactly `lead` blocks behind its
-/// `min_sequence`. A replica that knows no leads takes it for any id, and answers sooner.
+/// R11: returns a query ID that asks for a response at exactly block `min_sequence + lead`, so that
+/// all replicas respond from the same state. A replica that predates leads treats it as an ordinary
+/// ID and responds earlier.
 #[must_use]
 pub fn id_with_lead(id: u64, lead: u16) -> u64 {
     id | u64::from(lead) << ID_BITS
 }
 
-/// The asker's own number in a question's id, and its lead.
+/// Splits a query ID into the client's own number and the lead.
 #[must_use]
 pub fn id_and_lead(id: u64) -> (u64, u16) {
     (id & ((1 << ID_BITS) - 1), u16::try_from(id >> ID_BITS).unwrap_or(0))
 }
 
-/// From a client to a replica.
+/// A message from a client to a replica.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum ToReplica {
-    /// Please order these.
+    /// Submits requests for ordering.
     Submit(BoundedVec<Request, MAX_REQUESTS_PER_MESSAGE>),
-    /// Send me the results of these sessions as their blocks are executed.
+    /// Subscribes to the results of these sessions, which are sent as their blocks are executed.
     Watch(BoundedVec<PublicKey, MAX_WATCHED_SESSIONS>),
-    /// What became of this request? Answered by a [`ToClient::Results`] if it was executed, else by
-    /// [`ToClient::NotYet`].
+    /// Asks for the result of a request. The response is [`ToClient::Results`] if the request was
+    /// executed, and [`ToClient::NotYet`] otherwise.
     Ask {
-        /// The session.
+        /// The request's session key.
         session: PublicKey,
-        /// Its nonce.
+        /// The request's nonce.
         nonce: Nonce,
     },
-    /// Where does this session stand? Answered by [`ToClient::Session`].
+    /// Asks for a session's next nonce. The response is [`ToClient::Session`].
     Session(PublicKey),
-    /// A question to the application, answered from the executed state without ordering.
+    /// A read-only query, which the application answers from the executed state without consensus.
     Query {
-        /// Chosen by the client, comes back with the answer. See [`id_with_lead`] and
+        /// An ID chosen by the client and echoed in the response. See [`id_with_lead`] and
         /// [`SHARES_SIGNATURE`].
         id: u64,
-        /// Answer only once this much is executed.
+        /// The replica must execute up to this sequence number before it responds.
         min_sequence: Sequence,
-        /// The application's bytes.
+        /// The query, in the application's encoding.
         question: Blob<MAX_QUESTION_BYTES>,
     },
-    /// The parts of a receipt for an operation that this replica executed.
+    /// Asks for the parts of a receipt for an operation that this replica has executed.
     Receipt {
-        /// Chosen by the client, comes back with the answer.
+        /// An ID chosen by the client and echoed in the response.
         id: u64,
-        /// The session.
+        /// The request's session key.
         session: PublicKey,
-        /// Its nonce.
+        /// The request's nonce.
         nonce: Nonce,
-        /// The operation's index in its envelope.
+        /// The operation's index within its request.
         index: u32,
     },
-    /// The parts of a receipt by place: the `position`-th result leaf of the block at `sequence`.
+    /// Asks for the parts of a receipt by log position: result leaf `position` of the block at
+    /// `sequence`.
     ReceiptAt {
-        /// Chosen by the client, comes back with the answer.
+        /// An ID chosen by the client and echoed in the response.
         id: u64,
-        /// The block.
+        /// The block's sequence number.
         sequence: Sequence,
-        /// The result leaf.
+        /// The index of the result leaf within the block.
         position: u32,
     },
-    /// The committed operations from this place on, then as they come; flow-controlled by
-    /// [`ToReplica::More`].
+    /// Starts a stream of committed operations, first from the archive and then live.
+    /// [`ToReplica::More`] provides flow control.
     Follow {
-        /// The first block wanted.
+        /// The sequence number of the first block to send.
         from: Sequence,
     },
-    /// The follower has taken the pages up to this sequence.
+    /// Acknowledges streamed blocks, which allows the replica to send more.
     More {
-        /// The last block taken.
+        /// The sequence number of the last block that the client has consumed.
         upto: Sequence,
     },
-    /// The cluster as the replica sees it, as JSON (for `status`).
+    /// Asks for a JSON report on the cluster as this replica sees it. Used by the `status` command.
     Inspect {
-        /// Chosen by the client, comes back with the answer.
+        /// An ID chosen by the client and echoed in the response.
         id: u64,
-        /// The page of the report: `status`, `evidence`, or a [`crate::Challenge::report_name`].
+        /// The name of the report: `status`, `evidence`, or a [`crate::Challenge::report_name`].
         what: Blob<64>,
     },
-    /// Makes a demo replica lie (or stop). Refused unless the genesis says demo.
+    /// Makes a replica lie, or stop lying. Rejected unless the genesis marks the cluster as a demo.
     Behave {
-        /// Chosen by the client, comes back with the answer.
+        /// An ID chosen by the client and echoed in the response.
         id: u64,
         /// The behaviour's name.
         behaviour: Blob<64>,
     },
-    /// What is known of changes of the members? Answered by [`ToClient::News`]. A replica that
-    /// knows no changes ends the connection at this, and at the next two.
+    /// Asks for information about membership changes. The response is [`ToClient::News`]. A replica
+    /// that predates membership changes closes the connection on receiving this message, `Bring` or
+    /// `Copy`.
     AskNews {
-        /// The first epoch whose border proof is wanted.
+        /// The first epoch for which the client wants the epoch change proof.
         from: Epoch,
     },
-    /// This is known of changes. There is no answer; a question behind it shows what was taken.
+    /// Delivers gossip about membership changes. There is no response, but a subsequent `AskNews`
+    /// shows what the replica accepted.
     Bring(alloc::boxed::Box<Tidings>),
-    /// A member or a newcomer copies. Answered by [`ToClient::Copied`].
+    /// A member's or learner's request to copy blocks or state. The response is
+    /// [`ToClient::Copied`].
     Copy(alloc::boxed::Box<CopyQuestion>),
 }
 
 impl ToReplica {
-    /// Whether an encoded message brings requests. Its first byte tells, so this is known before
-    /// any of it is decoded.
+    /// Returns true if an encoded message is a `Submit`. Looks only at the first byte, so it can be
+    /// called before decoding.
     #[must_use]
     pub fn brings_requests(encoded: &[u8]) -> bool {
-        // The number of `Submit`.
+        // 0 is the discriminant of `Submit`.
         encoded.first() == Some(&0)
     }
 }
 
-/// What came of one operation.
+/// The outcome of one operation.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct OperationOutcome {
-    /// What became of it.
+    /// Whether the operation was executed, and if not, why.
     pub kind: ResultKind,
-    /// The answer whose digest its leaf carries.
+    /// The operation's result, whose digest is in the result leaf.
     pub answer: Answer,
 }
 
-/// What came of one request, proven together with the others of its [`Bundle`]. All its operations
-/// are there, and their leaves, which follow one another, are made from this: a request is named
-/// once, and not with each of them.
+/// The outcome of one request, covered by the Merkle proof of its [`Bundle`]. It includes all of
+/// the request's operations. Their consecutive result leaves are rebuilt from it, so the request's
+/// ID is sent only once.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ProvenResult {
     /// The position of the first operation among the block's result leaves.
     pub position: u32,
-    /// The session.
+    /// The request's session key.
     pub session: PublicKey,
-    /// Its nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// The request's identity.
+    /// The request's ID.
     pub request: Digest,
-    /// What came of its operations, in order.
+    /// The outcomes of the request's operations, in order.
     pub operations: BoundedVec<OperationOutcome, MAX_OPERATIONS_PER_REQUEST>,
 }
 
 impl ProvenResult {
-    /// The digests of its leaves, each with its position.
+    /// Returns the position and digest of each of the request's result leaves.
     fn leaves(&self) -> impl Iterator<Item = (u32, Digest)> + '_ {
         let mut last: Option<(&Answer, Digest)> = None;
         self.operations.iter().zip(0u32..).map(move |(OperationOutcome { kind, answer }, index)| {
-            // Many say what the one before them said, whose digest is known.
+            // Consecutive operations often have the same result, so reuse the previous digest.
             let known = last.filter(|(said, _)| *said == answer);
             let digest = known.map_or_else(|| answer.digest(), |(_, digest)| digest);
             last = Some((answer, digest));
             let leaf = ResultLeaf { request: self.request, index, kind: *kind, answer: digest };
-            // Behind the last position there is no leaf: positions that do not rise prove nothing.
+            // Saturating is safe: on overflow the positions stop ascending, which makes the Merkle
+            // proof invalid.
             (self.position.saturating_add(index), leaf.digest())
         })
     }
 }
 
-/// Results of one block with one proof for all of them.
+/// Results from one block, with a single Merkle proof for all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Bundle {
     /// The results, in the order of their leaves.
     pub results: BoundedVec<ProvenResult, MAX_RESULTS_PER_BUNDLE>,
-    /// The way of their leaves to the root that the replica signed.
+    /// The Merkle proof from the results' leaves to the root that the replica signed.
     pub paths: Paths,
 }
 
 impl Bundle {
-    /// The result root to which all these results lead, or `None` if they are too many, or do not
-    /// fit together with their paths.
+    /// Computes the result root from the results and their Merkle proof. Returns `None` if there
+    /// are too many results or they do not match the proof.
     #[must_use]
     pub fn result_root(&self) -> Option<Digest> {
         let operations = self.results.iter().map(|result| result.operations.len()).sum::<usize>();
-        // B1: an outcome takes six bytes and several hashes, so a lying replica could keep its
-        // client busy with little.
+        // B1: an outcome takes only six bytes to send but several hashes to check, so without a
+        // limit a lying replica could cheaply waste the client's CPU time.
         if operations > MAX_RESULTS_PER_BUNDLE {
             return None;
         }
@@ -211,178 +218,182 @@ impl Bundle {
     }
 }
 
-/// One executed operation on the stream of committed operations.
+/// One executed operation in the stream of committed operations.
 ///
-/// A question that had to be ordered is shown alike, with the question as its payload, and anybody
-/// may ask one whose bytes look like an operation. So go by the answer, which the application gave,
-/// and let those to operations differ from those to questions.
+/// An ordered query appears in the stream like any other operation, with the query as its payload,
+/// and anyone can send a query whose bytes look like an operation. To tell them apart, rely on the
+/// result, which the application produced, and design operation results to differ from query
+/// responses.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StreamedOperation {
-    /// Its position among the block's result leaves.
+    /// The operation's position among the block's result leaves.
     pub position: u32,
-    /// What became of it.
+    /// The result leaf, which records whether the operation was executed.
     pub leaf: ResultLeaf,
-    /// Who wrote it.
+    /// The public key of the operation's author.
     pub author: PublicKey,
-    /// Its payload.
+    /// The operation's payload.
     pub payload: Blob<MAX_OPERATION_BYTES>,
-    /// The answer.
+    /// The operation's result.
     pub answer: Answer,
 }
 
-/// All that one replica can say toward a receipt.
+/// One replica's contribution to a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ReceiptParts {
     /// The operation's payload.
     pub payload: Blob<MAX_OPERATION_BYTES>,
-    /// The operation's leaf under its header's payload root.
+    /// The operation's leaf in the block's payload Merkle tree.
     pub payload_leaf: PayloadLeaf,
-    /// Its way to the payload root.
+    /// The Merkle path from `payload_leaf` to the header's payload root.
     pub payload_path: Path,
-    /// The operation's header, then its descendants up to the certified one.
+    /// The header of the operation's block, followed by its descendants up to the certified block.
     pub headers: BoundedVec<SignedHeader, MAX_PROOF_HEADERS>,
     /// The COMMIT certificate of the last of `headers`.
     pub certificate: Certificate,
-    /// Where the result stands, if not in the operation's own block (a held request): the releasing
-    /// block's headers.
+    /// For a held request, which is executed in a later block than the one that contains it: that
+    /// later block's header chain and commit certificate.
     pub released: Option<(BoundedVec<SignedHeader, MAX_PROOF_HEADERS>, Certificate)>,
-    /// The result's leaf.
+    /// The operation's leaf in the result Merkle tree.
     pub result_leaf: ResultLeaf,
-    /// Its way to the result root.
+    /// The Merkle path from `result_leaf` to the result root.
     pub result_path: Path,
-    /// The answer.
+    /// The operation's result.
     pub answer: Answer,
-    /// This replica's signed word on the block that executed it.
+    /// This replica's signature on the result root of the block that executed the operation.
     pub reply: Signed<Reply>,
 }
 
-/// What a replica says of its term. It is not signed, and a client believes what `f + 1` replicas
-/// reach.
+/// A replica's report of its current view, view timeout and load. Hints are unsigned, so a client
+/// only trusts values that at least `f + 1` replicas reach.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Hint {
-    /// The current view: whom to send to.
+    /// The current view, which tells the client who the leader is.
     pub view: View,
-    /// The current window, milliseconds: how long to be patient (R4).
+    /// The current view timeout in milliseconds, from which the client derives its retry timeout
+    /// (R4).
     pub window_ms: u32,
-    /// Whether so many requests wait that some will soon be refused: sessions had better have fewer
-    /// under way (P5).
+    /// A backpressure signal: so many requests are queued that the replica will soon reject some,
+    /// and sessions should keep fewer in flight (P5).
     pub is_crowded: bool,
 }
 
 impl Hint {
-    /// A replica's view, its window in microseconds, and whether much waits there.
+    /// Creates a hint. Note that the view timeout `window_us` is given in microseconds.
     #[must_use]
     pub fn new(view: View, window_us: u64, is_crowded: bool) -> Self {
         Self { view, window_ms: u32::try_from(window_us / 1000).unwrap_or(u32::MAX), is_crowded }
     }
 }
 
-/// From a replica to a client.
+/// A message from a replica to a client.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum ToClient {
-    /// Results of one block, under one signature.
+    /// Results from one block, covered by one signature.
     Results {
-        /// The replica's word.
+        /// The replica's signature on the block's result root.
         reply: Signed<Reply>,
-        /// Its term.
+        /// The replica's current view, view timeout and load.
         hint: Hint,
         /// The results of the sessions that this connection watches.
         bundle: Bundle,
     },
-    /// Too much at once: try again later. Never the leader's fault.
+    /// The replica is overloaded, and the client should retry later. This is never a reason to
+    /// suspect the leader.
     Busy {
-        /// The session.
+        /// The rejected request's session key.
         session: PublicKey,
-        /// The nonce.
+        /// The rejected request's nonce.
         nonce: Nonce,
-        /// When to try again, milliseconds.
+        /// How long to wait before retrying, in milliseconds.
         retry_after_ms: u32,
     },
-    /// The bytes are not a valid request; trying again is useless.
+    /// The request is invalid, so retrying will not help.
     Invalid {
-        /// The session.
+        /// The rejected request's session key.
         session: PublicKey,
-        /// The nonce.
+        /// The rejected request's nonce.
         nonce: Nonce,
-        /// What is wrong.
+        /// A description of the problem.
         reason: Blob<512>,
     },
-    /// Where a session stands.
+    /// The state of a session.
     Session {
-        /// The session.
+        /// The session key.
         session: PublicKey,
         /// The next nonce that will be executed; 1 for a new session.
         next: Nonce,
-        /// The executed sequence at which this was read.
+        /// The replica's last executed sequence number when it read the session.
         sequence: Sequence,
     },
-    /// An answer to a question.
+    /// The response to a query.
     Answer {
-        /// The question's id.
+        /// The query's ID.
         id: u64,
-        /// The replica's signed word.
+        /// The replica's signature on the digests of the query and the response.
         outcome: Signed<Outcome>,
-        /// The answer.
+        /// The application's response.
         answer: Answer,
     },
-    /// Toward a receipt; `None` if the replica does not have it.
+    /// The response to a request for a receipt.
     Receipt {
-        /// The question's id.
+        /// The ID that the client chose for its request.
         id: u64,
-        /// The parts.
+        /// The parts of the receipt, or `None` if the replica does not have them.
         parts: Option<alloc::boxed::Box<ReceiptParts>>,
     },
-    /// A block of the stream of committed operations, with enough to check it. Every block is sent,
-    /// empty ones too; one with more operations than a page or a message holds comes as several of
-    /// these, in order of position.
+    /// A block in the stream of committed operations, with the data needed to verify it. Every
+    /// block is sent, including empty ones. A block that exceeds the operation or size limit of one
+    /// message is split into several messages, in order of position.
     Block {
-        /// The header.
+        /// The block's signed header.
         header: alloc::boxed::Box<SignedHeader>,
-        /// The replica's word on its results.
+        /// The replica's signature on the block's result root.
         reply: Signed<Reply>,
         /// The operations, in order.
         operations: BoundedVec<StreamedOperation, MAX_STREAM_PAGE>,
     },
-    /// The stream's next blocks are gone here; the earliest that is left.
+    /// The replica has pruned the next blocks of the stream.
     StreamGone {
-        /// The earliest sequence served.
+        /// The lowest sequence number that the replica can still serve.
         oldest: Sequence,
     },
-    /// A report as JSON.
+    /// The JSON report requested by `Inspect`.
     Report {
-        /// The question's id.
+        /// The ID that the client chose for its request.
         id: u64,
         /// The JSON text.
         json: Blob<{ 1024 * 1024 }>,
     },
-    /// Whether the behaviour was taken, and if not why.
+    /// The response to `Behave`, which reports whether the replica adopted the behaviour.
     Behaved {
-        /// The question's id.
+        /// The ID that the client chose for its request.
         id: u64,
-        /// Empty, or why not.
+        /// The reason for refusing, or empty on success.
         refusal: Blob<512>,
     },
-    /// The replica's first word on a connection.
+    /// The first message that a replica sends on a new connection.
     Welcome {
-        /// The cluster.
+        /// The cluster ID.
         cluster: Digest,
-        /// Its term.
+        /// The replica's current view, view timeout and load.
         hint: Hint,
-        /// Executed up to here.
+        /// The replica's last executed sequence number.
         executed: Sequence,
     },
-    /// What [`ToReplica::Ask`] asked about has no result here yet.
+    /// This replica has no result yet for the request named in [`ToReplica::Ask`].
     NotYet(Hint),
-    /// The answer to [`ToReplica::AskNews`]. Never sent unasked: older clients cannot read it.
+    /// The response to [`ToReplica::AskNews`]. Never sent unsolicited, because older clients cannot
+    /// decode it.
     News(alloc::boxed::Box<News>),
-    /// The answer to [`ToReplica::Copy`].
+    /// The response to [`ToReplica::Copy`].
     Copied(alloc::boxed::Box<Copied>),
-    /// Answers under one signature, to questions with [`SHARES_SIGNATURE`] alone: older clients
-    /// cannot read it.
+    /// Responses to several queries under one signature. Used only for queries that set
+    /// [`SHARES_SIGNATURE`], because older clients cannot decode it.
     Answers {
-        /// The replica's signed word.
+        /// The replica's signature on the digests of all the queries and responses.
         outcomes: Signed<Outcomes>,
-        /// The answers, in the same order.
+        /// The responses, in the same order as `outcomes`.
         answers: BoundedVec<Answer, MAX_OUTCOMES>,
     },
 }

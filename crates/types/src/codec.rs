@@ -1,21 +1,21 @@
-//! The one canonical encoding: borsh, fixed width, little endian. Each value has one encoding;
-//! trailing bytes are an error.
+//! The canonical encoding: borsh, with fixed-width little-endian integers. Each value has exactly
+//! one encoding, and trailing bytes are an error.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Bytes that are not the canonical encoding of the expected type.
+/// The input is not the canonical encoding of the expected type.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a canonical {expected}: {reason}")]
 pub struct DecodeError {
-    /// What the bytes were taken for.
+    /// The name of the expected type.
     pub expected: &'static str,
-    /// What was wrong with them.
+    /// The reason why decoding failed.
     pub reason: String,
 }
 
-/// The canonical bytes of `value`.
+/// Returns the canonical encoding of `value`.
 #[must_use]
 pub fn encode<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
@@ -23,21 +23,21 @@ pub fn encode<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Appends the canonical bytes of `value`.
+/// Appends the canonical encoding of `value` to `bytes`.
 pub fn encode_into<T: BorshSerialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) {
-    // Writing to a vector cannot fail, and our own values keep their bounds; a failure here is a
-    // bug of ours.
+    // Writing to a vector cannot fail, and our types enforce their length limits, so a failure here
+    // is a bug.
     if value.serialize(bytes).is_err() {
         unreachable!("a value of ours exceeds the lengths that its own type allows");
     }
 }
 
-/// Decodes the whole of `bytes`.
+/// Decodes one value, which must span all of `bytes`.
 ///
 /// # Errors
-/// When the bytes are not exactly the canonical encoding of one `T`.
+/// Fails unless `bytes` is exactly the canonical encoding of one `T`.
 pub fn decode<T: BorshDeserialize>(bytes: &[u8]) -> Result<T, DecodeError> {
-    // M1: trailing bytes and every other spelling are refused.
+    // M1: reject trailing bytes and all non-canonical encodings.
     borsh::from_slice(bytes).map_err(|error| DecodeError {
         expected: core::any::type_name::<T>().rsplit("::").next().unwrap_or("value"),
         reason: error.to_string(),

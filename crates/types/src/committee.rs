@@ -1,4 +1,5 @@
-//! Who the replicas are: the public part of a cluster that every member and every client knows.
+//! The committee: the public description of a cluster's replicas, known to every replica and
+//! client.
 
 use crate::bounded::BoundedVec;
 use crate::codec::encode;
@@ -12,20 +13,21 @@ use alloc::vec::Vec;
 use borsh::io::{Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Which kind of trust the members have in each other. Part of every signature's domain.
+/// The kind of fault that the cluster tolerates. The mode is part of the signing domain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Mode {
-    /// Members may lie; at least four of them.
+    /// Byzantine fault tolerant: replicas may crash or lie. Requires at least four replicas.
     #[default]
     Byzantine = 0,
-    /// Members may crash but never lie; one or more of them.
+    /// Crash-tolerant: replicas may crash but are trusted never to lie. Works with one or more
+    /// replicas.
     Federated = 1,
 }
 
 impl Mode {
-    /// As committee files, commands and reports write it.
+    /// Returns the mode's name as used in committee files, commands and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -34,13 +36,13 @@ impl Mode {
         }
     }
 
-    /// The mode of this name.
+    /// Parses a mode from its name.
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
         [Self::Byzantine, Self::Federated].into_iter().find(|mode| mode.name() == name)
     }
 
-    /// The one that it is not.
+    /// Returns the opposite mode.
     #[must_use]
     pub const fn other(self) -> Self {
         match self {
@@ -53,14 +55,15 @@ impl Mode {
 /// One replica's public keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Member {
-    /// Signs votes, headers, replies.
+    /// The key that signs votes, headers and replies.
     pub consensus_key: PublicKey,
-    /// Authenticates the replica's end of a TLS connection; never signs anything else.
+    /// The key that authenticates the replica's end of a TLS connection. It never signs anything
+    /// else.
     pub link_key: PublicKey,
 }
 
 impl Member {
-    /// Both of its keys.
+    /// Returns the consensus key and the connection key.
     #[must_use]
     pub const fn keys(&self) -> [PublicKey; 2] {
         [self.consensus_key, self.link_key]
@@ -68,21 +71,23 @@ impl Member {
 }
 
 impl Epoch {
-    /// Of a cluster's first committee.
+    /// The epoch of a cluster's first committee.
     pub const FIRST: Self = Self(0);
 }
 
-/// The numbers that must be the same on every replica, and are therefore part of the committee.
+/// Settings that must be identical on every replica, and are therefore part of the committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Parameters {
-    /// Blocks between two checkpoints at most (C): there is one at each multiple of it.
+    /// Maximum number of blocks between two checkpoints (C). A checkpoint is taken at every
+    /// multiple of this number.
     pub checkpoint_interval: u64,
-    /// Bytes of blocks between two checkpoints; where as many come together, there is one in
-    /// between.
+    /// An extra checkpoint is taken once the blocks since the last checkpoint add up to this many
+    /// bytes.
     pub checkpoint_bytes: u64,
-    /// Another leader is due after this many blocks (P12); 0 for never.
+    /// Rotate the leader after this many blocks (P12). 0 disables this limit.
     pub tenure_blocks: u64,
-    /// Another leader is due this long after its first work (P12), milliseconds; 0 for never.
+    /// Rotate the leader this many milliseconds after it first had work to do (P12). 0 disables
+    /// this limit.
     pub tenure_ms: u64,
 }
 
@@ -93,40 +98,41 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Whether leaders take turns.
+    /// Returns true if leader rotation is enabled.
     #[must_use]
     pub const fn rotates(&self) -> bool {
-        // P12: off unless the members agreed on it.
+        // P12: leader rotation is off unless the committee enables it.
         self.tenure_blocks > 0 || self.tenure_ms > 0
     }
 
-    /// Whether a checkpoint follows the block at `sequence`, with which the blocks since the last
-    /// checkpoint have come to this many bytes ([`crate::Header::block_bytes`]).
+    /// Returns true if a checkpoint is due after the block at `sequence`. `bytes_since` is the
+    /// total size ([`crate::Header::block_bytes`]) of the blocks since the last checkpoint,
+    /// including this one.
     #[must_use]
     pub const fn is_checkpoint(&self, sequence: Sequence, bytes_since: u64) -> bool {
-        // C1: the multiples of C stand fast, so a count that went wrong would move only the
-        // checkpoints up to the next one.
+        // C1: checkpoints at multiples of C are fixed, so a wrong byte count could only shift the
+        // checkpoints before the next multiple.
         sequence.0 > 0
             && (sequence.0.is_multiple_of(self.checkpoint_interval) || bytes_since >= self.checkpoint_bytes)
     }
 }
 
-/// A committee: what the configuration digest covers. Addresses are not in it, since they may
-/// change.
+/// The replicas of one epoch and the settings that they share, all covered by the configuration
+/// digest. Network addresses are excluded because they may change.
 ///
-/// A later one also holds the name of its cluster: see [`Committee::in_epoch`].
+/// A committee after the first epoch also stores its cluster ID. See [`Committee::in_epoch`].
 #[derive(Clone, Debug, Eq)]
 pub struct Committee {
-    /// Random bytes drawn at genesis, so that two clusters of the same keys differ. In a later
-    /// epoch a digest of all that led to it.
+    /// Random bytes chosen at genesis, which distinguish two clusters with the same keys. In later
+    /// epochs, a digest of the committee's history.
     pub genesis_salt: [u8; 32],
-    /// The committee's term.
+    /// The epoch during which this committee runs the cluster.
     pub epoch: Epoch,
-    /// The kind of trust.
+    /// The kind of fault that the committee tolerates.
     pub mode: Mode,
-    /// Whether this is a demonstration cluster, whose replicas may be told to lie.
+    /// Whether this is a demo cluster, whose replicas can be instructed to lie.
     pub demo: bool,
-    /// What else the members agreed on.
+    /// The checkpoint and leader rotation settings.
     pub parameters: Parameters,
     /// The members, in the order in which they lead.
     pub members: BoundedVec<Member, MAX_REPLICAS>,
@@ -145,7 +151,7 @@ impl BorshSerialize for Committee {
     fn serialize<W: Write>(&self, writer: &mut W) -> IoResult<()> {
         let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
         (genesis_salt, epoch, mode, demo, parameters, members).serialize(writer)?;
-        // H11: from epoch 1 on it ends with the cluster's name.
+        // H11: from epoch 1 on, the encoding ends with the cluster ID.
         self.claimed_name().map_or(Ok(()), |cluster| cluster.serialize(writer))
     }
 }
@@ -159,49 +165,53 @@ impl BorshDeserialize for Committee {
     }
 }
 
-/// How many parts the configuration digest covers.
+/// The number of entries returned by `Committee::parts`.
 pub const COMMITTEE_PARTS: usize = 9;
 
 impl Committee {
-    /// The same in this epoch of the cluster with this name. The first committee holds no name: it
-    /// makes it. The name is kept with `members`, so call this again after replacing that field.
+    /// Returns this committee with its epoch set to `epoch` and its cluster ID to `cluster`. The
+    /// first committee stores no cluster ID, because its own digest is the ID. The ID is stored
+    /// inside `members`, so call this again after replacing that field.
     #[must_use]
     pub fn in_epoch(self, epoch: Epoch, cluster: Digest) -> Self {
         let members = if epoch == Epoch::FIRST { self.members } else { self.members.of_cluster(cluster) };
         Self { epoch, members, ..self }
     }
 
-    /// Zeros for a later committee that was given none: no proof leads to it.
+    /// Returns the stored cluster ID, or `None` in the first epoch. A later committee without an ID
+    /// yields zeros, which no epoch change proof can match.
     fn claimed_name(&self) -> Option<Digest> {
         (self.epoch != Epoch::FIRST).then(|| self.members.cluster().unwrap_or(Digest::ZERO))
     }
 
-    /// The digest of this configuration, part of the signing domain.
+    /// Returns the configuration digest, which is part of the signing domain.
     #[must_use]
     pub fn config_digest(&self) -> Digest {
         Digest::of_parts(&[b"outvote/committee", &encode(self)])
     }
 
-    /// The cluster's name: the configuration digest of its first committee. Of a later one it is a
-    /// claim, until the proofs from the first one on are checked (H12).
+    /// Returns the cluster ID, which is the configuration digest of the cluster's first committee.
+    /// For a later committee the ID is only a claim until the epoch change proofs since genesis
+    /// have been verified (H12).
     #[must_use]
     pub fn cluster_id(&self) -> Digest {
         self.claimed_name().unwrap_or_else(|| self.config_digest())
     }
 
-    /// Its epoch.
+    /// Returns the committee's epoch.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// Both keys of each member.
+    /// Returns the consensus key and the connection key of every member.
     pub fn keys(&self) -> impl Iterator<Item = PublicKey> + '_ {
         self.members.iter().flat_map(Member::keys)
     }
 
-    /// What the configuration digest covers, each part under its key in the committee file and by a
-    /// digest of its own, so that two members whose committees differ can say in what.
+    /// Returns a separate digest for each field that the configuration digest covers, labelled with
+    /// its key in the committee file. Two replicas with different committees use this to report
+    /// which field differs.
     #[must_use]
     pub fn parts(&self) -> [(&'static str, Digest); COMMITTEE_PARTS] {
         let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
@@ -219,15 +229,15 @@ impl Committee {
         ]
     }
 
-    /// The quorum sizes of this committee.
+    /// Returns the quorum sizes of this committee.
     ///
     /// # Errors
-    /// When the committee is too small or too large for its mode.
+    /// Fails if the committee is too small or too large for its mode.
     pub fn quorum(&self) -> Result<Quorum, QuorumError> {
         Quorum::of(self.mode, self.members.len())
     }
 
-    /// The domain of what this committee's replicas sign.
+    /// Returns the signing domain of this committee's replicas.
     #[must_use]
     pub fn domain(&self) -> Domain {
         if planted::is_on(Bug::OldKeysCount) {
@@ -236,26 +246,28 @@ impl Committee {
         Domain::replicas(&self.cluster_id(), self.epoch(), &self.config_digest())
     }
 
-    /// The member with this index.
+    /// Returns the member with replica ID `id`, if there is one.
     #[must_use]
     pub fn member(&self, id: ReplicaId) -> Option<&Member> {
         self.members.get(id.index())
     }
 
-    /// The identity of the block before the cluster's first one; the same in all epochs.
+    /// Returns the ID of the genesis block, the parent of the cluster's first block. It is the same
+    /// in all epochs.
     #[must_use]
     pub fn genesis_id(&self) -> Digest {
         Digest::of_parts(&[b"outvote/genesis", &self.cluster_id().0])
     }
 
-    /// Who leads `view`, if the committee is not empty.
+    /// Returns the leader of `view`, or `None` if the committee is empty.
     #[must_use]
     pub fn leader(&self, view: View) -> Option<ReplicaId> {
         let n = u64::try_from(self.members.len()).ok().filter(|n| *n > 0)?;
         u16::try_from(view.0 % n).ok().map(ReplicaId)
     }
 
-    /// The positions of members that share a key with an earlier one; empty in a sound committee.
+    /// Returns the IDs of members that share a key with an earlier member. A valid committee has
+    /// none.
     #[must_use]
     pub fn duplicates(&self) -> Vec<ReplicaId> {
         let mut seen = alloc::collections::BTreeSet::new();

@@ -1,5 +1,5 @@
-//! SHA-256, the digest of everything that is signed or proven: every language and every browser has
-//! it.
+//! SHA-256 digests, used in all signatures and proofs. SHA-256 was chosen because every language
+//! and browser supports it.
 
 use alloc::string::String;
 use borsh::io::{Result, Write};
@@ -13,17 +13,17 @@ use sha2::block_api::compress256;
 pub struct Digest(pub [u8; 32]);
 
 impl Digest {
-    /// All zero; stands for "none" where a field must be present.
+    /// The all-zero digest, which means "none" in a mandatory field.
     pub const ZERO: Self = Self([0; 32]);
 
-    /// The digest of `bytes`.
+    /// Returns the digest of `bytes`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         Self::of_parts(&[bytes])
     }
 
-    /// The digest of the concatenation of `parts`. Callers keep the parts of fixed length, or
-    /// prefix lengths.
+    /// Returns the digest of the concatenation of `parts`. To avoid ambiguity, callers must use
+    /// fixed-length or length-prefixed parts.
     #[inline]
     #[must_use]
     pub fn of_parts(parts: &[&[u8]]) -> Self {
@@ -34,10 +34,12 @@ impl Digest {
         }
     }
 
-    /// The digest of `prefix` and a value's canonical bytes, which are hashed as they are made.
+    /// Returns the digest of `prefix` followed by the canonical encoding of `value`. The encoding
+    /// is hashed as it is produced.
     #[must_use]
     pub fn of_prefixed<T: BorshSerialize + ?Sized>(prefix: &[u8], value: &T) -> Self {
-        // What has nothing elsewhere in memory is a vote, a leaf of a tree, or the like.
+        // A type without heap data, such as a vote or a Merkle leaf, is usually small, so use the
+        // small buffer.
         if core::mem::needs_drop::<T>() {
             Gatherer::<LARGE>::of_value(prefix, value)
         } else {
@@ -45,13 +47,13 @@ impl Digest {
         }
     }
 
-    /// The digest of a value's canonical bytes.
+    /// Returns the digest of the canonical encoding of `value`.
     #[must_use]
     pub fn of_canonical<T: BorshSerialize + ?Sized>(value: &T) -> Self {
         Self::of_prefixed(&[], value)
     }
 
-    /// Lower-case hexadecimal, 64 characters.
+    /// Formats the digest as 64 lower-case hexadecimal characters.
     #[must_use]
     pub fn to_hex(&self) -> String {
         const HEX: &[u8; 16] = b"0123456789abcdef";
@@ -94,9 +96,9 @@ impl PartialOrd for Digest {
     }
 }
 
-/// The order of the bytes, word by word. What is as good as random differs in its first one as a
-/// rule; each search that finds something ends with two that are the same, and four words take less
-/// than the call that compares bytes of any number.
+/// Compares two 32-byte arrays lexicographically, eight bytes at a time. Random-looking values
+/// usually differ in the first word. Even for equal values, which end every successful search, four
+/// word comparisons are cheaper than a call to `memcmp`.
 #[inline]
 pub(crate) fn compare(one: &[u8; 32], other: &[u8; 32]) -> Ordering {
     for (one, other) in one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0) {
@@ -108,30 +110,31 @@ pub(crate) fn compare(one: &[u8; 32], other: &[u8; 32]) -> Ordering {
     Ordering::Equal
 }
 
-/// Bytes of one step of SHA-256.
+/// The block size of SHA-256 in bytes.
 const BLOCK_BYTES: usize = 64;
-/// Room for what is short, as most that is hashed is: all of it is cleared for each digest.
+/// Buffer size for short inputs, which are the common case. It is kept small because the whole
+/// buffer is zeroed for each digest.
 const SMALL: usize = 4 * BLOCK_BYTES;
-/// Room for everything else.
+/// Buffer size for all other inputs.
 const LARGE: usize = 9 * BLOCK_BYTES;
-/// The state of SHA-256 before the first step (FIPS 180-4, 5.3.3).
+/// The initial hash value of SHA-256 (FIPS 180-4, 5.3.3).
 const INITIAL: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
-/// Gathers what is to be hashed. Canonical values come as many pieces of a few bytes, and a call of
-/// the hash function for each costs more than the hashing; most values fit into the buffer as a
-/// whole.
+/// A buffered SHA-256 hasher. Serialisation writes many pieces of a few bytes, and calling the hash
+/// function for each piece would cost more than the hashing itself. Most values fit entirely in the
+/// buffer.
 struct Gatherer<const ROOM: usize> {
     state: [u32; 8],
-    /// Bytes that were hashed already: whole blocks.
+    /// The number of bytes already hashed, always a multiple of the block size.
     hashed: u64,
-    /// One block more than is gathered, for the padding.
+    /// The buffered input, with one spare block for the padding.
     buffer: [u8; ROOM],
     used: usize,
 }
 
 impl<const ROOM: usize> Gatherer<ROOM> {
-    /// Bytes that are gathered before they are hashed.
+    /// The number of bytes that are buffered before hashing starts.
     const GATHERED: usize = ROOM - BLOCK_BYTES;
 
     const fn new() -> Self {
@@ -148,8 +151,8 @@ impl<const ROOM: usize> Gatherer<ROOM> {
     fn of_value<T: BorshSerialize + ?Sized>(prefix: &[u8], value: &T) -> Digest {
         let mut gatherer = Self::new();
         gatherer.add(prefix);
-        // Writing to a hash cannot fail, and our own values keep their bounds; a failure here is a
-        // bug of ours.
+        // Writing to a hasher cannot fail, and our types enforce their length limits, so a failure
+        // here is a bug.
         if value.serialize(&mut gatherer).is_err() {
             unreachable!("a value of ours exceeds the lengths that its own type allows");
         }
@@ -167,7 +170,8 @@ impl<const ROOM: usize> Gatherer<ROOM> {
         }
     }
 
-    /// Hashes the full buffer, and what follows up to the last whole block from where it lies.
+    /// Fills and hashes the buffer, hashes the remaining whole blocks of `bytes` without copying
+    /// them, and buffers the tail.
     #[inline(never)]
     fn overflow(&mut self, bytes: &[u8]) {
         let (first, rest) = bytes.split_at(Self::GATHERED - self.used);
@@ -180,16 +184,17 @@ impl<const ROOM: usize> Gatherer<ROOM> {
         self.used = tail.len();
     }
 
-    /// The digest, once. By reference: given away, the whole buffer would be copied for each value.
+    /// Returns the digest. Call it only once. It takes `&mut self` because taking `self` by value
+    /// would copy the whole buffer.
     #[inline]
     fn finish(&mut self) -> Digest {
-        // The padding of SHA-256 (FIPS 180-4, 5.1.1): a one, zeros, and the length in bits in the
-        // last eight bytes of a block.
+        // SHA-256 padding (FIPS 180-4, 5.1.1): a 1 bit, then zeros, then the input length in bits
+        // in the last eight bytes of a block.
         let bits = (self.hashed + self.used as u64) * 8;
         let blocks = (self.used + 1 + size_of::<u64>()).div_ceil(BLOCK_BYTES);
         let length_at = blocks * BLOCK_BYTES - size_of::<u64>();
         self.buffer[self.used] = 0x80;
-        // The room was clear at first, and is so until it was full once.
+        // The buffer starts out zeroed, so it only needs clearing if it has overflowed before.
         if self.hashed > 0 {
             self.buffer[self.used + 1..length_at].fill(0);
         }

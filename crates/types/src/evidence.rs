@@ -12,7 +12,7 @@ use crate::vote::{Phase, Vote};
 use alloc::boxed::Box;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The rule that a piece of evidence shows broken.
+/// The protocol rule whose violation a piece of evidence proves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -25,16 +25,16 @@ pub enum Rule {
     TwoCommits = 2,
     /// Two NEWVIEWs for one view.
     TwoNewViews = 3,
-    /// A header that no rule allows.
+    /// A header that is invalid under all circumstances.
     ForbiddenHeader = 4,
-    /// A NEWVIEW that no rule allows.
+    /// A NEWVIEW that is invalid under all circumstances.
     ForbiddenNewView = 5,
-    /// A VIEWCHANGE that no rule allows.
+    /// A VIEWCHANGE that is invalid under all circumstances.
     ForbiddenViewChange = 6,
 }
 
 impl Rule {
-    /// What was done, in words for the page and the terminal.
+    /// Returns a description of the violation for the web app and the command line.
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {
@@ -49,51 +49,52 @@ impl Rule {
     }
 }
 
-/// Signed bytes that cannot both, or not at all, come from an honest replica.
+/// Proof that a replica lied: two conflicting signed messages, or one that an honest replica would
+/// never sign.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Evidence {
-    /// Two different headers of one leader for one slot.
+    /// Two different headers signed by the same leader for the same slot.
     Headers(Box<SignedHeader>, Box<SignedHeader>),
-    /// Two different votes of one replica, of one phase, for one slot.
+    /// Two different votes by the same replica for the same phase and slot.
     Votes(Signed<Vote>, Signed<Vote>),
-    /// Two different NEWVIEWs of one leader for one view.
+    /// Two different NEWVIEWs signed by the same leader for the same view.
     NewViews(Box<Signed<NewViewBody>>, Box<Signed<NewViewBody>>),
-    /// One header that no rule allows, whatever else happened.
+    /// A header that is invalid under all circumstances.
     Header(Box<SignedHeader>),
-    /// One NEWVIEW that no rule allows.
+    /// A NEWVIEW that is invalid under all circumstances.
     NewView(Box<Signed<NewViewBody>>),
-    /// One VIEWCHANGE head that no rule allows.
+    /// A VIEWCHANGE head that is invalid under all circumstances.
     ViewChange(Signed<ViewChangeHead>),
 }
 
-/// What a piece of evidence says, if its signatures hold.
+/// The accusation that a piece of evidence proves, provided that its signatures are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Charge {
-    /// Who broke the rule.
+    /// The replica that broke the rule.
     pub accused: ReplicaId,
-    /// Which rule.
+    /// The rule that was broken.
     pub rule: Rule,
-    /// In which view.
+    /// The view in which the rule was broken.
     pub view: View,
-    /// For which slot; 0 where the rule is about a view.
+    /// The sequence number of the affected slot, or 0 if the violation concerns a whole view.
     pub sequence: Sequence,
 }
 
 impl Evidence {
-    /// The evidence's identity.
+    /// Returns the evidence's ID, which is the digest of its encoding.
     #[must_use]
     pub fn id(&self) -> Digest {
         Digest::of_canonical(self)
     }
 
-    /// What this says about whom, judged from the signed bytes and the committee alone; `None` if
-    /// it proves nothing.
+    /// Returns the accusation that this evidence proves, or `None` if it proves nothing. The result
+    /// depends only on the signed bytes and the committee.
     ///
-    /// The caller checks the signatures (`outvote-crypto`).
+    /// The caller must verify the signatures, using `outvote-crypto`.
     #[must_use]
     pub fn charge(&self, quorum: Quorum, epoch: Epoch) -> Option<Charge> {
-        // X1, X2: judged from signed bytes alone; "same slot" is the same epoch (in the signing
-        // domain), view and sequence.
+        // X1, X2: decide from the signed bytes alone. "Same slot" means the same epoch (part of the
+        // signing domain), view and sequence number.
         let charge = match self {
             Self::Headers(a, b) => {
                 let same = slot(&a.body) == slot(&b.body) && a.body != b.body;
@@ -133,8 +134,8 @@ fn votes(a: &Vote, b: &Vote) -> Option<Charge> {
     same.then_some(Charge { accused: a.replica, rule, view: a.view, sequence: a.sequence })
 }
 
-/// Whether a rule allows a leader to sign this header at all; a pure function of its bytes and the
-/// committee.
+/// Returns true if an honest leader could have signed this header. The result depends only on the
+/// header's bytes and the committee.
 #[must_use]
 pub fn is_header_allowed(header: &Header, quorum: Quorum, epoch: Epoch) -> bool {
     // N8: validity is a pure function of bytes and configuration.
@@ -147,7 +148,8 @@ pub fn is_header_allowed(header: &Header, quorum: Quorum, epoch: Epoch) -> bool 
 
 fn are_batches_allowed(batches: &[BatchRef]) -> bool {
     let sizes = batches.iter().map(|batch| u64::from(batch.bytes));
-    // A block is one record of the log, and one message to a replica that lacks it.
+    // Limit the total size, because a block must fit in one log record, and in one message to a
+    // replica that is missing it.
     let bytes: u64 = sizes.sum();
     usize::try_from(bytes).is_ok_and(|bytes| bytes <= MAX_BATCH_BYTES)
         && batches.iter().enumerate().all(|(at, batch)| {

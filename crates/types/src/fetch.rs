@@ -1,7 +1,7 @@
-//! Asking peers for what one lacks, and their answers.
+//! Messages for fetching missing blocks and state from peers.
 //!
-//! A FETCH is signed. Data is not: each byte of it is checked against a digest that a quorum or a
-//! leader signed, so a signature would add nothing.
+//! A FETCH is signed, but the response is not. The receiver checks every byte of the response
+//! against a digest signed by a quorum or a leader, so another signature would add nothing.
 
 use crate::block::{Batch, Block};
 use crate::bounded::{Blob, BoundedVec};
@@ -17,46 +17,48 @@ use crate::signing::{Kind, Signable};
 use crate::vote::Certificate;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// What is asked for.
+/// A request to a peer for missing data.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Fetch {
-    /// Batches by digest.
+    /// Requests batches by digest.
     Batches {
-        /// Which.
+        /// The digests of the requested batches.
         digests: BoundedVec<Digest, MAX_BATCHES_PER_HEADER>,
-        /// Who asks.
+        /// The requesting replica.
         replica: ReplicaId,
     },
-    /// A block by identity, whether committed or not.
+    /// Requests a block by ID, whether or not it is committed.
     Block {
-        /// Which.
+        /// The ID of the requested block.
         id: Digest,
-        /// Who asks.
+        /// The requesting replica.
         replica: ReplicaId,
     },
-    /// Committed blocks from `first`, as many as fit, and a certificate at or above their end.
+    /// Requests as many committed blocks from `first` onwards as fit in one response, with a commit
+    /// certificate that covers them.
     Range {
-        /// The lowest wanted.
+        /// The lowest requested sequence number.
         first: Sequence,
-        /// The highest wanted.
+        /// The highest requested sequence number.
         last: Sequence,
-        /// Who asks.
+        /// The requesting replica.
         replica: ReplicaId,
     },
-    /// The latest stable checkpoint's certificate and the digests of its buckets.
+    /// Requests the certificate and bucket digests of the latest stable checkpoint.
     Manifest {
-        /// Who asks.
+        /// The requesting replica.
         replica: ReplicaId,
     },
-    /// A bucket of the state at a stable checkpoint, from just above `after` on.
+    /// Requests the key-value pairs after the key `after` in one bucket of a stable checkpoint's
+    /// state.
     Bucket {
-        /// The checkpoint.
+        /// The checkpoint's sequence number.
         checkpoint: Sequence,
-        /// Which bucket.
+        /// The bucket's index.
         bucket: u16,
-        /// The last key already received; empty at the start.
+        /// The last key received so far. Empty in the first request for a bucket.
         after: Blob<MAX_KEY_BYTES>,
-        /// Who asks.
+        /// The requesting replica.
         replica: ReplicaId,
     },
 }
@@ -76,12 +78,14 @@ impl Signable for Fetch {
     }
 }
 
-/// The digests of all buckets of a state; hashed together they are the state root.
+/// The manifest of a state transfer. It lists the digests of all state buckets, which together hash
+/// to the state root.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Snapshot {
     /// The stable checkpoint.
     pub certificate: CheckpointCertificate,
-    /// The signed header of the checkpoint's block, so that the receiver can go on from it.
+    /// The signed header of the checkpoint's block, so that the receiver can continue the log from
+    /// there.
     pub header: crate::block::SignedHeader,
     /// One digest per bucket.
     pub buckets: BoundedVec<Digest, STATE_BUCKETS>,
@@ -90,40 +94,39 @@ pub struct Snapshot {
 /// A key and its value.
 pub type Pair = (Blob<MAX_KEY_BYTES>, Blob<MAX_VALUE_BYTES>);
 
-/// Answers to a [`Fetch`].
+/// A response to a [`Fetch`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Data {
-    /// The batches that the answerer holds.
+    /// The requested batches that the responding replica has.
     Batches(BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>),
-    /// A block.
+    /// The requested block.
     Block(alloc::boxed::Box<Block>),
     /// Committed blocks in ascending order without gaps, and a commit certificate for the last of
     /// them (C5).
     Range {
-        /// The blocks.
+        /// The committed blocks.
         blocks: BoundedVec<Block, MAX_BLOCKS_PER_FETCH>,
-        /// For the last block.
+        /// The commit certificate for the last block.
         certificate: Certificate,
     },
-    /// The latest stable checkpoint.
+    /// The manifest of the latest stable checkpoint.
     Manifest(alloc::boxed::Box<Snapshot>),
-    /// Pairs of a bucket in ascending order of keys.
+    /// A chunk of a bucket's key-value pairs, in ascending key order.
     Bucket {
-        /// The checkpoint.
+        /// The checkpoint's sequence number.
         checkpoint: Sequence,
-        /// Which bucket.
+        /// The bucket's index.
         bucket: u16,
-        /// The key after which these pairs start; as asked.
+        /// The key after which this chunk starts, echoed from the request.
         after: Blob<MAX_KEY_BYTES>,
-        /// The pairs.
+        /// The key-value pairs.
         pairs: BoundedVec<Pair, MAX_PAIRS_PER_CHUNK>,
-        /// Whether the bucket ends with them.
+        /// Whether this is the bucket's last chunk.
         last: bool,
     },
-    /// "I do not have that (any more)": `oldest` is the lowest committed block that the answerer
-    /// still serves.
+    /// The responding replica does not have the requested data, or has pruned it.
     Gone {
-        /// The lowest committed sequence served.
+        /// The lowest committed sequence number that the replica can still serve.
         oldest: Sequence,
     },
 }

@@ -1,4 +1,5 @@
-//! How an application goes on under a new committee: what the old one leaves, and who follows it.
+//! Migration to a new cluster. The old committee signs a snapshot of its final state and authorises
+//! a successor to continue from it.
 
 use crate::approval::Approval;
 use crate::block::{Header, SignedHeader};
@@ -12,32 +13,36 @@ use crate::limits::{MAX_REPLICAS, STATE_BUCKETS};
 use crate::signing::{PublicKey, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Earlier handovers that are kept at most: a browser that was away for longer asks its person.
+/// Maximum number of past handovers that are kept. A browser that has missed more than this must
+/// ask its user whether to trust the new cluster.
 pub const MAX_HANDOVERS: usize = 16;
-/// Bytes of an application's name at most.
+/// Maximum length of an application's name in bytes.
 pub const MAX_APPLICATION_NAME_BYTES: usize = 64;
 
-/// Where an application's own numbering stood when its present committee began. The protocol counts
-/// blocks from 1 in each committee; for the application they are numbered on, so that a block's
-/// number and a position in it name an operation for ever. Zeros in a cluster's first committee.
+/// The offset between the protocol's block numbers and the application's.
+///
+/// A cluster that continues from a snapshot numbers its blocks from 1 again. The application sees a
+/// continuous numbering instead, so a block number and a position identify an operation
+/// permanently. The offset is zero in a cluster that did not start from a snapshot.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
 pub struct Origin {
-    /// The number of the last block of the committee before.
+    /// The application's number for the last block of the previous cluster.
     pub sequence: Sequence,
-    /// The time of that block.
+    /// The timestamp of the previous cluster's last block.
     pub time: WallTime,
 }
 
 impl Origin {
-    /// The number by which the application knows this block.
+    /// Converts a protocol sequence number to the application's block number.
     #[must_use]
     pub const fn number_of(&self, block: Sequence) -> Sequence {
         self.sequence.plus(block.0)
     }
 
-    /// The block with this number; `None` if an earlier committee ordered it.
+    /// Converts an application block number to a protocol sequence number. Returns `None` if a
+    /// previous cluster ordered the block.
     #[must_use]
     pub const fn block(&self, number: Sequence) -> Option<Sequence> {
         if self.sequence.0 > 0 && number.0 <= self.sequence.0 {
@@ -46,14 +51,15 @@ impl Origin {
         Some(Sequence(number.0 - self.sequence.0))
     }
 
-    /// The time that the application is told for a block: the block's own, unless the new members'
-    /// clocks are behind. It rises from block to block, also from one committee to the next.
+    /// Returns the timestamp that the application sees for a block. This is the block's own
+    /// timestamp, unless the new cluster's clocks are behind the old one's. The result increases
+    /// with every block, even across a handover.
     #[must_use]
     pub fn time_of(&self, block: Sequence, time: WallTime) -> WallTime {
         if self.sequence.0 == 0 { time } else { time.max(self.time.plus(block.0)) }
     }
 
-    /// Where the numbering stands after this block.
+    /// Returns the origin for a successor cluster that continues after the block `header`.
     #[must_use]
     pub fn after(&self, header: &Header) -> Self {
         let (sequence, time) = (header.sequence, header.time);
@@ -61,27 +67,29 @@ impl Origin {
     }
 }
 
-/// What the members of a committee sign together when they stop, so that another can go on. Its
-/// digest is the next committee's salt, which all of that one's signatures cover.
+/// The record that a committee signs when it stops, so that a successor cluster can continue from
+/// its state. The record's digest becomes the successor's genesis salt, so all of the successor's
+/// signatures cover it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HandoverRecord {
-    /// The committee that ended.
+    /// The outgoing committee.
     pub committee: Committee,
-    /// The state that it came to.
+    /// The checkpoint certificate for the outgoing committee's final state.
     pub checkpoint: CheckpointCertificate,
-    /// Where the next one numbers on from.
+    /// The block number and time from which the successor continues.
     pub origin: Origin,
-    /// Whoever has this key names the successor. A checkpoint alone is no leave to go on: any one
-    /// replica has those.
+    /// The key whose holder may designate the successor. A checkpoint alone cannot authorise a
+    /// successor, because every replica has checkpoints.
     pub successor_key: PublicKey,
-    /// The members' [`Approval`]s of that, ascending, a quorum.
+    /// The signatures of a quorum of members on an [`Approval`] of this handover, in ascending
+    /// order of replica ID.
     pub approvals: BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>,
-    /// Random bytes, drawn for each successor.
+    /// Random bytes, chosen separately for each successor.
     pub salt: [u8; 32],
 }
 
 impl HandoverRecord {
-    /// What `replica` signs when it agrees.
+    /// Returns the message that `replica` signs to approve the handover.
     #[must_use]
     pub fn approval_of(&self, replica: ReplicaId) -> Approval {
         let CheckpointCertificate { sequence, id, state_root, .. } = &self.checkpoint;
@@ -90,26 +98,27 @@ impl HandoverRecord {
         Approval { replica, time: self.origin.time, statement }
     }
 
-    /// The salt of the committee that follows.
+    /// Returns the record's digest, which is the successor committee's genesis salt.
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest::of_parts(&[b"outvote/successor", &encode(self)])
     }
 }
 
-/// A record, and who follows by it.
+/// A migration certificate: a handover record together with the signature that designates the
+/// successor cluster.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Handover {
-    /// The record.
+    /// The record signed by the outgoing committee.
     pub record: HandoverRecord,
-    /// The successor key's signature on [`Handover::naming`]. Without it the state was taken over,
-    /// and nobody who trusted the old committee follows by himself.
+    /// The successor key's signature on [`Handover::naming`]. If it is missing, the state was
+    /// imported without authorisation, and clients of the old cluster do not follow automatically.
     pub signature: Option<Signature>,
 }
 
 impl Handover {
-    /// What the successor key signs, in the domain of the old committee's replicas, to name the
-    /// next one.
+    /// Returns the message that the successor key signs, in the old committee's signing domain, to
+    /// designate `successor`.
     #[must_use]
     pub fn naming(successor: &Committee) -> Approval {
         let statement = Digest::of_parts(&[b"outvote/named", &successor.cluster_id().0]);
@@ -117,33 +126,34 @@ impl Handover {
     }
 }
 
-/// The latest handovers up to a committee, the newest first.
+/// The most recent handovers that led to a committee, newest first.
 pub type Handovers = BoundedVec<Handover, MAX_HANDOVERS>;
 
-/// What a snapshot's file begins with; the state's pairs follow.
+/// The header of a snapshot file. The state's key-value pairs follow it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SnapshotHead {
-    /// The name of the application whose state it is, UTF-8.
+    /// The name of the application that the state belongs to, in UTF-8.
     pub application: Blob<MAX_APPLICATION_NAME_BYTES>,
-    /// What the members signed; its salt is to be drawn yet.
+    /// The handover record that the members signed. Its salt is only chosen when a successor is
+    /// created.
     pub record: HandoverRecord,
     /// The header of the last block.
     pub header: SignedHeader,
     /// The digest of each bucket, which the checkpoint's state root covers.
     pub buckets: BoundedVec<Digest, STATE_BUCKETS>,
-    /// How that committee came to be.
+    /// The handovers that led to the committee that wrote this snapshot.
     pub earlier: Handovers,
 }
 
 impl SnapshotHead {
-    /// Where the numbering of the committee that ended began.
+    /// Returns the block numbering offset of the committee that wrote this snapshot.
     #[must_use]
     pub fn origin(&self) -> Origin {
         origin_of(&self.earlier)
     }
 }
 
-/// Where the numbering begins of a committee with these handovers.
+/// Returns the block numbering offset of the committee that `handovers` led to.
 #[must_use]
 pub fn origin_of(handovers: &[Handover]) -> Origin {
     handovers.first().map(|latest| latest.record.origin).unwrap_or_default()

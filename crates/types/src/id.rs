@@ -1,4 +1,4 @@
-//! The small numbers everything is named by.
+//! Integer newtypes for identifiers, counters and times.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use core::fmt;
@@ -10,20 +10,20 @@ macro_rules! number {
         pub struct $name(pub $inner);
 
         impl $name {
-            /// The following one; stays at the largest value, so that a hostile `MAX` cannot
-            /// overflow.
+            /// Returns the next value. Saturates, so that a maliciously chosen `MAX` cannot cause
+            /// an overflow.
             #[must_use]
             pub const fn next(self) -> Self {
                 Self(self.0.saturating_add(1))
             }
 
-            /// The one `count` later, saturating.
+            /// Adds `count`, saturating at the maximum.
             #[must_use]
             pub const fn plus(self, count: $inner) -> Self {
                 Self(self.0.saturating_add(count))
             }
 
-            /// How far `self` lies above `earlier`; 0 if it does not.
+            /// Returns `self - earlier`, or 0 if `earlier` is greater.
             #[must_use]
             pub const fn since(self, earlier: Self) -> $inner {
                 self.0.saturating_sub(earlier.0)
@@ -43,49 +43,52 @@ number! {
     ReplicaId(u16)
 }
 number! {
-    /// A leader's term. `leader(view) = members[view mod n]`.
+    /// A numbered period with one leader, like a term in Raft. `leader(view) = members[view mod
+    /// n]`.
     View(u64)
 }
 number! {
-    /// A block's place in the agreed order. Genesis is 0, the first block is 1.
+    /// A block's position in the log. Genesis is 0, and the first block is 1.
     Sequence(u64)
 }
 number! {
-    /// A committee's term. Ranks, promises and signing domains carry it.
+    /// A numbered period with one committee. Ranks, persisted voting state and signing domains are
+    /// all specific to an epoch.
     Epoch(u64)
 }
 number! {
-    /// A client session's own counter; the first request carries 1.
+    /// The number of a request within its client session, starting at 1.
     Nonce(u64)
 }
 number! {
-    /// Microseconds of a monotonic clock since an origin that the caller chose. For timers only;
-    /// never agreed upon.
+    /// A monotonic time in microseconds since an origin chosen by the caller. Used only for local
+    /// timers, and never agreed between replicas.
     Instant(u64)
 }
 number! {
-    /// Microseconds since the Unix epoch. Agreed in headers; the only time that applications see.
+    /// Microseconds since the Unix epoch. Replicas agree on this time in block headers, and it is
+    /// the only time that applications see.
     WallTime(u64)
 }
 
 impl ReplicaId {
-    /// The index as a `usize`, for tables.
+    /// Returns the ID as a `usize`, for indexing.
     #[must_use]
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// The rank of a quorum certificate: view first, then sequence (Q5: Zyzzyva's error was the other
-/// order).
+/// The rank of a quorum certificate. Ranks compare by view first and then by sequence number (Q5).
+/// The opposite order caused a safety bug in the Zyzzyva protocol.
 ///
-/// The derived order is lexicographic in the order of the fields.
+/// The derived ordering depends on the order of the fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 #[cfg_attr(not(feature = "planted-bugs"), derive(PartialOrd, Ord))]
 pub struct Rank {
     /// The view in which the certified block was proposed.
     pub view: View,
-    /// The certified block's sequence.
+    /// The certified block's sequence number.
     pub sequence: Sequence,
 }
 

@@ -1,12 +1,14 @@
-//! Identifiers, quorum arithmetic, messages and their one canonical encoding.
+//! Identifiers, quorum arithmetic, messages and their canonical encoding. This crate is internal to
+//! Outvote; applications should depend on `outvote` instead.
 //!
-//! Everything that two replicas must see alike lives here: what a message is, which bytes of it are
-//! signed, how many votes make a quorum. The crate has no clock, no randomness, no keys and no I/O.
+//! It defines everything that replicas must interpret identically: the message formats, the bytes
+//! that signatures cover, and the number of votes in a quorum. It uses no clock, randomness, secret
+//! keys or I/O.
 //!
-//! Reading order: [`id`], [`digest`], [`quorum`], [`signing`], then the messages in the order in
-//! which a replica meets them: [`request`], [`block`], [`vote`], [`view_change`], [`checkpoint`],
-//! [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`], [`message`],
-//! [`client`], [`status_statement`], [`change`], [`border`], [`handover`].
+//! Start reading with [`id`], [`digest`], [`quorum`] and [`signing`]. Then read the messages in the
+//! order in which a replica encounters them: [`request`], [`block`], [`vote`], [`view_change`],
+//! [`checkpoint`], [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`],
+//! [`message`], [`client`], [`status_statement`], [`change`], [`border`], [`handover`].
 #![no_std]
 
 extern crate alloc;
@@ -73,6 +75,6 @@ pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};
 
-// The path that released programs name.
+// The module's former name, kept for backward compatibility.
 #[doc(hidden)]
 pub use ordered as ledger;

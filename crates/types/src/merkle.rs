@@ -1,7 +1,7 @@
-//! Binary Merkle trees over SHA-256, with leaves and nodes hashed under different first bytes.
+//! Binary Merkle trees over SHA-256, with different prefix bytes for leaves and inner nodes.
 //!
-//! An odd node at the end of a level moves up unchanged. The empty tree's root is `SHA-256("")`
-//! under the leaf byte.
+//! An unpaired node at the end of a level moves up unchanged. The root of the empty tree is the
+//! hash of an empty leaf.
 
 use crate::bounded::BoundedVec;
 use crate::digest::Digest;
@@ -9,46 +9,48 @@ use crate::limits::MAX_MESSAGE_BYTES;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-// M11: leaves and nodes are hashed differently, so that neither can pose as the other.
-/// First byte of a hashed leaf.
+// M11: leaves and inner nodes have different prefixes, so that neither can be passed off as the
+// other.
+/// The prefix byte for hashing a leaf.
 const LEAF: &[u8] = &[0];
 
-/// First byte of a hashed inner node.
+/// The prefix byte for hashing an inner node.
 const NODE: &[u8] = &[1];
-/// Levels of a tree at most; 2^32 leaves.
+/// Maximum depth of a tree, which allows 2^32 leaves.
 pub const MAX_DEPTH: usize = 32;
-/// Siblings of several leaves together at most: as many as a message has room for.
+/// Maximum number of sibling hashes in a proof for several leaves, chosen to match the message size
+/// limit.
 pub const MAX_SHARED_SIBLINGS: usize = MAX_MESSAGE_BYTES / size_of::<Digest>();
 
-/// The siblings from a leaf to the root, lowest first.
+/// A Merkle proof for one leaf: the sibling hashes on the path from the leaf to the root.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Path {
-    /// The leaf's position, from 0.
+    /// The leaf's zero-based position.
     pub index: u32,
-    /// How many leaves the tree has.
+    /// The number of leaves in the tree.
     pub count: u32,
-    /// The siblings, lowest first; a level at which the node had none is left out.
+    /// The sibling hashes, lowest level first. Levels at which the node has no sibling are skipped.
     pub siblings: BoundedVec<Digest, MAX_DEPTH>,
 }
 
-/// The way from several leaves of one tree to its root, with each node once that the leaves
-/// themselves do not give. Where they are neighbours it is a fraction of their single paths, and
-/// takes a hash or two for each leaf.
+/// A Merkle multiproof for several leaves of one tree. It contains each hash that cannot be
+/// computed from the leaves exactly once. For adjacent leaves it is much smaller than separate
+/// proofs, and takes one or two hashes per leaf to verify.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Paths {
-    /// How many leaves the tree has.
+    /// The number of leaves in the tree.
     pub count: u32,
-    /// The siblings level by level, lowest first, each level from the left.
+    /// The sibling hashes, lowest level first, and from left to right within each level.
     pub siblings: BoundedVec<Digest, MAX_SHARED_SIBLINGS>,
 }
 
-/// The digest of a leaf with these bytes.
+/// Returns the hash of a leaf that contains `bytes`.
 #[must_use]
 pub fn leaf(bytes: &[u8]) -> Digest {
     Digest::of_parts(&[LEAF, bytes])
 }
 
-/// The hash of a leaf whose bytes are a value's canonical ones.
+/// Returns the hash of a leaf that contains the canonical encoding of `value`.
 #[must_use]
 pub fn leaf_of<T: BorshSerialize + ?Sized>(value: &T) -> Digest {
     Digest::of_prefixed(LEAF, value)
@@ -58,7 +60,7 @@ fn node(left: &Digest, right: &Digest) -> Digest {
     Digest::of_parts(&[NODE, &left.0, &right.0])
 }
 
-/// What stands above one node or two.
+/// Returns the parent of a pair of nodes. An unpaired node is its own parent.
 fn parent(pair: &[Digest]) -> Digest {
     pair.get(1).map_or(pair[0], |right| node(&pair[0], right))
 }
@@ -67,10 +69,10 @@ fn level_up(level: &[Digest]) -> Vec<Digest> {
     level.chunks(2).map(parent).collect()
 }
 
-/// The root over already hashed leaves.
+/// Returns the Merkle root of the given leaf hashes.
 #[must_use]
 pub fn root(leaves: &[Digest]) -> Digest {
-    // Most requests have one operation.
+    // Fast path: most requests have only one operation.
     if let [only] = leaves {
         return *only;
     }
@@ -79,15 +81,16 @@ pub fn root(leaves: &[Digest]) -> Digest {
     tree.root()
 }
 
-/// The root over leaves that come one by one, each at the cost of its own.
+/// Computes a Merkle root incrementally, without rehashing earlier leaves when a leaf is added.
 #[derive(Clone, Debug, Default)]
 pub struct Growing {
-    /// Whole subtrees from the left, each with its height; the heights fall.
+    /// The height and root of each complete subtree, from left to right, in decreasing order of
+    /// height.
     whole: Vec<(u8, Digest)>,
 }
 
 impl Growing {
-    /// Adds a hashed leaf behind the others.
+    /// Appends a leaf hash.
     pub fn push(&mut self, leaf: Digest) {
         let (mut height, mut digest) = (0, leaf);
         while let Some((_, left)) = self.whole.pop_if(|(other, _)| *other == height) {
@@ -96,7 +99,7 @@ impl Growing {
         self.whole.push((height, digest));
     }
 
-    /// The root over the leaves so far.
+    /// Returns the Merkle root of the leaves added so far.
     #[must_use]
     pub fn root(&self) -> Digest {
         let mut from_right = self.whole.iter().rev().map(|(_, digest)| *digest);
@@ -105,23 +108,23 @@ impl Growing {
     }
 }
 
-/// The path of leaf `index`, or `None` if there is no such leaf. For many paths of one tree, build
-/// a [`Tree`] once.
+/// Returns the Merkle proof for leaf `index`, or `None` if there is no such leaf. To get many
+/// proofs from one tree, build a [`Tree`] once instead.
 #[must_use]
 pub fn path(leaves: &[Digest], index: usize) -> Option<Path> {
     Tree::new(leaves.to_vec()).path(index)
 }
 
-/// A whole tree, for many paths.
+/// A Merkle tree that stores all its nodes, for producing many proofs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tree {
-    /// From the leaves up; the last level holds the root alone (no level at all for the empty
-    /// tree).
+    /// The levels of the tree, leaves first. The last level contains only the root. An empty tree
+    /// has no levels.
     levels: Vec<Vec<Digest>>,
 }
 
 impl Tree {
-    /// Hashes the tree over these leaves.
+    /// Builds the tree from leaf hashes.
     #[must_use]
     pub fn new(leaves: Vec<Digest>) -> Self {
         let mut levels = Vec::new();
@@ -137,20 +140,20 @@ impl Tree {
         Self { levels }
     }
 
-    /// The hashed leaves.
+    /// Returns the leaf hashes.
     #[must_use]
     pub fn leaves(&self) -> &[Digest] {
         self.levels.first().map(Vec::as_slice).unwrap_or_default()
     }
 
-    /// The root.
+    /// Returns the Merkle root.
     #[must_use]
     pub fn root(&self) -> Digest {
         self.levels.last().and_then(|level| level.first()).copied().unwrap_or_else(|| leaf(&[]))
     }
 
-    /// Replaces leaves, and hashes anew only what lies above them; a position without a leaf is
-    /// passed over. Where the positions rise nothing is hashed twice.
+    /// Replaces the leaves at the given positions and rehashes only their ancestors. Ignores
+    /// positions that are out of range. If the positions are ascending, no node is hashed twice.
     pub fn replace(&mut self, leaves: impl IntoIterator<Item = (usize, Digest)>) {
         let Some(lowest) = self.levels.first_mut() else { return };
         let leaves = leaves.into_iter();
@@ -162,7 +165,8 @@ impl Tree {
             }
         }
         for height in 1..self.levels.len() {
-            // Where the positions rise, those of one parent are neighbours.
+            // With ascending positions, entries for the same parent are adjacent, so `dedup`
+            // removes all duplicates.
             touched.dedup();
             let (below, above) = self.levels.split_at_mut(height);
             let (Some(below), Some(above)) = (below.last(), above.first_mut()) else { return };
@@ -174,7 +178,7 @@ impl Tree {
         }
     }
 
-    /// The path of leaf `index`, or `None` if there is no such leaf.
+    /// Returns the Merkle proof for leaf `index`, or `None` if there is no such leaf.
     #[must_use]
     pub fn path(&self, index: usize) -> Option<Path> {
         let Paths { count, siblings } = self.paths(&[index])?;
@@ -182,8 +186,8 @@ impl Tree {
         Some(Path { index: u32::try_from(index).ok()?, count, siblings })
     }
 
-    /// The paths of the leaves at these positions together, or `None` if the positions do not rise
-    /// or one of them has no leaf.
+    /// Returns a multiproof for the leaves at `positions`, or `None` if the positions are out of
+    /// range or not strictly ascending.
     #[must_use]
     pub fn paths(&self, positions: &[usize]) -> Option<Paths> {
         let leaves = self.levels.first()?.len();
@@ -206,15 +210,17 @@ impl Tree {
 }
 
 impl Paths {
-    /// The paths of all leaves of a tree of so many: they have no siblings but each other.
+    /// Returns the multiproof for all leaves of a tree with `count` leaves, which needs no sibling
+    /// hashes.
     #[must_use]
     pub fn of_all(count: usize) -> Option<Self> {
         Some(Self { count: u32::try_from(count).ok()?, siblings: BoundedVec::default() })
     }
 
-    /// The root to which these paths lead from the leaves at their positions. `None` if there is no
-    /// leaf, the positions do not rise or lie beyond the tree, or the siblings are not exactly as
-    /// many as it takes. Hashes less than once for each leaf and sibling.
+    /// Computes the Merkle root from this multiproof and the given `(position, hash)` leaves.
+    /// Returns `None` if there are no leaves, if the positions are out of range or not strictly
+    /// ascending, or if the proof has the wrong number of siblings. Computes fewer hashes than
+    /// there are leaves and siblings combined.
     #[must_use]
     pub fn root_from(&self, leaves: impl IntoIterator<Item = (u32, Digest)>) -> Option<Digest> {
         let mut level: Vec<(u32, Digest)> = leaves.into_iter().collect();
@@ -243,8 +249,8 @@ impl Paths {
 }
 
 impl Path {
-    /// The root to which this path leads from `leaf`, or `None` if the path has the wrong length
-    /// for its position.
+    /// Computes the Merkle root from this proof and `leaf`. Returns `None` if the proof has the
+    /// wrong length for its position.
     #[must_use]
     pub fn root_from(&self, leaf: Digest) -> Option<Digest> {
         if self.index >= self.count {

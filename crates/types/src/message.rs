@@ -1,4 +1,4 @@
-//! Everything that one replica sends to another.
+//! The messages that replicas send to each other.
 
 use crate::block::{Batch, Header, SignedHeader};
 use crate::bounded::BoundedVec;
@@ -17,39 +17,39 @@ use crate::vote::{Certificate, Vote};
 use alloc::boxed::Box;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Relayed requests in one message at most.
+/// Maximum number of relayed requests in one message.
 pub const MAX_RELAYED_REQUESTS: usize = 64;
 
-/// PROPOSE: the header, the leader's own PREPARE for it, and the batches inline where the leader
-/// sends them along.
+/// PROPOSE: a header, the leader's own PREPARE vote for it, and optionally the block's batches.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Propose {
-    /// The header under the leader's signature.
+    /// The header with the leader's signature.
     pub header: SignedHeader,
-    /// The leader's PREPARE for it.
+    /// The leader's PREPARE vote for the header.
     pub prepare: Signed<Vote>,
-    /// The batches that the header names, in its order, or none.
+    /// The batches that the header references, in the header's order. Empty if they are not sent
+    /// inline.
     pub batches: BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>,
 }
 
-/// PREPARE with the echo of the leader-signed header, so that an equivocation reaches everybody as
-/// a proof.
+/// PREPARE: a vote together with a copy of the leader-signed header. If the leader equivocates,
+/// these copies give every replica proof of it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Prepare {
-    /// The vote.
+    /// The PREPARE vote.
     pub vote: Signed<Vote>,
-    /// The header that it is for.
+    /// The header that the vote is for.
     pub header: SignedHeader,
 }
 
-/// "I lead and I live", every fifth of the view timeout.
+/// The leader's heartbeat, sent five times per view timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Heartbeat {
     /// The view that the sender leads.
     pub view: View,
-    /// The highest sequence that it proposed.
+    /// The highest sequence number that the sender has proposed.
     pub proposed: Sequence,
-    /// The highest sequence that it committed.
+    /// The highest sequence number that the sender has committed.
     pub committed: Sequence,
     /// The sender.
     pub replica: ReplicaId,
@@ -64,18 +64,18 @@ impl Signable for Heartbeat {
     }
 }
 
-/// Where a replica stands; every second and on reconnection.
+/// A replica's progress report to its peers, sent every second and after reconnecting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Status {
-    /// Its view.
+    /// The sender's current view.
     pub view: View,
-    /// The rank of its highest certificate.
+    /// The rank of the sender's highest certificate.
     pub rank: Rank,
-    /// The highest sequence that it committed.
+    /// The highest sequence number that the sender has committed.
     pub committed: Sequence,
-    /// Its latest stable checkpoint.
+    /// The sequence number of the sender's latest stable checkpoint.
     pub stable: Sequence,
-    /// Whether it may not prepare in this view (restart rule).
+    /// Whether the sender abstains from PREPARE votes in this view because it has restarted.
     pub sitting_out: bool,
     /// The sender.
     pub replica: ReplicaId,
@@ -90,29 +90,29 @@ impl Signable for Status {
     }
 }
 
-/// Everything that one replica sends to another. What is long is boxed: a message is moved a few
-/// times on its way.
+/// A message from one replica to another. Large variants are boxed because a message is moved
+/// several times during processing.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
     /// The leader's proposal.
     Propose(Box<Propose>),
-    /// A vote of the first round, with the echo.
+    /// A first-round vote, with a copy of the signed header.
     Prepare(Box<Prepare>),
-    /// A vote of the second round.
+    /// A second-round vote.
     Commit(Signed<Vote>),
     /// A certificate that the sender holds and the receiver seems to lack.
     Certificate(Certificate),
-    /// Suspicion.
+    /// A request to replace the current leader.
     Suspect(Signed<Suspect>),
-    /// A quorum of suspicions.
+    /// A timeout certificate: suspicions of the same view from a quorum.
     Timeout(TimeoutCertificate),
-    /// To the next leader.
+    /// A replica's highest certificate, sent to the next leader in a view change.
     ViewChange(Box<ViewChange>),
-    /// From the next leader.
+    /// The new leader's announcement that starts its view.
     NewView(Box<NewView>),
-    /// The leader lives.
+    /// The leader's heartbeat.
     Heartbeat(Signed<Heartbeat>),
-    /// Where the sender stands.
+    /// The sender's progress report.
     Status(Signed<Status>),
     /// A checkpoint vote.
     Checkpoint(Box<Signed<CheckpointVote>>),
@@ -122,47 +122,48 @@ pub enum Message {
     Evidence(Box<Evidence>),
     /// Clients' requests, relayed to the leader.
     Relay(BoundedVec<Request, MAX_RELAYED_REQUESTS>),
-    /// A question for data.
+    /// A request for missing blocks or state.
     Fetch(Signed<Fetch>),
-    /// An answer to it.
+    /// The response to a `Fetch`.
     Data(Data),
-    /// What the sender remembers that the receiver has signed.
+    /// The receiver's own highest signed statements, which let it detect that it has lost data.
     Reminder(Box<Reminder>),
 }
 
 const _: () = assert!(size_of::<Message>() <= 128, "more is not moved in place, but by a call");
 
 impl Message {
-    /// Whether this message always travels on the connection that bulk data never blocks. Proposals
-    /// do, whatever their size; short relays are let onto it too (ADR 0005).
+    /// Returns true if this message always uses the priority connection, which bulk data never
+    /// blocks. This includes proposals of any size. Relays are not urgent, but short ones may use
+    /// that connection too (ADR 0005).
     #[must_use]
     pub const fn is_urgent(&self) -> bool {
         !matches!(self, Self::Relay(_) | Self::Data(_))
     }
 }
 
-/// What a replica asks its keys to sign.
+/// An unsigned message that a replica passes to its signer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// A header, and the leader's own PREPARE for it.
+    /// A header, to be signed together with the leader's own PREPARE vote for it.
     Header(Header),
-    /// A vote.
+    /// A PREPARE or COMMIT vote.
     Vote(Vote),
-    /// A suspicion.
+    /// A request to replace the current leader.
     Suspect(Suspect),
-    /// A view change.
+    /// The signed part of a VIEWCHANGE.
     ViewChange(ViewChangeHead),
-    /// An opening of a view.
+    /// The signed part of a NEWVIEW.
     NewView(NewViewBody),
     /// A heartbeat.
     Heartbeat(Heartbeat),
-    /// A status.
+    /// A progress report.
     Status(Status),
     /// A checkpoint vote.
     Checkpoint(CheckpointVote),
-    /// A fetch.
+    /// A request for missing blocks or state.
     Fetch(Fetch),
-    /// A reply.
+    /// A block's result root, for clients.
     Reply(Reply),
 }
 

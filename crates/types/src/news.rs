@@ -1,6 +1,7 @@
-//! What travels over the clients' port about changes of the members (H18, H19, H25).
+//! Gossip about membership changes, exchanged over the client port (H18, H19, H25).
 //!
-//! Anybody may ask for it and bring it: each part carries the signatures that it is believed by.
+//! Anyone may request or deliver this gossip, because each item carries the signatures needed to
+//! verify it.
 
 use crate::border::BorderProof;
 use crate::bounded::{Blob, BoundedVec};
@@ -14,145 +15,152 @@ use crate::limits::MAX_REPLICAS;
 use crate::signing::{Domain, Kind, PublicKey, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Border proofs in one message at most; who needs more asks again.
+/// Maximum number of epoch change proofs in one message. A client that needs more must ask again.
 pub const MAX_BORDERS_PER_MESSAGE: usize = 16;
-/// Open changes that are kept for the sake of one member's approval at most.
+/// Maximum number of pending changes that are stored on the strength of a single member's approval.
 pub const MAX_CHANGES_PER_MEMBER: usize = 4;
-/// Addresses in one message at most.
+/// Maximum number of addresses in one message.
 pub const MAX_ADDRESSES: usize = 4096;
-/// Bytes of `host:port` at most.
+/// Maximum length of a `host:port` string in bytes.
 pub const MAX_ADDRESS_BYTES: usize = 262;
 
-/// Members, each with a signature.
+/// A list of replica IDs, each with that replica's signature.
 pub type Signatures = BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>;
 
-/// A change that is not in a block yet, and what was signed of it so far.
+/// A pending membership change that is not yet in a block, with the signatures collected so far.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct OpenChange {
-    /// What is to change.
+    /// The proposed change.
     pub change: Change,
-    /// Who has said yes (H2).
+    /// The members that have approved the change (H2).
     pub approvals: Signatures,
-    /// Which of them no longer want their yes shown: each signs [`Word::Withdrawal`].
+    /// The members that have withdrawn their approval, each by signing a [`Word::Withdrawal`].
     pub withdrawals: Signatures,
-    /// The newcomers that have the state (H3), by their consensus keys.
+    /// The consents of the joining replicas that have copied the state (H3), by consensus key.
     pub consents: BoundedVec<(PublicKey, Signature), MAX_REPLICAS>,
 }
 
-/// Where a member or a newcomer is.
+/// The network address of a member or a joining replica.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Address {
-    /// Whose it is: the consensus key.
+    /// The consensus key of the replica at this address.
     pub of: PublicKey,
-    /// Who says so: that key itself, or the member that proposed a newcomer.
+    /// The key that announces the address: the replica itself, or the member that proposed adding
+    /// it.
     pub by: PublicKey,
-    /// When. The newest counts.
+    /// The time of the announcement. The newest announcement wins.
     pub time: WallTime,
-    /// Where replicas and clients connect, `host:port`.
+    /// The `host:port` to which replicas and clients connect.
     pub address: Blob<MAX_ADDRESS_BYTES>,
-    /// Where its page is; empty if it has none.
+    /// The address of the replica's web app, or empty if it serves none.
     pub http: Blob<MAX_ADDRESS_BYTES>,
-    /// Whose machine it is; may be empty.
+    /// A display name for the replica's operator. May be empty.
     pub name: Blob<64>,
 }
 
 impl Address {
-    /// What is signed, in the clients' domain: an address outlives the epoch (H25).
+    /// Returns the bytes to sign. They use the client signing domain, because an address remains
+    /// valid across epochs (H25).
     #[must_use]
     pub fn signing_bytes(&self, clients: &Domain) -> [u8; 65] {
         clients.signing_bytes(Kind::Address, &Digest::of_canonical(self))
     }
 }
 
-/// An address and the signature of who says so.
+/// An address announcement with the announcer's signature.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedAddress {
-    /// What is said.
+    /// The address announcement.
     pub body: Address,
-    /// By `body.by`.
+    /// The signature by the key `body.by`.
     pub signature: Signature,
 }
 
-/// What somebody knows of changes.
+/// Membership gossip: the sender's knowledge of past and pending membership changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Tidings {
-    /// The configuration digest of the latest committee that the sender knows. Changes and
-    /// checkpoint are of that one.
+    /// The configuration digest of the latest committee that the sender knows. `changes` and
+    /// `stable` refer to that committee.
     pub committee: Digest,
-    /// Proofs of consecutive borders, the earliest first.
+    /// Epoch change proofs for consecutive epochs, earliest first.
     pub borders: BoundedVec<BorderProof, MAX_BORDERS_PER_MESSAGE>,
-    /// Changes that are open.
+    /// The pending membership changes.
     pub changes: BoundedVec<OpenChange, { MAX_CHANGES_PER_MEMBER * MAX_REPLICAS }>,
-    /// The newest addresses.
+    /// The latest known address announcements.
     pub addresses: BoundedVec<SignedAddress, MAX_ADDRESSES>,
-    /// That committee's latest stable checkpoint.
+    /// The latest stable checkpoint of the committee identified by `committee`.
     pub stable: Option<CheckpointCertificate>,
 }
 
-/// A node's tidings, and what it says of itself. That is not signed: it is the word of whoever has
-/// the connection's link key.
+/// A node's membership gossip and its own status. The status is unsigned, and is authenticated only
+/// by the key of the connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct News {
-    /// The latest epoch that it holds the proofs for.
+    /// The latest epoch for which the node has the epoch change proofs.
     pub epoch: Epoch,
-    /// Its last executed block.
+    /// The node's last executed sequence number.
     pub executed: Sequence,
-    /// Whether its promises are whole.
+    /// Whether the node's persisted voting state is intact, which it must be for the node to vote.
     pub may_vote: bool,
-    /// Whether it is a member that has entered that epoch.
+    /// Whether the node is a member and has entered `epoch`.
     pub is_in_epoch: bool,
-    /// H12: the cluster's first committee, for who asks from the first epoch on. Its digest is the
-    /// cluster's name.
+    /// H12: the genesis committee, whose digest is the cluster ID. Included only if the client
+    /// asked for proofs from the first epoch on.
     pub first: Option<Committee>,
-    /// What it knows.
+    /// The node's membership gossip.
     pub tidings: Tidings,
 }
 
-/// What a member or a newcomer signs outside of the protocol.
+/// A statement that a member or a joining replica signs outside the consensus protocol.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Word {
-    /// It asks for blocks or a part of a state (H18), or without a fetch for the state's digest.
+    /// A request for blocks or part of the state (H18). Without `fetch`, it requests the state
+    /// digest.
     Question {
-        /// The link key of who is asked: that one cannot ask others with it.
+        /// The recipient's connection key, which prevents the recipient from replaying the request
+        /// to other replicas.
         to: PublicKey,
-        /// For what. Who it names as the asker does not count.
+        /// The requested data. The replica ID inside the `Fetch` is ignored.
         fetch: Option<Fetch>,
     },
-    /// Its approval of a change is not to be shown any more.
+    /// Withdraws the signer's approval of a membership change, so that the approval is no longer
+    /// passed on.
     Withdrawal {
-        /// The configuration digest of the committee in which it was given.
+        /// The configuration digest of the committee in which the approval was given.
         committee: Digest,
-        /// The change's identity.
+        /// The ID of the change.
         change: Digest,
     },
 }
 
 impl Word {
-    /// What is signed, in the clients' domain: who asks may be in another epoch than who answers.
+    /// Returns the bytes to sign. They use the client signing domain, because the sender and the
+    /// recipient may be in different epochs.
     #[must_use]
     pub fn signing_bytes(&self, clients: &Domain) -> [u8; 65] {
         clients.signing_bytes(Kind::Copying, &Digest::of_canonical(self))
     }
 }
 
-/// A signed [`Word::Question`]. Whom it is put to, the connection says.
+/// A signed [`Word::Question`]. The recipient's key is omitted because the connection determines
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CopyQuestion {
-    /// The asker's consensus key.
+    /// The requester's consensus key.
     pub asker: PublicKey,
-    /// For what.
+    /// The requested data, or `None` to request the state digest.
     pub fetch: Option<Fetch>,
-    /// The asker's signature.
+    /// The requester's signature.
     pub signature: Signature,
 }
 
-/// The answer to a [`CopyQuestion`].
+/// The response to a [`CopyQuestion`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Copied {
-    /// What was fetched.
+    /// The requested blocks or state.
     Data(Data),
-    /// The last executed block, and the state's digest after it.
+    /// The last executed sequence number, and the state digest after that block.
     Digest(Sequence, Digest),
-    /// Not now, or not for this asker.
+    /// The replica cannot serve the request at the moment, or does not serve this requester.
     Refused,
 }

@@ -1,5 +1,5 @@
-//! What ordering and the ledger tell each other; neither knows more of the other. The ledger hears
-//! [`ToLedger`] which blocks are agreed on, and ordering [`FromLedger`] how far they are executed.
+//! The entire interface between consensus and the ledger. Consensus sends [`ToLedger`] messages
+//! with committed blocks, and the ledger reports its execution progress in [`FromLedger`] messages.
 
 use crate::{
     Block, Certificate, CheckpointCertificate, Data, Digest, Epoch, Fetch, Header, Nonce, PublicKey,
@@ -9,126 +9,133 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-/// A block whose place is final. They come in order, without gaps, also from one epoch to the next.
+/// A committed block. Blocks are delivered in order and without gaps, even across epochs.
 #[derive(Clone, Debug)]
 pub struct Ordered {
-    /// Its identity.
+    /// The block's ID.
     pub id: Digest,
-    /// Its header with epoch, sequence and time, and its batches.
+    /// The block's header and batches.
     pub block: Arc<Block>,
-    /// The proof of its place: its own COMMIT certificate. `None` while a later block's covers it.
+    /// The block's own commit certificate. `None` if the block was committed by the certificate of
+    /// a later block.
     pub certificate: Option<Certificate>,
 }
 
 impl Ordered {
-    /// Its header.
+    /// Returns the block's header.
     #[must_use]
     pub fn header(&self) -> &Header {
         &self.block.header.body
     }
 
-    /// In which epoch it was ordered: that committee's keys judge its certificate.
+    /// Returns the epoch in which the block was ordered. Its certificate must be verified with that
+    /// epoch's committee.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.header().epoch
     }
 
-    /// Its place.
+    /// Returns the block's sequence number.
     #[must_use]
     pub fn sequence(&self) -> Sequence {
         self.header().sequence
     }
 }
 
-/// What the ledger hears from ordering.
+/// A message from consensus to the ledger.
 #[derive(Clone, Debug)]
 pub enum ToLedger {
-    /// The next block of the agreed order, to be executed and archived.
+    /// The next committed block, to be executed and archived.
     Ordered(Arc<Ordered>),
-    /// A COMMIT certificate that came later than its block, to be archived.
+    /// A commit certificate that arrived after its block, to be archived.
     Certified(Certificate),
-    /// A checkpoint became stable: older snapshots may go.
+    /// A checkpoint has become stable, so older snapshots may be deleted.
     Stable {
-        /// The proof.
+        /// The stable checkpoint's certificate.
         certificate: CheckpointCertificate,
-        /// The lowest block that peers may still want from the log.
+        /// The lowest block that must be retained because peers may still fetch it.
         retain_from: Sequence,
     },
-    /// A peer asks for what only the archive or the state holds. [`FromLedger::Served`] answers.
+    /// A peer has requested data that only the archive or the state contains. The response is
+    /// [`FromLedger::Served`].
     Serve {
-        /// Who asks.
+        /// The requesting peer.
         to: ReplicaId,
-        /// For what.
+        /// The peer's request.
         fetch: Fetch,
     },
-    /// Fetch the state of this checkpoint from peers. [`FromLedger::StateInstalled`] ends it, or
-    /// [`FromLedger::StateKept`] if it comes to nothing.
+    /// Starts a state transfer for this checkpoint. The transfer ends with
+    /// [`FromLedger::StateInstalled`], or with [`FromLedger::StateKept`] if it is abandoned.
     FetchState {
-        /// The proof of what the state must be.
+        /// The certificate against which the fetched state is verified.
         certificate: CheckpointCertificate,
-        /// Whether ours is wrong, and not just old: then it must not be gone back to (C4).
+        /// True if the local state is wrong rather than merely outdated. In that case the ledger
+        /// must not fall back to it (C4).
         repair: bool,
     },
-    /// A peer's answer for that: a manifest, a bucket, or "gone". Its signatures hold; its bytes
-    /// are still to be compared with the state root.
+    /// A peer's response during state transfer: a manifest, a bucket chunk, or `Gone`. Its
+    /// signatures have been verified, but its contents must still be checked against the state
+    /// root.
     StateData {
-        /// Who answered.
+        /// The responding peer.
         from: ReplicaId,
-        /// With what.
+        /// The peer's response.
         data: Data,
     },
 }
 
-/// What ordering hears from the ledger.
+/// A message from the ledger to consensus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FromLedger {
     /// A block was executed.
     Executed {
-        /// The epoch in which it was ordered.
+        /// The epoch in which the block was ordered.
         epoch: Epoch,
-        /// Its place.
+        /// The block's sequence number.
         sequence: Sequence,
-        /// The state's root after it, where a checkpoint is due. It need not be durable.
+        /// The state root after the block, if a checkpoint is due. The state may not be durable
+        /// yet.
         state_root: Option<Digest>,
     },
-    /// Requests that an executed block ordered, and that left their session as it was (E6, E9).
+    /// Requests in an executed block that were deferred without changing their session, so they may
+    /// be ordered again (E6, E9).
     PutOff {
-        /// The block's place.
+        /// The block's sequence number.
         sequence: Sequence,
         /// The requests, by session and nonce.
         requests: Vec<(PublicKey, Nonce)>,
     },
-    /// The snapshot of a checkpoint is durable, and may be voted for (D5).
+    /// A checkpoint's snapshot is durable, so the replica may now vote for the checkpoint (D5).
     CheckpointTaken {
-        /// The block's place.
+        /// The sequence number of the checkpoint's block.
         sequence: Sequence,
-        /// The state's root.
+        /// The state root at the checkpoint.
         state_root: Digest,
     },
     /// A state that was fetched from peers is installed and durable.
     StateInstalled {
-        /// The checkpoint that proved it.
+        /// The certificate against which the state was verified.
         certificate: CheckpointCertificate,
         /// The header of the checkpoint's block.
         header: Box<SignedHeader>,
     },
-    /// No state was fetched after all; our own one goes on.
+    /// The state transfer was abandoned, and execution continues from the local state.
     StateKept {
         /// The header of the last executed block; `None` at genesis.
         header: Option<Box<SignedHeader>>,
     },
-    /// A peer is to be asked for a part of a state.
+    /// Asks for a state transfer request to be sent to a peer.
     FetchState {
-        /// Whom.
+        /// The peer to ask.
         to: ReplicaId,
-        /// For what.
+        /// The request to send.
         fetch: Fetch,
     },
-    /// A peer's question is answered.
+    /// The response to a peer's fetch request is ready.
     Served {
-        /// Who asked.
+        /// The requesting peer.
         to: ReplicaId,
-        /// What was found.
+        /// The response to send.
         data: Data,
     },
 }

@@ -1,8 +1,9 @@
-//! Mistakes that can be switched on one at a time, to prove that checkers and tests can fail.
+//! Injected bugs that can be enabled one at a time, to show that the tests and checkers detect
+//! them.
 //!
-//! Without the feature `planted-bugs` every question is answered with a constant no, and nothing of
-//! it is left in the program. No release is ever built with the feature. `cargo xtask bugs` plants
-//! each and says what catches it.
+//! Without the feature `planted-bugs`, `is_on` is constant false and the compiler removes the bugs.
+//! Releases are never built with that feature. `cargo xtask bugs` enables each bug in turn and
+//! reports which test catches it.
 
 mod bugs;
 #[cfg(feature = "planted-bugs")]
@@ -12,7 +13,7 @@ pub use bugs::Bug;
 #[cfg(feature = "planted-bugs")]
 pub use switch::{is_on, plant};
 
-/// Whether this mistake is on: never.
+/// Always returns false, because this build has no injected bugs.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline(always)]
 #[must_use]

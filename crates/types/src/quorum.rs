@@ -1,16 +1,17 @@
-//! Quorum arithmetic for every committee size, in both kinds of trust.
+//! Quorum arithmetic for every committee size, in both fault tolerance modes.
 //!
-//! | | byzantine | federated |
+//! | | Byzantine | crash-tolerant (`federated`) |
 //! | --- | --- | --- |
-//! | liars outvoted, `f` | `floor((n-1)/3)` | 0 |
-//! | votes that decide, `q` | `ceil(2n/3)` | `floor(n/2) + 1` |
-//! | may be away | `n - q` | `n - q` |
-//! | enough to believe, `w` | `f + 1` | 1 |
-//! | enough to overrule what a replica holds itself | `f + 1` | `q` |
+//! | lying replicas tolerated, `f` | `floor((n-1)/3)` | 0 |
+//! | quorum size, `q` | `ceil(2n/3)` | `floor(n/2) + 1` |
+//! | replicas that may be offline | `n - q` | `n - q` |
+//! | weak quorum (includes an honest replica), `w` | `f + 1` | 1 |
+//! | replicas needed to overrule a replica's own state | `f + 1` | `q` |
 //!
-//! `q` is never "2f+1": at n = 5 two such "quorums" share one member, at n = 6 none.
+//! Do not use the textbook formula `2f + 1` for `q`. With n = 5 two such sets could share only one
+//! replica, which might lie, and with n = 6 they could be disjoint.
 //!
-//! `quorum/federated.rs` lists what else differs between the two.
+//! `quorum/federated.rs` lists the other differences between the two modes.
 
 mod federated;
 
@@ -20,17 +21,17 @@ use crate::limits::MAX_REPLICAS;
 use crate::planted::{self, Bug};
 use core::fmt;
 
-/// The sizes that follow from the number of replicas, and from how far they trust each other.
+/// The quorum sizes for a given number of replicas and fault tolerance mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quorum {
     mode: Mode,
     n: usize,
 }
 
-/// A committee size that cannot be served.
+/// An unsupported committee size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumError {
-    /// There is no member.
+    /// The committee has no members.
     #[error("a committee has at least one replica")]
     Empty,
     /// Fewer than four replicas cannot outvote a single liar.
@@ -38,17 +39,17 @@ pub enum QuorumError {
         "{0} replicas cannot outvote a liar: use at least 4, or, if you trust all of them, the federated mode (`--mode federated`)"
     )]
     TooFew(usize),
-    /// More than the wire format carries.
+    /// The committee has more replicas than the wire format supports.
     #[error("{0} replicas are more than the {MAX_REPLICAS} that one committee may have")]
     TooMany(usize),
 }
 
 impl Quorum {
-    /// The arithmetic for `n` replicas.
+    /// Returns the quorum sizes for `n` replicas in `mode`.
     ///
     /// # Errors
-    /// When `n` is above [`MAX_REPLICAS`], or too small for its mode: 4 where replicas may lie, 1
-    /// where they do not.
+    /// Fails if `n` exceeds [`MAX_REPLICAS`] or is below the mode's minimum, which is 4 in
+    /// Byzantine mode and 1 in crash-tolerant mode.
     pub const fn of(mode: Mode, n: usize) -> Result<Self, QuorumError> {
         match mode {
             // Q3: fewer than four replicas cannot outvote a liar.
@@ -59,27 +60,28 @@ impl Quorum {
         }
     }
 
-    /// How many replicas there are.
+    /// Returns the number of replicas.
     #[must_use]
     pub const fn n(self) -> usize {
         self.n
     }
 
-    /// How many liars are outvoted.
+    /// Returns the number of lying (Byzantine) replicas that the committee tolerates.
     #[must_use]
     pub const fn f(self) -> usize {
-        // Q1: f = floor((n - 1) / 3), where anybody may lie.
+        // Q1: f = floor((n - 1) / 3) in Byzantine mode.
         match self.mode {
             Mode::Byzantine => (self.n - 1) / 3,
             Mode::Federated => 0,
         }
     }
 
-    /// How many identical valid votes decide. Two quorums share at least `f + 1` members.
+    /// Returns the number of matching valid votes needed for a decision. Any two quorums share at
+    /// least `f + 1` members.
     #[must_use]
     pub fn quorum(self) -> usize {
-        // Q1: q = ceil(2n / 3), so two quorums meet in a correct replica. Where all are correct, a
-        // majority does.
+        // Q1: q = ceil(2n / 3), so any two quorums share an honest replica. If no replica lies, a
+        // majority is enough.
         let quorum = match self.mode {
             Mode::Byzantine => (2 * self.n).div_ceil(3),
             Mode::Federated => self.n / 2 + 1,
@@ -87,60 +89,65 @@ impl Quorum {
         quorum - usize::from(planted::is_on(Bug::QuorumOffByOne))
     }
 
-    /// How many must say the same so that one of them is honest: `f + 1`.
+    /// Returns the size of a weak quorum, `f + 1`, which always includes an honest replica.
     #[must_use]
     pub const fn weak(self) -> usize {
-        // Q2: one of f + 1 is correct; enough for answers and pulls, never for a certificate.
+        // Q2: any f + 1 replicas include an honest one. That suffices to trust a response or to
+        // follow other replicas, but never for a certificate.
         self.f() + 1
     }
 
-    /// How many may be away while the others go on deciding: `n - q`.
+    /// Returns the number of replicas that may be offline without stopping progress: `n - q`.
     #[must_use]
     pub fn away(self) -> usize {
         self.n - self.quorum()
     }
 
-    /// How many must contradict a replica before it gives up what it holds itself: its state (C4),
-    /// or its trust in a leader (V8, P11).
+    /// Returns the number of replicas that must contradict a replica before it discards its own
+    /// state (C4) or stops trusting a leader (V8, P11).
     #[must_use]
     pub fn overruling(self) -> usize {
         match self.mode {
             Mode::Byzantine => self.weak(),
-            // No member lies, but one disk may rot, and one link may be bad.
+            // No replica lies in this mode, but a single one may have a corrupt disk or a bad
+            // connection, so require a quorum.
             Mode::Federated => self.quorum(),
         }
     }
 
-    /// How many members may leave a committee of these sizes at once, or come to make one.
+    /// Returns the maximum number of replicas that one membership change may remove from a
+    /// committee of this size, or add to reach this size.
     #[must_use]
     pub fn changes_at_once(self) -> usize {
-        // H4: as many as may fail, and always one.
+        // H4: the limit is the number of tolerated faults, but at least one.
         match self.mode {
             Mode::Byzantine => self.f(),
             Mode::Federated => self.away().max(1),
         }
     }
 
-    /// Who leads `view`.
+    /// Returns the leader of `view`.
     #[must_use]
     pub const fn leader(self, view: View) -> ReplicaId {
-        // Q6: members lead in turn. The remainder is below MAX_REPLICAS, so the cast loses nothing.
+        // Q6: leadership is round-robin. The remainder is below MAX_REPLICAS, so the cast is
+        // lossless.
         ReplicaId((view.0 % self.n as u64) as u16)
     }
 
-    /// Whether `id` names a member.
+    /// Returns true if `id` is a valid replica ID in this committee.
     #[must_use]
     pub const fn has(self, id: ReplicaId) -> bool {
         (id.0 as usize) < self.n
     }
 
-    /// All members, in order.
+    /// Returns all replica IDs in ascending order.
     pub fn members(self) -> impl Iterator<Item = ReplicaId> {
         (0..self.n).map(|index| ReplicaId(index as u16))
     }
 }
 
-/// What a cluster survives, in the words that every report and greeting has for it.
+/// Describes the faults that the cluster tolerates, in the wording shared by all reports and
+/// startup messages.
 impl fmt::Display for Quorum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (n, votes) = (self.n, self.quorum());

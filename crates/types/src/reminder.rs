@@ -1,4 +1,5 @@
-//! REMINDER: what others remember that the receiver has signed.
+//! REMINDER: shows a replica its own earlier signed statements, so that it can detect that it has
+//! lost data.
 
 use crate::id::ReplicaId;
 use crate::signing::Signed;
@@ -6,21 +7,22 @@ use crate::view_change::ViewChangeHead;
 use crate::vote::{Phase, Vote};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The highest binding words of one member that the sender has verified. Unsigned as a whole: each
-/// word stands for itself, and only the member who signed them can judge what they mean.
+/// The highest binding statements of one replica that the sender has verified. The reminder itself
+/// is unsigned, because each statement has its own signature. Only the replica that signed them can
+/// tell whether they reveal data loss.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Reminder {
-    /// Its PREPARE of the highest rank.
+    /// The replica's highest-ranked PREPARE vote.
     pub prepare: Option<Signed<Vote>>,
-    /// Its COMMIT of the highest rank.
+    /// The replica's highest-ranked COMMIT vote.
     pub commit: Option<Signed<Vote>>,
-    /// Its VIEWCHANGE head of the highest view.
+    /// The replica's VIEWCHANGE head with the highest view.
     pub head: Option<Signed<ViewChangeHead>>,
 }
 
 impl Reminder {
-    /// Whose words these are; `None` if there are none, if they are of several members, or in each
-    /// other's places.
+    /// Returns the replica that signed the statements. Returns `None` if there are no statements,
+    /// if they have different signers, or if a vote is in the field for the wrong phase.
     #[must_use]
     pub fn signer(&self) -> Option<ReplicaId> {
         let votes = [(Phase::Prepare, &self.prepare), (Phase::Commit, &self.commit)];

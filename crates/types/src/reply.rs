@@ -1,4 +1,4 @@
-//! What came of an operation, and the leaves that prove it.
+//! The results of operations and queries, and the Merkle leaves that prove them.
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
@@ -11,29 +11,30 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// What became of an operation. Only [`ResultKind::Applied`] proves execution.
+/// How an ordered operation was handled. Only [`ResultKind::Applied`] proves that it was executed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum ResultKind {
-    /// The application executed it.
+    /// The application executed the operation.
     Applied = 0,
-    /// Ordered ahead of its nonce's turn; appears again, as applied, in the block that releases it.
+    /// The request was ordered before an earlier nonce of its session, and waits for that nonce. It
+    /// appears again, with its final result, in the block that releases it.
     Held = 1,
-    /// This very request was executed before.
+    /// The same request has already been executed.
     Duplicate = 2,
-    /// Another request was executed under this nonce.
+    /// A different request has already been executed with this nonce.
     NonceReused = 3,
-    /// The nonce lies beyond the window.
+    /// The nonce is too far ahead of the session's next nonce for the request to be held.
     TooFar = 4,
-    /// The application said no, or too many new sessions came at once; the answer carries the
-    /// reason.
+    /// The application rejected the operation, or the rate limit on new sessions was exceeded. The
+    /// `Answer` gives the reason.
     Refused = 5,
 }
 
 impl ResultKind {
-    /// E6, E9: whether a request with this answer left its session as it was, so that the same may
-    /// be ordered again and run then.
+    /// E6, E9: returns true if the request was deferred without changing its session, so that it
+    /// may be ordered again and executed later.
     #[must_use]
     pub fn is_put_off(self, answer: &Answer) -> bool {
         match self {
@@ -43,7 +44,8 @@ impl ResultKind {
         }
     }
 
-    /// E2: whether a request came to its end with this answer. No other one of its nonce ever does.
+    /// E2: returns true if this is the request's final result. At most one request per nonce ever
+    /// gets a final result.
     #[must_use]
     pub fn is_end(self, answer: &Answer) -> bool {
         matches!(self, Self::Applied | Self::Refused) && !self.is_put_off(answer)
@@ -54,57 +56,58 @@ impl ResultKind {
 const TOO_MANY_NEW_SESSIONS: [&str; 2] =
     ["too-many-new-sessions", "too many new sessions at once; try again in a second"];
 
-/// An application's answer to one operation or question.
+/// The application's result for an operation, or its response to a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Answer {
-    /// Done; the application's own bytes.
+    /// Success, with the result in the application's own encoding.
     Done(Blob<MAX_ANSWER_BYTES>),
-    /// Refused; all honest replicas give the same reason.
+    /// The operation or query was rejected. All honest replicas give the same reason.
     Refused {
-        /// A stable word for programs, such as `no-such-room`.
+        /// A stable, machine-readable error code, such as `no-such-room`.
         #[borsh(deserialize_with = "crate::bounded::text")]
         code: String,
-        /// A sentence for people.
+        /// A human-readable explanation.
         #[borsh(deserialize_with = "crate::bounded::text")]
         message: String,
     },
 }
 
 impl Answer {
-    /// An answer with these bytes; more than [`MAX_ANSWER_BYTES`] become a refusal, the same on
-    /// every replica.
+    /// Returns a successful result that contains `bytes`. If `bytes` exceeds [`MAX_ANSWER_BYTES`],
+    /// returns a rejection instead, identically on every replica.
     #[must_use]
     pub fn done(bytes: Vec<u8>) -> Self {
         Blob::new(bytes)
             .map_or_else(|| Self::refused("answer-too-long", "the answer exceeds 1 MiB"), Self::Done)
     }
 
-    /// A refusal.
+    /// Returns a rejection with a machine-readable `code` and a human-readable `message`.
     #[must_use]
     pub fn refused(code: &str, message: &str) -> Self {
         Self::Refused { code: code.into(), message: message.into() }
     }
 
-    /// E9: the refusal of a new session's request while too many begin. The session stays as it
-    /// was, so the same may be sent again.
+    /// E9: returns the rejection for a request that exceeds the rate limit on new sessions. The
+    /// session is unchanged, so the client may resend the same request.
     #[must_use]
     pub fn too_many_new_sessions() -> Self {
         let [code, message] = TOO_MANY_NEW_SESSIONS;
         Self::refused(code, message)
     }
 
-    /// Whether it is that refusal. An application's own, which is final, may have the same code.
+    /// Returns true for the `too_many_new_sessions` rejection. Compares the message too, because an
+    /// application may use the same code for a final rejection.
     fn is_too_many_new_sessions(&self) -> bool {
         matches!(self, Self::Refused { code, message } if [&**code, &**message] == TOO_MANY_NEW_SESSIONS)
     }
 
-    /// The digest that a result leaf carries.
+    /// Returns the digest of this answer, as stored in a result leaf.
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest::of_canonical(self)
     }
 
-    /// Bytes of what it says.
+    /// Returns the size in bytes of the result, or of the rejection's code and message.
     #[must_use]
     pub fn length(&self) -> usize {
         match self {
@@ -117,24 +120,24 @@ impl Answer {
 /// The Merkle leaf of one operation under a header's `payload_root`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PayloadLeaf {
-    /// The session that ordered it.
+    /// The key of the session that submitted the operation.
     pub session: PublicKey,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// The operation's index in its envelope.
+    /// The operation's index within its request.
     pub index: u32,
-    /// The envelope's identity.
+    /// The request's ID.
     pub request: Digest,
-    /// Who wrote it; the session's key unless an author signed it.
+    /// The author's key. This is the session key unless a separate author signed the operation.
     pub author: PublicKey,
-    /// Whether it only reads.
+    /// Whether the operation is a read-only query.
     pub query: bool,
     /// SHA-256 of the operation's payload.
     pub payload: Digest,
 }
 
 impl PayloadLeaf {
-    /// The leaves of a request, one per operation.
+    /// Returns the payload leaves of `request`, one per operation.
     pub fn of_request(request: &Request) -> impl Iterator<Item = Self> + '_ {
         let digest = request.digest();
         let body = &request.body;
@@ -149,7 +152,7 @@ impl PayloadLeaf {
         })
     }
 
-    /// The leaf's hash in the tree.
+    /// Returns the leaf's Merkle hash.
     #[must_use]
     pub fn digest(&self) -> Digest {
         merkle::leaf_of(self)
@@ -159,37 +162,38 @@ impl PayloadLeaf {
 /// The Merkle leaf of one operation's result.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ResultLeaf {
-    /// The envelope's identity.
+    /// The request's ID.
     pub request: Digest,
-    /// The operation's index in its envelope.
+    /// The operation's index within its request.
     pub index: u32,
-    /// What became of it.
+    /// Whether the operation was executed, and if not, why.
     pub kind: ResultKind,
     /// SHA-256 of the canonical [`Answer`].
     pub answer: Digest,
 }
 
 impl ResultLeaf {
-    /// The leaf's hash in the tree.
+    /// Returns the leaf's Merkle hash.
     #[must_use]
     pub fn digest(&self) -> Digest {
         merkle::leaf_of(self)
     }
 
-    /// Whether `next` is the same request's next operation, so that their leaves belong together
-    /// where they are neighbours.
+    /// Returns true if `next` is the leaf of the next operation in the same request. Adjacent
+    /// leaves for which this holds are grouped together.
     #[must_use]
     pub fn is_followed_by(&self, next: &Self) -> bool {
         self.index.checked_add(1) == Some(next.index) && self.request == next.request
     }
 }
 
-/// One replica's word on the results of one block: one signature for all of its operations.
+/// A replica's statement of the results of one block. A single signature covers all of the block's
+/// operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Reply {
-    /// The block's place.
+    /// The block's sequence number.
     pub sequence: Sequence,
-    /// The block.
+    /// The block's ID.
     pub id: Digest,
     /// Merkle root over the result leaves.
     pub result_root: Digest,
@@ -206,12 +210,12 @@ impl Signable for Reply {
     }
 }
 
-/// One replica's answer to a question that was not ordered.
+/// A replica's statement of its response to a query that did not go through consensus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Outcome {
-    /// The digest of the question.
+    /// The digest of the query.
     pub question: Digest,
-    /// The executed sequence at which it was answered.
+    /// The sequence number of the last executed block when the query was answered.
     pub sequence: Sequence,
     /// The digest of the canonical [`Answer`].
     pub answer: Digest,
@@ -228,15 +232,15 @@ impl Signable for Outcome {
     }
 }
 
-/// Answers under one signature at most.
+/// Maximum number of query responses under one signature.
 pub const MAX_OUTCOMES: usize = 64;
 
-/// R12: one replica's answers to several questions of one client.
+/// R12: a replica's responses to several queries from one client, signed together.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Outcomes {
-    /// Each behind the id of its question.
+    /// The responses, each paired with the ID of its query.
     pub each: BoundedVec<(u64, Outcome), MAX_OUTCOMES>,
-    /// The signer, whom each of them names, too.
+    /// The signer. Every `Outcome` in `each` names the same replica.
     pub replica: ReplicaId,
 }
 

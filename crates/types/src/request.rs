@@ -1,4 +1,4 @@
-//! What clients sign: an envelope of operations under one session key and one nonce.
+//! Client requests: one or more operations, signed together with one session key and one nonce.
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
@@ -9,33 +9,35 @@ use crate::signing::{Domain, Kind, PublicKey, Signature};
 use alloc::boxed::Box;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// An author's own signature under one operation that travels in somebody else's session.
+/// An author's signature on a single operation that is submitted through someone else's session.
 ///
-/// It is bound to the session, the nonce and the operation's index in the envelope, so the
-/// session's owner can neither replay nor reorder it.
+/// The signature covers the session, the nonce and the operation's index in the request, so the
+/// session's owner can neither replay nor reorder the operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Author {
     /// The author's key.
     pub key: PublicKey,
-    /// Signs [`Operation::author_signing_bytes`].
+    /// The author's signature on [`Operation::author_signing_bytes`].
     pub signature: Signature,
 }
 
-/// One operation of an envelope.
+/// One operation within a request.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Operation {
-    /// Who wrote it, if not the session's own key. Apart, since most have none: an operation with
-    /// nothing in it has 6 bytes on the wire, and a liar can send a million of them in one message.
+    /// The operation's author, if different from the session key. It is boxed to keep operations
+    /// small in memory: most have no author, and an attacker can fit a million empty 6-byte
+    /// operations into one message.
     pub author: Option<Box<Author>>,
-    /// Whether this is a question that only reads (an ordered, linearizable read).
+    /// Whether this is a read-only query that goes through consensus, which makes the read
+    /// linearizable.
     pub query: bool,
-    /// The application's bytes.
+    /// The operation, in the application's encoding.
     pub payload: Blob<MAX_OPERATION_BYTES>,
 }
 
 impl Operation {
-    /// The bytes that an author signs for the operation at `index` of the envelope `(session,
-    /// nonce)`.
+    /// Returns the bytes that an author signs for the operation at `index` in the request
+    /// identified by `session` and `nonce`.
     #[must_use]
     pub fn author_signing_bytes(
         &self,
@@ -44,7 +46,8 @@ impl Operation {
         nonce: Nonce,
         index: u32,
     ) -> [u8; 65] {
-        // M10: bound to session, nonce and index, so that it cannot be moved elsewhere.
+        // M10: cover the session, nonce and index, so that the signed operation cannot be replayed
+        // elsewhere.
         let body = Digest::of_parts(&[
             &session.0,
             &nonce.0.to_le_bytes(),
@@ -59,40 +62,41 @@ impl Operation {
 /// The signed part of a request.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RequestBody {
-    /// The session: the key that orders these operations and signs the envelope.
+    /// The session key, which signs the request.
     pub session: PublicKey,
-    /// The session's counter, from 1 without gaps.
+    /// The request's number within its session. Nonces start at 1 and have no gaps.
     pub nonce: Nonce,
-    /// The operations, executed in this order. At least one.
+    /// The operations, in execution order. There must be at least one.
     pub operations: BoundedVec<Operation, MAX_OPERATIONS_PER_REQUEST>,
 }
 
 impl RequestBody {
-    /// The request's identity.
+    /// Returns the request's ID, which is the digest of this body.
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest::of_canonical(self)
     }
 }
 
-/// A signed envelope of operations.
+/// A client's signed request, which contains one or more operations.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Request {
-    /// What is asked.
+    /// The session key, nonce and operations.
     pub body: Sealed<RequestBody>,
-    /// The session key's signature over the body, of [`Kind::Request`] in the clients' domain.
+    /// The session key's signature on the body, made with [`Kind::Request`] in the client signing
+    /// domain.
     pub signature: Signature,
 }
 
 impl Request {
-    /// The request's identity: the digest of its body, never of its signature.
+    /// Returns the request's ID, which is the digest of its body and excludes its signature.
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.body.digest()
     }
 
-    /// Every `(key, signed bytes, signature)` that must hold for this request to be valid: the
-    /// session's, then the authors'.
+    /// Returns every `(key, signed bytes, signature)` that must verify for this request to be
+    /// valid: first the session's, then the authors'.
     pub fn signatures(&self, domain: &Domain) -> impl Iterator<Item = (PublicKey, [u8; 65], Signature)> {
         let body = &self.body;
         let own = (body.session, domain.signing_bytes(Kind::Request, &self.digest()), self.signature);
@@ -104,7 +108,7 @@ impl Request {
         core::iter::once(own).chain(authors)
     }
 
-    /// The canonical size in bytes.
+    /// Returns the size of the request's canonical encoding in bytes.
     #[must_use]
     pub fn encoded_bytes(&self) -> usize {
         let operations: usize = self

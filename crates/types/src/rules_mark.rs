@@ -1,15 +1,16 @@
-//! Which rules of its application a new cluster begins with.
+//! Records the version of the application's rules with which a new cluster starts.
 //!
-//! The number stands in the genesis salt. So the cluster's name covers it, and the bytes of a
-//! committee, which receipts and pages check, keep their format.
+//! The version is embedded in the genesis salt. That way the cluster ID covers it without changing
+//! the committee's encoding, which receipt verifiers and the web app depend on.
 
 use crate::committee::Committee;
 
-/// What a marked salt begins with. A salt that is all random begins so once in 2^64 times.
+/// The prefix of a salt that contains a rules version. A fully random salt has this prefix with
+/// probability 2^-64.
 const MARK: &[u8; 8] = b"rules of";
 
-/// The salt of a new cluster that begins with these rules: the mark, the number, and 22 of the
-/// random bytes. The first rules take no mark.
+/// Returns the genesis salt for a cluster that starts with rules version `rules`: a fixed prefix,
+/// the version, and 22 of the random bytes. For version 1 the random bytes are returned unchanged.
 #[must_use]
 pub fn marked_salt(mut random: [u8; 32], rules: u16) -> [u8; 32] {
     if rules > 1 {
@@ -20,8 +21,9 @@ pub fn marked_salt(mut random: [u8; 32], rules: u16) -> [u8; 32] {
 }
 
 impl Committee {
-    /// The generation of its application's rules with which this cluster began, from 1. It is 1 for
-    /// a cluster that went on from a snapshot, whose state says more.
+    /// Returns the version of the application's rules with which this cluster started, counting
+    /// from 1. Returns 1 for a cluster that continued from a snapshot, because the imported state
+    /// determines the version in that case.
     #[must_use]
     pub fn initial_rules(&self) -> u16 {
         let number = self.genesis_salt.strip_prefix(MARK).and_then(<[u8]>::first_chunk);

@@ -1,4 +1,4 @@
-//! A value that never changes, with the digest of its canonical bytes beside it.
+//! An immutable value with a cached digest.
 
 use crate::digest::Digest;
 use alloc::sync::Arc;
@@ -7,9 +7,12 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use core::fmt;
 use core::ops::Deref;
 
-/// A shared value that cannot be changed any more. Its digest is computed once, where it is made or
-/// decoded, and copies cost a count: a request is looked at by a gateway, a pool, a block, a log,
-/// an executor and an archive, and its batch by most of them.
+/// An immutable, reference-counted value with a cached digest. ("Sealed" does not mean encrypted
+/// here.)
+///
+/// The digest is computed once, when the value is created or decoded, and clones are cheap. This
+/// matters because a request passes through the gateway, the pool, a block, the log, the executor
+/// and the archive, and its batch through most of them.
 pub struct Sealed<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
@@ -18,7 +21,7 @@ struct Inner<T> {
 }
 
 impl<T: BorshSerialize> Sealed<T> {
-    /// Takes a value for good.
+    /// Wraps `value` and computes its digest.
     #[must_use]
     pub fn new(value: T) -> Self {
         let digest = Digest::of_canonical(&value);
@@ -27,7 +30,7 @@ impl<T: BorshSerialize> Sealed<T> {
 }
 
 impl<T> Sealed<T> {
-    /// SHA-256 of the value's canonical bytes: its identity (M5).
+    /// Returns the SHA-256 digest of the value's canonical encoding, which serves as its ID (M5).
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.0.digest

@@ -1,8 +1,9 @@
-//! What exactly is signed: `domain (32 bytes) || kind (1 byte) || SHA-256(canonical body) (32
-//! bytes)`.
+//! The bytes that every signature covers: `domain (32 bytes) || kind (1 byte) || SHA-256(canonical
+//! body) (32 bytes)`.
 //!
-//! The domain binds a signature to its protocol version, cluster, epoch and configuration; the kind
-//! to its type. A body's identity is the digest of its canonical bytes, never its signature.
+//! The domain binds a signature to a protocol version, cluster, epoch and configuration, and the
+//! kind binds it to a message type. A message's ID is the digest of its canonical body and never
+//! includes the signature.
 
 use crate::digest::{Digest, compare};
 use crate::id::{Epoch, ReplicaId};
@@ -11,8 +12,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use core::cmp::Ordering;
 use core::fmt;
 
-/// An Ed25519 public key, as its 32 bytes. Whether it is a usable point is for `outvote-crypto` to
-/// say.
+/// The 32 bytes of an Ed25519 public key. This type does not check that they are a valid curve
+/// point; `outvote-crypto` does.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct PublicKey(pub [u8; 32]);
 
@@ -31,7 +32,7 @@ impl PartialOrd for PublicKey {
 }
 
 impl PublicKey {
-    /// Lower-case hexadecimal, 64 characters.
+    /// Formats the key as 64 lower-case hexadecimal characters.
     #[must_use]
     pub fn to_hex(&self) -> String {
         Digest(self.0).to_hex()
@@ -71,9 +72,9 @@ impl fmt::Debug for Signature {
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Kind {
-    /// A client's request (an envelope of operations).
+    /// A client's request.
     Request = 1,
-    /// An author's own signature under one operation of an envelope.
+    /// An author's signature on a single operation within a request.
     Operation = 2,
     /// A leader's header.
     Header = 3,
@@ -81,7 +82,7 @@ pub enum Kind {
     Prepare = 4,
     /// A COMMIT vote.
     Commit = 5,
-    /// A SUSPECT.
+    /// A SUSPECT message, which asks to replace the leader.
     Suspect = 6,
     /// The head of a VIEWCHANGE.
     ViewChange = 7,
@@ -89,59 +90,60 @@ pub enum Kind {
     NewView = 8,
     /// A leader's HEARTBEAT.
     Heartbeat = 9,
-    /// A STATUS.
+    /// A STATUS message, which reports a replica's progress to its peers.
     Status = 10,
     /// A CHECKPOINT vote.
     Checkpoint = 11,
     /// A REPLY for one block.
     Reply = 12,
-    /// A FETCH.
+    /// A FETCH request for missing blocks or state.
     Fetch = 13,
-    /// An answer to a question that was not ordered.
+    /// A response to a query that did not go through consensus.
     Outcome = 14,
-    /// A member's yes to something that the application asks.
+    /// A replica's approval of a statement defined by the application.
     Approval = 15,
-    /// A person's question to the application.
+    /// A query to the application, signed by a user.
     Question = 16,
-    /// A member's yes to a change of the committee.
+    /// A replica's approval of a membership change.
     ChangeApproval = 17,
-    /// A newcomer's yes to the change that makes it a member.
+    /// A joining replica's consent to the membership change that adds it.
     Consent = 18,
-    /// A question of one who copies the state or blocks outside of the protocol.
+    /// A request to copy state or blocks outside the consensus protocol.
     Copying = 19,
-    /// A member's new address.
+    /// An announcement of a replica's network address.
     Address = 20,
-    /// What a replica says of itself to clients.
+    /// A replica's status report to clients.
     StatusStatement = 21,
-    /// Answers to several questions that were not ordered.
+    /// A batch of responses to queries that did not go through consensus.
     Outcomes = 22,
 }
 
-/// The first 32 signed bytes: which protocol, cluster, epoch and configuration a signature belongs
-/// to.
+/// A signing domain: the first 32 signed bytes, which identify the protocol, cluster, epoch and
+/// configuration that a signature belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Domain(Digest);
 
 impl Domain {
-    /// The protocol's version, first in every domain.
+    /// The protocol name and version, hashed first into every domain.
     pub const TAG: &'static [u8] = b"outvote/v1";
 
-    /// The domain of what replicas sign.
+    /// Returns the signing domain for replicas.
     #[must_use]
     pub fn replicas(cluster: &Digest, epoch: Epoch, config: &Digest) -> Self {
-        // M2: no signature of another cluster, epoch or configuration is valid here.
+        // M2: a signature from another cluster, epoch or configuration must not verify.
         Self(Digest::of_parts(&[Self::TAG, &cluster.0, &epoch.0.to_le_bytes(), &config.0]))
     }
 
-    /// The domain of what clients and authors sign: epoch 0 and no configuration, since a pending
-    /// request must survive a change of the committee (ADR 0002).
+    /// Returns the signing domain for clients and authors. It always uses epoch 0 and a zero
+    /// configuration digest, because a pending request must stay valid across a membership change
+    /// (ADR 0002).
     #[must_use]
     pub fn clients(cluster: &Digest) -> Self {
-        // M3: a pending request must survive a change of the committee.
+        // M3: a pending request must stay valid across a membership change.
         Self::replicas(cluster, Epoch(0), &Digest::ZERO)
     }
 
-    /// The bytes that are signed for a body of `kind` with this digest.
+    /// Returns the bytes to sign for a message of type `kind` whose body has the digest `body`.
     #[must_use]
     pub fn signing_bytes(&self, kind: Kind, body: &Digest) -> [u8; 65] {
         let mut bytes = [0; 65];
@@ -152,27 +154,28 @@ impl Domain {
     }
 }
 
-/// A body that a replica signs.
+/// A message body that a replica can sign.
 pub trait Signable: BorshSerialize {
-    /// Its type, part of the signed bytes.
+    /// Returns the message type, which is part of the signed bytes.
     fn kind(&self) -> Kind;
 
-    // M4: the link on which a message came says nothing about who signed it.
-    /// The index of the signer, which stands inside the body.
+    // M4: never infer the signer from the connection on which a message arrived.
+    /// Returns the ID of the signing replica, which is stored in the body.
     fn signer(&self) -> ReplicaId;
 
-    /// The body's identity.
+    /// Returns the body's digest, which serves as its ID.
     fn digest(&self) -> Digest {
-        // M5: of the canonical body, never of a signature.
+        // M5: the ID covers the canonical body only, never a signature.
         Digest::of_canonical(self)
     }
 }
 
-/// A body and its signer's signature. Not yet checked: that is what [`crate::Verified`] says.
+/// A message body and its signature. The signature is not known to be valid unless the value is
+/// wrapped in [`crate::Verified`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Signed<B> {
-    /// What was signed.
+    /// The signed message.
     pub body: B,
-    /// By whom the body says.
+    /// The signature, supposedly by the replica that the body names as its signer.
     pub signature: Signature,
 }

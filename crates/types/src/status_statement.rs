@@ -1,75 +1,81 @@
-//! What a replica says of itself to clients, signed, so that anybody can hand it on (R9).
+//! A replica's status report to clients. It is signed, so that untrusted parties can forward it
+//! (R9).
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::id::{ReplicaId, Sequence, View, WallTime};
 use crate::signing::{Kind, Signable};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Members that a statement names at most: all of the largest committee.
+/// Maximum number of replicas listed in a status statement, which equals the largest committee
+/// size.
 const MAX_NAMED: usize = 128;
-/// What the name of the report begins with that is a statement.
+/// The prefix of a report name that requests a status statement.
 const REPORT: &[u8] = b"statement:";
 
-/// Random bytes of an asker. A statement that holds them was made after they were drawn, whatever
-/// the clocks say.
+/// Random bytes chosen by a client. A status statement that contains them must have been made after
+/// the client chose them, which proves freshness without relying on clocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Challenge(pub [u8; 16]);
 
 impl Challenge {
-    /// What [`crate::ToReplica::Inspect`] asks for to get a statement with this challenge. A
-    /// replica that knows no statements answers that it has no such report.
+    /// Returns the report name to send in [`crate::ToReplica::Inspect`] to get a status statement
+    /// with this challenge. A replica that predates status statements responds that it has no such
+    /// report.
     #[must_use]
     pub fn report_name(&self) -> Blob<64> {
         Blob::new([REPORT, &self.0].concat()).unwrap_or_default()
     }
 
-    /// The challenge in such a name; `None` if another report is meant.
+    /// Extracts the challenge from a report name. Returns `None` if the name refers to a different
+    /// report.
     #[must_use]
     pub fn in_report_name(name: &[u8]) -> Option<Self> {
         name.strip_prefix(REPORT)?.try_into().ok().map(Self)
     }
 }
 
-/// Where one replica stands at one moment. Its kind is signed with it, so it is never a vote, an
-/// answer or an approval.
+/// A replica's report of its own state at one moment. The signature covers the message kind, so it
+/// cannot be passed off as a vote, a query response or an approval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StatusStatement {
     /// The signer.
     pub replica: ReplicaId,
-    /// The asker's; zeros where one statement serves many.
+    /// The client's challenge, or zeros if the statement is shared between many clients.
     pub challenge: Challenge,
-    /// When it was made, by the signer's clock.
+    /// The time of the statement, by the signer's clock.
     pub time: WallTime,
-    /// Executed up to here.
+    /// The highest executed sequence number.
     pub executed: Sequence,
-    /// The block of its lock, or the last committed one if that is higher. No final block that it
-    /// has voted COMMIT for lies beyond.
+    /// The sequence number of the replica's lock, or of its last committed block if that is higher.
+    /// The replica has not voted COMMIT for any final block above this number.
     pub locked: Sequence,
-    /// Committed up to here.
+    /// The highest committed sequence number.
     pub committed: Sequence,
-    /// The view that it is in.
+    /// The replica's current view.
     pub view: View,
-    /// Whether it still has its promises. If not, `locked` says nothing of its earlier votes.
+    /// Whether the replica's persisted voting state is intact. If not, `locked` does not account
+    /// for its earlier votes.
     pub may_vote: bool,
-    /// Whether it may not prepare in this view.
+    /// Whether the replica abstains from PREPARE votes in this view.
     pub sitting_out: bool,
-    /// Whether its state was outvoted and is being repaired.
+    /// Whether the replica's state diverged from the other replicas' and is being repaired.
     pub repairing: bool,
-    /// Whether a write to its disk hangs.
+    /// Whether a write to the replica's disk is hanging.
     pub disk_stuck: bool,
-    /// Whether its clock differs from the majority's by more than the protocol allows.
+    /// Whether the replica's clock differs from the majority's by more than the protocol allows.
     pub clock_wrong: bool,
-    /// Whether a majority of the clocks that it knows agrees on the time.
+    /// Whether a majority of the clocks that the replica knows about agree on the time.
     pub clocks_agree: bool,
-    /// How far its clock is ahead of the majority's, microseconds, if it knows.
+    /// How far the replica's clock is ahead of the majority's, in microseconds, if known.
     pub clock_ahead_us: Option<i64>,
-    /// The date that new blocks carry, where that lies ahead of the clocks.
+    /// The timestamp that new blocks carry, if it is ahead of the replicas' clocks.
     pub dated: Option<WallTime>,
-    /// The members that it has heard lately, itself included.
+    /// The members from which the replica has recently received messages, including itself.
     pub hears: BoundedVec<ReplicaId, MAX_NAMED>,
-    /// The members against which it holds evidence. This is no proof: it says where one is.
+    /// The members against which the replica holds evidence. This list proves nothing, but tells a
+    /// client where to fetch the evidence.
     pub accuses: BoundedVec<ReplicaId, MAX_NAMED>,
-    /// `honest`, or how it was told to lie in a demonstration.
+    /// `honest`, or the name of the misbehaviour that a demo replica was instructed to adopt.
     pub behaviour: Blob<64>,
 }
 

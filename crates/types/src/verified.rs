@@ -1,23 +1,25 @@
-//! The type that says "every signature in here was checked".
+//! A wrapper type that marks a value's signatures as verified.
 
 use core::ops::Deref;
 
-/// A value whose signatures were all checked against the committee's, or the client's own, keys.
+/// A value whose signatures have all been verified against the committee's keys or the client's
+/// key.
 ///
-/// In production only `outvote-crypto` makes one; the simulator is the one other maker. A check in
-/// `cargo xtask check` keeps it so.
+/// In production, only `outvote-crypto` constructs this type. The only other crate that does is the
+/// simulator, and `cargo xtask check` enforces this.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verified<T>(T);
 
 impl<T> Verified<T> {
-    /// Vouches for `value`. Only `outvote-crypto` and `outvote-sim` may name this.
+    /// Marks `value` as verified without checking it. Only `outvote-crypto` and `outvote-sim` may
+    /// call this.
     #[doc(hidden)]
     #[must_use]
     pub const fn vouched_for(value: T) -> Self {
         Self(value)
     }
 
-    /// The value.
+    /// Returns the wrapped value.
     #[must_use]
     pub fn into_inner(self) -> T {
         self.0

@@ -9,12 +9,13 @@ use crate::signing::{Kind, Signable, Signature, Signed};
 use crate::vote::{Certificate, is_ascending_quorum};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// "I would rather have the next leader." Binds to nothing: its signer keeps voting.
+/// A request to replace the current leader. It is not binding, and the signer keeps voting in the
+/// current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Suspect {
     /// The view whose leader is suspected.
     pub view: View,
-    /// Who suspects.
+    /// The replica that suspects the leader.
     pub replica: ReplicaId,
 }
 
@@ -27,39 +28,42 @@ impl Signable for Suspect {
     }
 }
 
-/// A quorum of SUSPECTs for one view (TC): the right, and the duty, to enter the next.
+/// A timeout certificate (TC): SUSPECT messages for one view from a quorum. A replica that receives
+/// one may and must enter the next view.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct TimeoutCertificate {
     /// The view that ended.
     pub view: View,
-    /// The suspecting replicas and their signatures, ascending without repetition.
+    /// The suspecting replicas and their signatures, in strictly ascending order of replica ID.
     pub votes: BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>,
 }
 
 impl TimeoutCertificate {
-    /// Whether the signers are a quorum of distinct members in ascending order. Says nothing of
-    /// signatures.
+    /// Returns true if the signers are a quorum of distinct members in ascending order. Does not
+    /// verify signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: Quorum) -> bool {
         is_ascending_quorum(self.votes.iter().map(|(id, _)| *id), quorum)
     }
 }
 
-/// The signed part of a VIEWCHANGE: the highest certificate that its signer durably holds.
+/// The signed part of a VIEWCHANGE. It identifies the highest certificate that the signer has
+/// persisted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct ViewChangeHead {
     /// The view that the signer entered.
     pub view: View,
-    /// The rank of its highest certificate; (0, 0) for genesis.
+    /// The rank of the signer's highest certificate, or (0, 0) for genesis.
     pub rank: Rank,
-    /// The block of that certificate; the genesis identity for genesis.
+    /// The ID of the block that the certificate is for, or the genesis ID.
     pub id: Digest,
     /// The signer.
     pub replica: ReplicaId,
 }
 
 impl ViewChangeHead {
-    /// Whether a rule allows this body at all: the certificate lies below the view that is entered.
+    /// Returns true if an honest replica could have signed this head, which requires the
+    /// certificate to be from a view before the one being entered.
     #[must_use]
     pub fn is_allowed(&self) -> bool {
         self.view.0 > 0 && self.rank.view < self.view
@@ -75,32 +79,32 @@ impl Signable for ViewChangeHead {
     }
 }
 
-/// VIEWCHANGE: the head, the certificate that it names (none for genesis) and the right to be in
-/// this view.
+/// VIEWCHANGE: a signed head, the certificate that it identifies (none for genesis), and the
+/// timeout certificate that justifies entering the view.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct ViewChange {
-    /// The signed claim.
+    /// The signed claim about the sender's highest certificate.
     pub head: Signed<ViewChangeHead>,
-    /// The claimed certificate; a commit certificate is as good as a prepare certificate.
+    /// The certificate that `head` identifies. It may be a prepare or a commit certificate.
     pub certificate: Option<Certificate>,
-    /// The certificate for `head.view - 1`.
+    /// The timeout certificate for view `head.view - 1`.
     pub timeout: TimeoutCertificate,
 }
 
 /// The signed part of a NEWVIEW.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct NewViewBody {
-    /// The view that opens.
+    /// The view being started.
     pub view: View,
-    /// Its leader.
+    /// The leader of the new view.
     pub leader: ReplicaId,
-    /// A quorum of heads for this view, ascending by signer without repetition.
+    /// VIEWCHANGE heads for this view from a quorum, in strictly ascending order of signer.
     pub heads: BoundedVec<Signed<ViewChangeHead>, MAX_REPLICAS>,
 }
 
 impl NewViewBody {
-    /// Whether a rule allows this body at all: a quorum of distinct, allowed heads of this very
-    /// view.
+    /// Returns true if an honest leader could have signed this body. It must name the view's leader
+    /// and contain valid heads for this view from a quorum of distinct replicas.
     #[must_use]
     pub fn is_allowed(&self, quorum: Quorum) -> bool {
         self.view.0 > 0
@@ -109,7 +113,8 @@ impl NewViewBody {
             && is_ascending_quorum(self.heads.iter().map(|head| head.body.replica), quorum)
     }
 
-    /// The highest `(rank, id)` among the heads: the block that the view must extend.
+    /// Returns the highest `(rank, id)` among the heads, which identifies the block that the new
+    /// view must extend.
     #[must_use]
     pub fn base(&self) -> Option<(Rank, Digest)> {
         let locks = self.heads.iter().map(|head| (head.body.rank, head.body.id));
@@ -126,11 +131,13 @@ impl Signable for NewViewBody {
     }
 }
 
-/// NEWVIEW: the signed body and, unsigned, the certificate of its base (none for genesis).
+/// NEWVIEW: the signed body, plus the certificate of the block that the view extends (none for
+/// genesis). The leader's signature does not cover the certificate.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct NewView {
-    /// What the leader signed.
+    /// The body with the new leader's signature.
     pub signed: Signed<NewViewBody>,
-    /// The base's certificate; must equal the highest `(rank, id)` among the heads.
+    /// The certificate of the block that the view extends. It must match the highest `(rank, id)`
+    /// among the heads.
     pub certificate: Option<Certificate>,
 }

@@ -7,19 +7,20 @@ use crate::limits::MAX_REPLICAS;
 use crate::signing::{Kind, Signable, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Which of the two rounds a vote belongs to.
+/// The voting round that a vote belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Phase {
-    /// "I hold this block and it is the first that I saw for this slot."
+    /// The first round: the voter has the block, and it is the first block that the voter saw for
+    /// this slot.
     Prepare = 0,
-    /// "I durably hold a quorum of PREPAREs for it."
+    /// The second round: the voter has persisted a quorum of PREPARE votes for the block.
     Commit = 1,
 }
 
 impl Phase {
-    /// The signature kind of the phase's votes.
+    /// Returns the signature kind for votes of this phase.
     #[must_use]
     pub const fn kind(self) -> Kind {
         match self {
@@ -29,23 +30,24 @@ impl Phase {
     }
 }
 
-/// One replica's vote for one block. The phase is in the body and in the signature's kind.
+/// One replica's vote for one block. The phase is encoded both in the body and in the signature
+/// kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Vote {
-    /// The round.
+    /// The voting round.
     pub phase: Phase,
-    /// The view of the block's header; old blocks are never voted for again.
+    /// The view in the block's header. Replicas never vote again for blocks from earlier views.
     pub view: View,
-    /// The slot.
+    /// The block's sequence number.
     pub sequence: Sequence,
-    /// The block.
+    /// The block's ID.
     pub id: Digest,
     /// The voter.
     pub replica: ReplicaId,
 }
 
 impl Vote {
-    /// The rank of a certificate made of votes like this one.
+    /// Returns the rank of a certificate formed from votes like this one.
     #[must_use]
     pub const fn rank(&self) -> Rank {
         Rank { view: self.view, sequence: self.sequence }
@@ -61,54 +63,55 @@ impl Signable for Vote {
     }
 }
 
-/// A quorum of equal votes: q distinct members, in ascending order, identical bytes but for the
-/// voter. Where members trust each other, the leader's own PREPARE is one.
+/// A quorum certificate: votes from `q` distinct members, in ascending order, that differ only in
+/// the voter. In crash-tolerant mode, the leader's PREPARE vote alone is a prepare certificate.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Certificate {
-    /// PREPAREs or COMMITs.
+    /// Whether the votes are PREPARE or COMMIT votes.
     pub phase: Phase,
     /// The view of the block's header.
     pub view: View,
-    /// The slot.
+    /// The block's sequence number.
     pub sequence: Sequence,
-    /// The block.
+    /// The block's ID.
     pub id: Digest,
-    /// The voters and their signatures, ascending without repetition.
+    /// The voters and their signatures, in strictly ascending order of replica ID.
     pub votes: BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>,
 }
 
 impl Certificate {
-    /// The certificate's rank: view, then sequence.
+    /// Returns the certificate's rank, which compares by view and then by sequence number.
     #[must_use]
     pub const fn rank(&self) -> Rank {
         Rank { view: self.view, sequence: self.sequence }
     }
 
-    /// The vote that `replica` signed for this certificate.
+    /// Returns the vote that `replica` signed for this certificate.
     #[must_use]
     pub const fn vote_of(&self, replica: ReplicaId) -> Vote {
         Vote { phase: self.phase, view: self.view, sequence: self.sequence, id: self.id, replica }
     }
 
-    /// Whether the voters are members, ascending without repetition, and at least a quorum. Says
-    /// nothing of signatures.
+    /// Returns true if the voters are at least a quorum of distinct members in ascending order.
+    /// Does not verify signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: crate::quorum::Quorum) -> bool {
         if self.phase == Phase::Prepare && quorum.prepares_alone() {
-            // N18: one vote, and the leader's.
+            // N18: in crash-tolerant mode, a prepare certificate consists of exactly the leader's
+            // vote.
             return self.votes.iter().map(|(id, _)| *id).eq([quorum.leader(self.view)]);
         }
         is_ascending_quorum(self.votes.iter().map(|(id, _)| *id), quorum)
     }
 }
 
-/// Whether `signers` are distinct members in ascending order and at least a quorum (Q4).
+/// Returns true if `signers` are at least a quorum of distinct members in ascending order (Q4).
 #[must_use]
 pub fn is_ascending_quorum(signers: impl Iterator<Item = ReplicaId>, quorum: crate::quorum::Quorum) -> bool {
     let mut last: Option<ReplicaId> = None;
     let mut count = 0usize;
     for id in signers {
-        // Q4: strangers and repeated signers make it invalid.
+        // Q4: a non-member or a repeated signer invalidates the certificate.
         if !quorum.has(id) || last.is_some_and(|last| last >= id) {
             return false;
         }

@@ -1,9 +1,10 @@
-//! The bug bank: one line for each mistake, with the rule that it breaks and what it comes to. A
-//! rule is one of `docs/reference/protocol-rules.md`, or a row of the catalogue of faults.
+//! The list of injected bugs. Each entry gives the rule that the bug breaks and describes its
+//! effect. The rule is either from `docs/reference/protocol-rules.md` or a row of the fault
+//! catalogue.
 
 macro_rules! bugs {
     ($($name:ident: $rule:literal, $what:literal;)*) => {
-        /// One planted mistake.
+        /// An injected bug.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[repr(u16)]
         pub enum Bug {
@@ -11,19 +12,19 @@ macro_rules! bugs {
         }
 
         impl Bug {
-            /// All of them.
+            /// All injected bugs.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
         }
     };
 }
 
 bugs! {
-    // Bytes, signatures, quorums, evidence: `crates/types`.
+    // Bugs in encoding, signatures, quorums and evidence (`crates/types`).
     QuorumOffByOne: "Q1", "A quorum is one vote short";
     RankBySequence: "Q5", "Certificates rank by sequence first";
-    // Checking what peers send: `crates/crypto`.
+    // Bugs in the verification of peer messages (`crates/crypto`).
     VerifySaysYes: "M6", "Every signature is good";
-    // The rules of one replica: `crates/protocol`.
+    // Bugs in the consensus rules (`crates/protocol`).
     CommitAfterPrepare: "N14", "A quorum of PREPAREs commits";
     LockLostAtRestart: "D21", "The lock is forgotten at a restart";
     LeaseLostAtRestart: "D7", "The lease is forgotten at a restart";
@@ -51,7 +52,7 @@ bugs! {
     ProposesOwnClock: "N3", "A leader whose clock stepped back proposes times before the parent's";
     OpenSlotTolerated: "V3", "A slot that never gets its certificate is waited for";
     RelaysToLastLeader: "P1", "Relays go to the leader of the view before";
-    // Changing the members: `crates/types`, `crates/crypto` and `crates/protocol`.
+    // Bugs in membership changes (`crates/types`, `crates/crypto` and `crates/protocol`).
     EndsOnPrepares: "H10", "A quorum of PREPAREs for a change ends the epoch";
     ProofOneCommitShort: "H10", "A border proof needs one COMMIT less";
     CommitsAboveBorder: "H9", "Blocks above the border are executed";
@@ -69,9 +70,10 @@ bugs! {
     OldLogStaysOpen: "H13", "The log of the old epoch may go on voting";
     BorderHealsLostDisk: "H14", "A new log gets a promise whatever became of the old one";
     EntersUnreminded: "H16", "A replica that enters an epoch votes at once";
-    // What waits for the disk, and what comes in: `crates/replica`.
+    // Bugs in holding messages back until state is durable, and in message intake
+    // (`crates/replica`).
     GateOffByOne: "D1", "A message leaves one write too early";
-    // Execution and state transfer: `crates/ledger`.
+    // Bugs in execution and state transfer (`crates/ledger`).
     DuplicateExecuted: "E4", "A request runs as often as it is ordered";
     HeldOutOfOrder: "E3", "A request that comes early runs at once";
     BucketUnchecked: "C6", "A bucket of a fetched state is taken as it comes";
@@ -85,13 +87,13 @@ bugs! {
     SnapshotBeforeFlush: "D5", "A checkpoint's snapshot is taken before the state is flushed";
     CheckpointToldEarly: "D5", "A checkpoint is voted for while the database is still writing it";
     BytesSinceCheckpointKept: "C1", "The count of bytes since a checkpoint goes on after it";
-    // The client's half: `crates/session`.
+    // Bugs in the client's logic (`crates/session`).
     OneWordIsEnough: "R2", "A client takes one replica's word for an answer";
     RetriesUnderNewNonce: "R3", "A refused request's nonce is used again although it was used up";
     LowestLockIsLatest: "R10", "A question for the latest goes by the replica that is furthest behind";
-    // What members have a replica do: `crates/node`.
+    // Bugs in handling the work that peers cause a replica (`crates/node`).
     LongJobsUndivided: "B3", "A frame with thousands of signatures is judged in one go, and all others wait";
-    // What threads wait for each other with: `crates/node` and `crates/transport`.
+    // Bugs in thread synchronisation (`crates/node` and `crates/transport`).
     EndHeardByOne: "row F-P12", "The end is told to one of the threads that wait for it";
     WokenTooEarly: "row F-P12", "A thread is woken for a job before the job is there";
     WokenForGood: "row F-P12", "A thread that is woken and finds the job gone takes that for the end";

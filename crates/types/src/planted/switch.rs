@@ -1,5 +1,5 @@
-//! Which mistake is on in this process. Compiled with the feature `planted-bugs` only, so it may
-//! know the system.
+//! Tracks which injected bug is enabled in this process. This module may use `std` and the
+//! environment because it is only compiled with the feature `planted-bugs`.
 
 extern crate std;
 
@@ -7,20 +7,20 @@ use super::Bug;
 use alloc::format;
 use core::sync::atomic::{AtomicU16, Ordering};
 
-/// The variable that names the mistake with which a test program runs.
+/// The environment variable that names the bug to enable in a test program.
 const VARIABLE: &str = "OUTVOTE_PLANTED_BUG";
-/// Stands for "none".
+/// Sentinel value: no bug is enabled.
 const NONE: u16 = u16::MAX;
-/// Stands for "the variable was not looked at yet".
+/// Sentinel value: the environment variable has not been read yet.
 const UNREAD: u16 = NONE - 1;
 static PLANTED: AtomicU16 = AtomicU16::new(UNREAD);
 
-/// Switches one mistake on, or all off, in the whole process.
+/// Enables one bug for the whole process, or disables all bugs if given `None`.
 pub fn plant(bug: Option<Bug>) {
     PLANTED.store(bug.map_or(NONE, |bug| bug as u16), Ordering::SeqCst);
 }
 
-/// Whether this mistake is on.
+/// Returns true if `bug` is enabled.
 #[must_use]
 pub fn is_on(bug: Bug) -> bool {
     match PLANTED.load(Ordering::Relaxed) {
