@@ -1,16 +1,16 @@
-//! Room that many share, for those who would rather go without than wait.
+//! A non-blocking counting semaphore.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// So many bytes, or places. Copies share them.
+/// A shared quota of bytes or slots. Clones draw on the same quota.
 #[derive(Clone, Debug)]
 pub struct Budget {
     used: Arc<AtomicUsize>,
     max: usize,
 }
 
-/// A part of a budget, given back when it is dropped.
+/// A reservation from a `Budget`, which is released on drop.
 #[derive(Debug)]
 pub struct Share {
     budget: Budget,
@@ -18,20 +18,20 @@ pub struct Share {
 }
 
 impl Budget {
-    /// A budget of which nothing is taken.
+    /// Creates a budget of `max` units, all available.
     #[must_use]
     pub fn new(max: usize) -> Self {
         Self { used: Arc::default(), max }
     }
 
-    /// Takes so much, if there is as much.
+    /// Reserves `amount` units, or returns `None` if not enough are available.
     #[must_use]
     pub fn take(&self, amount: usize) -> Option<Share> {
         let mut share = Share { budget: self.clone(), amount: 0 };
         share.grow(amount).then_some(share)
     }
 
-    /// How much is left.
+    /// Returns the number of available units.
     #[must_use]
     pub fn free(&self) -> usize {
         self.max.saturating_sub(self.used.load(Ordering::Relaxed))
@@ -39,12 +39,13 @@ impl Budget {
 }
 
 impl Share {
-    /// Takes so much more, if there is as much. Otherwise the share stays as it is.
+    /// Reserves `more` additional units. Returns false and leaves the reservation unchanged if not
+    /// enough are available.
     #[must_use]
     pub fn grow(&mut self, more: usize) -> bool {
         let Budget { used, max } = &self.budget;
         let add = |used: usize| used.checked_add(more).filter(|used| used <= max);
-        // A number alone is shared: nothing else has to be seen in order.
+        // Relaxed ordering suffices, because the counter guards no other memory.
         let fits = used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok();
         if fits {
             self.amount += more;

@@ -1,10 +1,11 @@
-//! Where all places are taken, somebody gives way.
+//! Chooses whom to evict when a shared resource is full.
 
-/// The one with the most, if that is more than `above`.
+/// Returns the owner with the largest usage, provided that its usage exceeds `above`.
 ///
-/// The one with most gives way to a newcomer. To choose by who came last would let a crowd keep all
-/// places for good. `above` is what the newcomer would have: the other one has no less afterwards,
-/// so no two push each other out in turn.
+/// The heaviest user is evicted to make room for a new arrival. Rejecting the latest arrival
+/// instead would let an attacker keep every slot forever. `above` is the usage that the new arrival
+/// would have. The evicted owner keeps at least that much, so two owners cannot keep evicting each
+/// other.
 pub fn largest_above<T>(sizes: impl IntoIterator<Item = (usize, T)>, above: usize) -> Option<T> {
     let largest = sizes.into_iter().max_by_key(|(size, _)| *size);
     largest.filter(|(size, _)| *size > above).map(|(_, one)| one)

@@ -1,26 +1,27 @@
-//! Background work that rests while others have something more urgent to do.
+//! Throttles background work so that it leaves time for more urgent work.
 
 use std::time::Duration;
 
-/// Works for a while, and then rests for several times as long.
+/// A throttle that alternates a period of work with a pause several times as long.
 #[derive(Clone, Copy, Debug)]
 pub struct DutyCycle {
-    /// Work between two rests, about.
+    /// The approximate amount of work between two pauses.
     work: Duration,
-    /// How many times as long it rests then.
+    /// The length of a pause, as a multiple of the preceding work time.
     rests: u32,
-    /// Work since the last rest.
+    /// The time spent working since the last pause.
     done: Duration,
 }
 
 impl DutyCycle {
-    /// Has a rest after so much work, which lasts so many times as long.
+    /// Creates a throttle that pauses after `work` has been spent working, for `rests` times as
+    /// long as the work took.
     #[must_use]
     pub const fn new(work: Duration, rests: u32) -> Self {
         Self { work, rests, done: Duration::ZERO }
     }
 
-    /// So much more was done. How long to rest now, if it is time to.
+    /// Records `took` of work. Returns how long to pause if a pause is due.
     pub fn worked(&mut self, took: Duration) -> Option<Duration> {
         self.done += took;
         if self.done < self.work {

@@ -1,17 +1,18 @@
-//! Work of many owners. Each has a line of its own, and all lines take turns: an owner that brings
-//! much keeps only itself waiting.
+//! A round-robin queue. Each owner has its own FIFO queue and the owners take turns, so an owner
+//! with a large backlog delays only itself.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// What owners wait for, each in its own order.
+/// Per-owner FIFO queues that are served round-robin.
 ///
-/// What a turn took does not count. A newcomer has had none, and a crowd that did so for each
-/// question would stand before all others for good.
+/// The scheduling ignores how expensive an owner's earlier turns were. A new owner has used no time
+/// yet, so an attacker who used a new identity for each query would otherwise always go first.
 #[derive(Debug)]
 pub struct FairQueue<K, T> {
-    /// Those who wait for something.
+    /// The queue of each owner that has pending items.
     lines: BTreeMap<K, VecDeque<T>>,
-    /// Whose turn it is, in order: each of them once, but for those that are on hold.
+    /// The order in which owners are served. Every owner with pending items appears once, unless it
+    /// is on hold.
     turns: VecDeque<K>,
     on_hold: BTreeSet<K>,
 }
@@ -23,18 +24,19 @@ impl<K, T> Default for FairQueue<K, T> {
 }
 
 impl<K: Copy + Ord, T> FairQueue<K, T> {
-    /// Puts something at the end of its owner's line.
+    /// Appends `item` to its owner's queue.
     pub fn push(&mut self, owner: K, item: T) {
         self.line(owner).push_back(item);
     }
 
-    /// Puts something back that was taken out, behind what comes `before` it.
+    /// Reinserts a previously popped item into its owner's queue, after the leading items for which
+    /// `before` returns true.
     pub fn put_back(&mut self, owner: K, item: T, before: impl Fn(&T) -> bool) {
         let line = self.line(owner);
         line.insert(line.partition_point(before), item);
     }
 
-    /// The line of this owner, for one item more.
+    /// Returns the owner's queue and schedules the owner if necessary. The caller must add an item.
     fn line(&mut self, owner: K) -> &mut VecDeque<T> {
         let line = self.lines.entry(owner).or_default();
         if line.is_empty() && !self.on_hold.contains(&owner) {
@@ -43,7 +45,7 @@ impl<K: Copy + Ord, T> FairQueue<K, T> {
         line
     }
 
-    /// The first in the line of the owner that has waited for its turn for longest.
+    /// Removes and returns the first item of the owner that has waited longest for its turn.
     pub fn pop(&mut self) -> Option<(K, T)> {
         let owner = self.turns.pop_front()?;
         let line = self.lines.get_mut(&owner)?;
@@ -56,39 +58,39 @@ impl<K: Copy + Ord, T> FairQueue<K, T> {
         Some((owner, item))
     }
 
-    /// Gives this owner no turn until it is resumed.
+    /// Suspends `owner`, which gets no turns until `resume` is called.
     pub fn hold(&mut self, owner: K) {
         if self.on_hold.insert(owner) {
             self.turns.retain(|other| *other != owner);
         }
     }
 
-    /// This owner takes turns again.
+    /// Lets a suspended owner take turns again.
     pub fn resume(&mut self, owner: K) {
         if self.on_hold.remove(&owner) && self.lines.contains_key(&owner) {
             self.turns.push_back(owner);
         }
     }
 
-    /// Drops what this owner waits for.
+    /// Drops all of the owner's pending items.
     pub fn forget(&mut self, owner: K) {
         if self.lines.remove(&owner).is_some() {
             self.turns.retain(|other| *other != owner);
         }
     }
 
-    /// Whether this owner waits for something.
+    /// Returns true if `owner` has pending items.
     pub fn has(&self, owner: K) -> bool {
         self.lines.contains_key(&owner)
     }
 
-    /// How many owners wait for their turn.
+    /// Returns the number of owners waiting for a turn, excluding those on hold.
     #[must_use]
     pub fn owners(&self) -> usize {
         self.turns.len()
     }
 
-    /// Whether no owner waits for its turn.
+    /// Returns true if no owner is waiting for a turn. Owners on hold may still have pending items.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.turns.is_empty()

@@ -1,16 +1,17 @@
-//! Bounds and fairness: what one of many may take from the others.
+//! Resource limits and fair sharing between clients. This crate is internal to Outvote.
 //!
-//! Whatever a stranger can make grow has a bound, and a client that takes much makes only itself
-//! wait. These are the means, and nothing of ours is named here: no message, no socket, no clock.
+//! Anything that an untrusted party can make grow must have a limit, and a client that uses a lot
+//! should delay only itself. This crate provides generic building blocks for that. It knows nothing
+//! about Outvote's messages and uses no socket or clock.
 //!
-//! | means | for |
+//! | Item | Purpose |
 //! | --- | --- |
-//! | [`Budget`] | bytes, or places, that many share |
-//! | [`FairQueue`] | work of many owners that take turns |
-//! | [`TokenBucket`] | how fast somebody may go on |
-//! | [`DutyCycle`] | background work that rests between |
-//! | [`Recent`] | what is remembered for a while |
-//! | [`largest_above`] | who gives way to a newcomer |
+//! | [`Budget`] | A shared quota of bytes or slots |
+//! | [`FairQueue`] | Round-robin scheduling between owners |
+//! | [`TokenBucket`] | Rate limiting |
+//! | [`DutyCycle`] | Throttling of background work |
+//! | [`Recent`] | A bounded cache of recent entries |
+//! | [`largest_above`] | Choosing whom to evict for a new arrival |
 
 mod budget;
 mod crowd;

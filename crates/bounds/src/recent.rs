@@ -1,10 +1,10 @@
-//! What came lately, in two generations.
+//! A bounded cache with two generations.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 
-/// A table that forgets. When its young generation is full, that becomes the old one, and what was
-/// old is dropped: nothing has to be sorted by age.
+/// A bounded map of recent entries. When the young generation is full, it replaces the old
+/// generation, whose entries are dropped. This avoids tracking the age of each entry.
 #[derive(Debug)]
 pub struct Recent<K, V = ()> {
     young: HashMap<K, V>,
@@ -13,19 +13,21 @@ pub struct Recent<K, V = ()> {
 }
 
 impl<K: Eq + Hash, V> Recent<K, V> {
-    /// Remembers the last so many at least, and twice as many at most.
+    /// Creates a cache that keeps at least the last `per_generation` entries, and at most twice as
+    /// many.
     #[must_use]
     pub fn new(per_generation: usize) -> Self {
         Self { young: HashMap::new(), old: HashMap::new(), per_generation }
     }
 
-    /// What is known under this key.
+    /// Returns the value for `key`, if it is still cached.
     #[must_use]
     pub fn get(&self, key: &K) -> Option<&V> {
         self.young.get(key).or_else(|| self.old.get(key))
     }
 
-    /// The same, which then stays known for as long as it is asked for.
+    /// Like `get`, but also moves the entry to the young generation, so that it stays cached while
+    /// it is in use.
     pub fn renew(&mut self, key: &K) -> Option<&V> {
         if !self.young.contains_key(key) {
             let (key, value) = self.old.remove_entry(key)?;
@@ -34,18 +36,18 @@ impl<K: Eq + Hash, V> Recent<K, V> {
         self.young.get(key)
     }
 
-    /// Remembers this, in the place of what was known under the key.
+    /// Inserts `value`, replacing any previous value for `key`.
     pub fn insert(&mut self, key: K, value: V) {
         if self.young.len() >= self.per_generation && !self.young.contains_key(&key) {
-            // The room of the old ones is used again: to grow anew, all would be moved a dozen
-            // times.
+            // Reuse the old generation's allocation. A new map would rehash its entries about a
+            // dozen times as it grew.
             std::mem::swap(&mut self.young, &mut self.old);
             self.young.clear();
         }
         self.young.insert(key, value);
     }
 
-    /// Forgets what is known under this key.
+    /// Removes the entry for `key`.
     pub fn remove(&mut self, key: &K) {
         self.young.remove(key);
         self.old.remove(key);

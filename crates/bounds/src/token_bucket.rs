@@ -1,25 +1,26 @@
-//! How fast somebody may go on.
+//! A token bucket rate limiter.
 
 use std::time::{Duration, Instant};
 
-/// So much in a second, and a part of it at once after a quiet time.
+/// Limits the average rate per second, while allowing a burst after an idle period.
 #[derive(Clone, Copy, Debug)]
 pub struct TokenBucket {
     per_second: u32,
     burst: Duration,
-    /// When all that came so far would have come at the even pace.
+    /// The time by which everything charged so far would have been processed at the steady rate.
     due: Instant,
 }
 
 impl TokenBucket {
-    /// Lets so much in a second, where 0 stands for 1, and what comes in `burst` at once.
+    /// Creates a limiter for `per_second` units per second (0 is treated as 1). It allows bursts of
+    /// as many units as that rate yields during `burst`.
     #[must_use]
     pub fn new(per_second: u32, burst: Duration, now: Instant) -> Self {
         Self { per_second: per_second.max(1), burst, due: now }
     }
 
-    /// Counts what just came, and says how long to wait before more is taken, if at all: a sleep of
-    /// no length would cost a tick of the clock.
+    /// Charges `count` units and returns how long to wait before accepting more. Returns `None`
+    /// instead of a zero duration, because even a zero-length sleep would cost a timer tick.
     pub fn charge(&mut self, now: Instant, count: usize) -> Option<Duration> {
         let cost = Duration::from_secs(1) * u32::try_from(count).unwrap_or(u32::MAX) / self.per_second;
         self.due = self.due.max(now) + cost;
@@ -27,8 +28,8 @@ impl TokenBucket {
         (!wait.is_zero()).then_some(wait)
     }
 
-    /// The same for a bucket that many share: nobody waits for longer than this, whatever the
-    /// others were charged.
+    /// Like `charge`, but for a bucket shared by many callers. The wait never exceeds `longest`,
+    /// however much the others were charged.
     pub fn charge_shared(&mut self, now: Instant, count: usize, longest: Duration) -> Option<Duration> {
         if count == 0 {
             return None;
