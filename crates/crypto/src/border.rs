@@ -1,4 +1,5 @@
-//! Changes and border proofs, judged by the keys of the committee that they end.
+//! Verification of membership changes and epoch change proofs against the outgoing committee's
+//! keys.
 
 use crate::keyring::Keyring;
 use crate::scheme::{Check, Verify};
@@ -9,10 +10,11 @@ use outvote_types::{
 };
 use std::collections::BTreeSet;
 
-/// Whether this committee, which began at `base`, may make the change; gives the next members.
+/// Checks that `committee`, whose epoch starts at `base`, may make the membership change, and
+/// returns the next committee's members.
 ///
 /// # Errors
-/// When it may not, whoever approves.
+/// Fails if the change is not allowed, regardless of who approves it.
 pub fn check_change<V: Verify + ?Sized>(
     verifier: &V,
     committee: &Committee,
@@ -30,7 +32,8 @@ fn check_newcomers<V: Verify + ?Sized>(
 ) -> Result<Vec<Member>, ChangeError> {
     let members = change.members_after(committee)?;
     for key in change.come.iter().flat_map(Member::keys) {
-        // H1: its home may have forgotten its votes.
+        // H1: a former member's key cannot rejoin, because its replica may have lost the record of
+        // its votes.
         if former_keys.contains(&key) {
             return Err(ChangeError::UsedKey(key));
         }
@@ -41,7 +44,7 @@ fn check_newcomers<V: Verify + ?Sized>(
     Ok(members)
 }
 
-/// Whether this member has approved the change, in this committee's epoch.
+/// Returns true if `signature` is `replica`'s approval of the change in this committee's epoch.
 #[must_use]
 pub fn check_approval<V: Verify + ?Sized>(
     verifier: &V,
@@ -53,8 +56,8 @@ pub fn check_approval<V: Verify + ?Sized>(
     approval(committee, change, replica, signature).is_some_and(|check| verifier.verify_one(&check))
 }
 
-/// Whether the newcomer with this consensus key has consented to the change, in this committee's
-/// epoch.
+/// Returns true if `signature` is the consent of the joining replica with consensus key `key` to
+/// the change in this committee's epoch.
 #[must_use]
 pub fn check_consent<V: Verify + ?Sized>(
     verifier: &V,
@@ -69,7 +72,7 @@ pub fn check_consent<V: Verify + ?Sized>(
 
 fn approval(committee: &Committee, change: &Change, id: ReplicaId, signature: &Signature) -> Option<Check> {
     let body = change.approval_of(id);
-    // H2: in the present epoch's domain, so it ends with the epoch.
+    // H2: the approval is signed in the current epoch's domain, so it expires with the epoch.
     let bytes = committee.domain().signing_bytes(body.kind(), &body.digest());
     Some(Check { key: committee.member(id)?.consensus_key, bytes, signature: *signature })
 }
@@ -78,7 +81,8 @@ fn consent(committee: &Committee, change: &Change, key: &PublicKey, signature: &
     Check { key: *key, bytes: change.consent_bytes(&committee.domain(), key), signature: *signature }
 }
 
-/// H5: the signatures that a change stands on, if all else about it is right.
+/// H5: checks a membership change apart from its signatures, and returns the signatures that must
+/// be verified.
 pub(crate) fn checks_of_control<V: Verify + ?Sized>(
     verifier: &V,
     committee: &Committee,
@@ -94,10 +98,11 @@ pub(crate) fn checks_of_control<V: Verify + ?Sized>(
     approvals.chain(consents.map(Some)).collect::<Option<_>>().ok_or(ChangeError::BadSignature)
 }
 
-/// Vouches for a change with its signatures. Whether it has lapsed is for a block's time to say.
+/// Verifies a membership change and its signatures. Does not check expiry, which depends on the
+/// timestamp of the block that carries the change.
 ///
 /// # Errors
-/// When this committee, which began at `base`, may not order it.
+/// Fails if `committee`, whose epoch starts at `base`, may not order the change.
 pub fn check_control<V: Verify + ?Sized>(
     verifier: &V,
     committee: &Committee,
@@ -112,11 +117,11 @@ pub fn check_control<V: Verify + ?Sized>(
     }
 }
 
-/// The committee that follows a known one by this proof. A [`Lineage`](crate::Lineage) knows the
-/// keys of former members as well.
+/// Verifies an epoch change proof against `committee` and returns the next committee. Unlike a
+/// [`Lineage`](crate::Lineage), this cannot detect the reuse of a former member's key.
 ///
 /// # Errors
-/// When the proof does not hold.
+/// Fails if the proof is invalid.
 pub fn check_border<V: Verify + ?Sized>(
     verifier: &V,
     committee: &Committee,
@@ -132,7 +137,8 @@ pub(crate) fn check_border_after<V: Verify + ?Sized>(
     proof: &BorderProof,
 ) -> Result<Committee, BorderError> {
     let border = proof.check_form(committee.quorum().map_err(ChangeError::from)?, committee.epoch())?;
-    // H10: by the keys and the mode of the committee that ends, and every signature in either mode.
+    // H10: use the outgoing committee's keys and mode, and verify every signature even in
+    // crash-tolerant mode.
     let commits = Keyring::new(committee.clone()).checks_of_certificate(&proof.certificate);
     let spared = usize::from(planted::is_on(Bug::ProofOneCommitShort));
     if !commits.is_some_and(|checks| all_hold(verifier, &checks[spared..])) {

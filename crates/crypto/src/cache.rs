@@ -1,45 +1,48 @@
-//! Which signatures were found good before.
+//! A cache of signatures that have already been verified.
 
 use crate::scheme::Check;
 use outvote_types::{Digest, Kind, Request, Signature};
 
-/// Remembered signatures at most, 36 bytes each.
+/// Default capacity of the signature cache. Each entry takes 36 bytes.
 pub const SIGNATURE_CACHE_MAX: usize = 65_536;
-/// Marks in one row.
+/// The number of tags in one row of the index.
 const ROW: usize = 16;
-/// Names for each row before there are more rows: as good as none is full then.
+/// The average number of entries per row at which the index grows. At this load almost no row is
+/// full.
 const NAMES_PER_ROW: usize = 4;
-/// Rows at first: a simulated replica sees few signatures.
+/// The initial number of rows. It is small because a simulated replica sees few signatures.
 const FIRST_ROWS: usize = 32;
-/// The bits of a mark that say where its name stands.
+/// The bits of an index entry that hold the position of its cache key in `names`. The remaining
+/// bits hold the tag.
 const PLACE: u32 = (1 << 17) - 1;
-/// More rows would have more names than there are places.
+/// Maximum number of rows. More rows would hold more entries than the `PLACE` bits can address.
 const ROWS_MAX: usize = (PLACE as usize + 1) / ROW;
 
-/// Remembers good signatures only, each by a digest of what was signed, of the signature and of the
-/// key, or of a body that names the key.
+/// A cache of valid signatures. The cache key (called a "name" in the code) is a digest of the
+/// signed bytes, the signature and the public key. The public key is omitted where the signed body
+/// already determines it.
 ///
-/// What takes time is to reach into memory that was not used lately, and the names are megabytes of
-/// it. So each name stands beside the one that came before it, and once there is no more room, in
-/// the place of the oldest. Most that are asked for are not there: a small table holds a mark of
-/// each, and a name is read only where its mark is found.
+/// Lookup time is dominated by CPU cache misses, and the keys take up megabytes. They are therefore
+/// stored consecutively in a ring buffer, where a new key overwrites the oldest. Most lookups miss,
+/// so a small index holds a short tag (a "mark") for each key, and the full key is only read if its
+/// tag matches.
 ///
-/// The name itself says in which row its mark stands, and there the newest pushes out the oldest.
-/// Filling a row on purpose makes us judge a signature twice, and no more.
+/// The key determines the index row for its tag, and a full row evicts its oldest tag. An attacker
+/// who deliberately fills a row can only cause a signature to be verified twice.
 #[derive(Debug)]
 pub struct SignatureCache {
     names: Vec<Digest>,
-    /// The place of the next name.
+    /// The position in `names` at which the next key is written.
     next: usize,
     rows: Vec<Row>,
-    /// A power of two.
+    /// The maximum number of rows, always a power of two.
     rows_max: usize,
 }
 
-/// Marks with the places of their names, the newest first. Another name may stand there by now, or
-/// none yet: the name decides.
+/// One row of the index: tags with the positions of their keys, newest first. A position may be
+/// unused or overwritten, so a lookup must also compare the full key.
 ///
-/// One line of a processor's cache: a search for a name reads no more.
+/// A row fills exactly one CPU cache line, so searching the index reads only one cache line.
 #[derive(Clone, Debug)]
 #[repr(align(64))]
 struct Row([u32; ROW]);
@@ -50,48 +53,50 @@ impl Default for SignatureCache {
     }
 }
 
-/// The name of a signature.
+/// Returns the cache key for a signature.
 #[must_use]
 pub fn name(check: &Check) -> Digest {
-    // M7: of key, message and signature together, never of the message alone.
+    // M7: the cache key covers the public key, message and signature together, never the message
+    // alone.
     Digest::of_parts(&[&check.key.0, &check.bytes, &check.signature.0])
 }
 
-/// The name of the session's own signature under a request.
+/// Returns the cache key for the session's signature on a request.
 #[must_use]
 pub fn name_of_request(request: &Request) -> Digest {
-    // M7: the key is inside the body, and the bytes that are signed are those of its digest, which
-    // is known already.
+    // M7: the body contains the public key, and the body's digest, which is already computed,
+    // determines the signed bytes.
     name_under(Kind::Request as u8, &request.digest().0, &request.signature)
 }
 
-/// The name of a member's signature under these bytes, in the domain of one committee.
+/// Returns the cache key for a replica's signature on `bytes`. It is only unique within one
+/// committee's signing domain.
 #[must_use]
 pub fn name_of_word(bytes: &[u8; 65], signature: &Signature) -> Digest {
-    // M7: the body names the member, and so the key. The signed bytes end with the body's kind and
-    // digest, and begin alike for all.
+    // M7: the body names the replica and hence the public key. The first 32 signed bytes are the
+    // domain, which is always the same, so only the kind and the digest are hashed.
     let mut body = [0; 32];
     body.copy_from_slice(&bytes[33..]);
     name_under(bytes[32], &body, signature)
 }
 
-/// The name of a signature under a body of this kind and digest.
+/// Returns the cache key for a signature on a body with the given kind and digest.
 fn name_under(kind: u8, body: &[u8; 32], signature: &Signature) -> Digest {
     Digest::of_parts(&[&[kind], body, &signature.0])
 }
 
-/// Of the bytes that do not say in which row it stands.
+/// Returns a key's tag, taken from bytes that `row_of` does not use.
 const fn mark(name: &Digest) -> u32 {
     u32::from_le_bytes([name.0[8], name.0[9], name.0[10], name.0[11]]) & !PLACE
 }
 
-/// Of so many rows: a power of two, or none.
+/// Returns the index row for a key. `rows` must be zero or a power of two.
 fn row_of(name: &Digest, rows: usize) -> usize {
     let first = name.0.first_chunk().map_or(0, |first| usize::from_le_bytes(*first));
     first & rows.wrapping_sub(1)
 }
 
-/// Puts the mark of the name at this place in front of its row.
+/// Inserts the key's tag and its position `place` at the front of its index row.
 fn enter(rows: &mut [Row], name: &Digest, place: usize) {
     let row = row_of(name, rows.len());
     if let Some(Row(row)) = rows.get_mut(row) {
@@ -101,7 +106,8 @@ fn enter(rows: &mut [Row], name: &Digest, place: usize) {
 }
 
 impl SignatureCache {
-    /// Remembers about so many at most: rounded up to a power of two, and no more than 131,072.
+    /// Creates a cache for about `max` signatures. The capacity is rounded up to a power of two and
+    /// capped at 131,072.
     #[must_use]
     pub const fn of(max: usize) -> Self {
         let rows = max.div_ceil(ROW).next_power_of_two();
@@ -109,30 +115,30 @@ impl SignatureCache {
         Self { names: Vec::new(), next: 0, rows: Vec::new(), rows_max }
     }
 
-    /// Whether this very signature was found good.
+    /// Returns true if exactly this signature is cached as valid.
     #[must_use]
     pub fn has(&self, check: &Check) -> bool {
         self.has_name(&name(check))
     }
 
-    /// Whether the signature of this name was found good.
+    /// Returns true if the signature with cache key `name` is cached as valid.
     #[must_use]
     pub fn has_name(&self, name: &Digest) -> bool {
         let Some(Row(row)) = self.rows.get(row_of(name, self.rows.len())) else { return false };
         let mark = mark(name);
-        // The whole row at once: as a rule the mark is not there.
+        // Scan the whole row without branching, because the tag is usually absent.
         let is_marked = row.iter().fold(false, |found, entry| found | (entry & !PLACE == mark));
         let is_it =
             |entry: &u32| entry & !PLACE == mark && self.names.get((entry & PLACE) as usize) == Some(name);
         is_marked && row.iter().any(is_it)
     }
 
-    /// Remembers a good signature.
+    /// Records a valid signature.
     pub fn insert(&mut self, check: &Check) {
         self.insert_name(name(check));
     }
 
-    /// Remembers the name of a good signature.
+    /// Records a valid signature by its cache key.
     pub fn insert_name(&mut self, name: Digest) {
         if self.has_name(&name) {
             return;
@@ -149,14 +155,15 @@ impl SignatureCache {
         self.next = (self.next + 1) & (self.rows_max * ROW - 1);
     }
 
-    /// Remembers those of these signatures that were found good.
+    /// Records the cache keys in `names` whose corresponding verdict is true.
     pub(crate) fn insert_good(&mut self, names: &[Digest], verdicts: &[bool]) {
         for (name, _) in names.iter().zip(verdicts).filter(|(_, verdict)| **verdict) {
             self.insert_name(*name);
         }
     }
 
-    /// More rows, long before there are as many names as places: none has given way so far.
+    /// Doubles the index and rebuilds it. This happens long before the ring buffer wraps, so no key
+    /// has been overwritten yet.
     fn grow(&mut self) {
         let rows = (self.rows.len() * 2).max(FIRST_ROWS).min(self.rows_max);
         self.rows = vec![Row([0; ROW]); rows];
@@ -165,13 +172,14 @@ impl SignatureCache {
         }
     }
 
-    /// How many are remembered, or were until others pushed out their marks.
+    /// Returns the number of stored keys, including those whose tags have been evicted from the
+    /// index.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.names.len()
     }
 
-    /// Whether none is.
+    /// Returns true if the cache is empty.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.names.is_empty()

@@ -1,4 +1,4 @@
-//! Stand-alone checks for clients and receipts: signed things against a committee, without a
+//! Standalone signature checks against a committee, for clients and receipts. They need no
 //! [`crate::Checker`].
 
 use crate::keyring::Keyring;
@@ -16,7 +16,7 @@ fn is_signed<V: Verify + ?Sized, B: Signable>(verifier: &V, keyring: &Keyring, s
     keyring.check_signed(signed).is_some_and(|check| verifier.verify_one(&check))
 }
 
-/// Whether a certificate is a quorum of valid votes of this committee.
+/// Returns true if the certificate consists of valid votes from a quorum of this committee.
 #[must_use]
 pub fn check_certificate<V: Verify + ?Sized>(
     verifier: &V,
@@ -26,7 +26,8 @@ pub fn check_certificate<V: Verify + ?Sized>(
     keyring.checks_of_certificate(certificate).is_some_and(|checks| all_hold(verifier, &checks))
 }
 
-/// Whether a checkpoint certificate is a quorum of valid votes of this committee.
+/// Returns true if the checkpoint certificate consists of valid votes from a quorum of this
+/// committee.
 #[must_use]
 pub fn check_checkpoint<V: Verify + ?Sized>(
     verifier: &V,
@@ -36,26 +37,27 @@ pub fn check_checkpoint<V: Verify + ?Sized>(
     keyring.checks_of_checkpoint(certificate).is_some_and(|checks| all_hold(verifier, &checks))
 }
 
-/// Whether the member that a REPLY names signed it.
+/// Returns true if the REPLY is signed by the replica that it names.
 #[must_use]
 pub fn check_reply<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, reply: &Signed<Reply>) -> bool {
     is_signed(verifier, keyring, reply)
 }
 
-/// Whether the member that an OUTCOME names signed it.
+/// Returns true if the query response (OUTCOME) is signed by the replica that it names.
 #[must_use]
 pub fn check_outcome<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, outcome: &Signed<Outcome>) -> bool {
     is_signed(verifier, keyring, outcome)
 }
 
-/// Whether a request is valid, as every replica judges it: by its bytes alone (N8).
+/// Returns true if the request is valid. This is the same check that every replica makes, and
+/// depends only on the request's bytes (N8).
 #[must_use]
 pub fn check_request<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, request: &Request) -> bool {
     let checks = || keyring.checks_of_request(request).map(|(_, check)| check).collect::<Vec<_>>();
     fault(verifier, request).is_none() && all_hold(verifier, &checks())
 }
 
-/// Whether the leader that a header names signed it.
+/// Returns true if the header is signed by the leader that it names.
 #[must_use]
 pub fn check_header<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, header: &SignedHeader) -> bool {
     is_signed(verifier, keyring, header)

@@ -1,4 +1,4 @@
-//! Handovers from one committee to the next, judged by the old committee's keys alone.
+//! Verification of handovers to a successor cluster, using only the old committee's keys.
 
 use crate::client_checks::check_checkpoint;
 use crate::key_rules::check_committee;
@@ -7,7 +7,8 @@ use crate::scheme::{Check, Verify};
 use outvote_types::vote::is_ascending_quorum;
 use outvote_types::{Committee, Epoch, Handover, HandoverRecord, Signable as _, SnapshotHead};
 
-/// What is wrong with a record, if anything.
+/// Verifies a handover record. Returns a description of the problem, or `None` if the record is
+/// valid.
 #[must_use]
 pub fn fault_of_record<V: Verify + ?Sized>(verifier: &V, record: &HandoverRecord) -> Option<&'static str> {
     if check_committee(&record.committee).is_err() {
@@ -25,8 +26,8 @@ pub fn fault_of_record<V: Verify + ?Sized>(verifier: &V, record: &HandoverRecord
     (!is_quorum || !checks.is_some_and(holds)).then_some("no quorum of its committee agreed to a successor")
 }
 
-/// Whether a quorum of the old committee had this one named as its successor: then those who
-/// trusted that one may follow without a question.
+/// Returns true if a quorum of the old committee authorised `successor`, through the successor key.
+/// Clients that trusted the old committee may then switch without asking their user.
 #[must_use]
 pub fn names_successor<V: Verify + ?Sized>(verifier: &V, handover: &Handover, successor: &Committee) -> bool {
     let record = &handover.record;
@@ -38,8 +39,8 @@ pub fn names_successor<V: Verify + ?Sized>(verifier: &V, handover: &Handover, su
         && fault_of_record(verifier, record).is_none()
 }
 
-/// What is wrong with what the members signed of a snapshot, if anything. Says nothing of the
-/// state's pairs.
+/// Verifies the signed header of a snapshot. Returns a description of the problem, or `None` if it
+/// is valid. Does not check the state's key-value pairs.
 #[must_use]
 pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> Option<&'static str> {
     let (record, header) = (&head.record, &head.header.body);
@@ -52,9 +53,12 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
     fault_of_record(verifier, record).or_else(|| fault_of_line(&head.earlier, &record.committee))
 }
 
-/// What is wrong with the line of committees up to this one, if anything: each one's salt covers
-/// the record of the one before. A committee that has changed has another salt (H11). Before it
-/// only the numbering is proven, which its members have signed.
+/// Checks the chain of handovers that leads to `committee`: each cluster's genesis salt must be the
+/// digest of its predecessor's handover record. Returns a description of the problem, if any.
+///
+/// A committee has a different salt after a membership change (H11), so that link cannot be
+/// checked. For the history before it, only the block numbering is proven, because the members
+/// signed it.
 fn fault_of_line(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
     let mut successor = committee;
     for Handover { record, .. } in handovers {

@@ -1,5 +1,5 @@
-//! One pair of keys. The public half is always derived from the secret one and never passed beside
-//! it: signing with a mismatched public key would leak the secret.
+//! A signing key pair. The public key is always derived from the secret key and never supplied
+//! separately, because signing with a mismatched public key would leak the secret.
 
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair as _};
 use outvote_types::{PublicKey, Signature};
@@ -14,17 +14,17 @@ pub struct KeyPair {
 }
 
 impl KeyPair {
-    /// A new pair from the system's randomness.
+    /// Generates a key pair from the operating system's random number generator.
     ///
     /// # Errors
-    /// When the system has none to give.
+    /// Fails if the operating system cannot provide randomness.
     pub fn generate() -> Result<Self, getrandom::Error> {
         let mut seed = Zeroizing::new([0u8; 32]);
         getrandom::fill(seed.as_mut())?;
         Ok(Self::from_seed(*seed))
     }
 
-    /// The pair that belongs to this seed. Every 32 bytes are a seed.
+    /// Derives the key pair from `seed`. Any 32 bytes are a valid seed.
     #[must_use]
     pub fn from_seed(seed: [u8; 32]) -> Self {
         let seed = Zeroizing::new(seed);
@@ -36,19 +36,21 @@ impl KeyPair {
         Self { seed, inner, public: PublicKey(public) }
     }
 
-    /// The public half.
+    /// Returns the public key.
     #[must_use]
     pub const fn public_key(&self) -> PublicKey {
         self.public
     }
 
-    /// The secret half, for key files and for TLS. The copy wipes itself.
+    /// Returns a copy of the secret seed, for key files and TLS. The copy is wiped from memory on
+    /// drop.
     #[must_use]
     pub fn seed(&self) -> Zeroizing<[u8; 32]> {
         self.seed.clone()
     }
 
-    /// Signs any bytes. Deterministic: the same key and bytes give the same signature.
+    /// Signs arbitrary bytes. Signing is deterministic: the same key and bytes always give the same
+    /// signature.
     #[must_use]
     pub fn sign_bytes(&self, bytes: &[u8]) -> Signature {
         let mut signature = [0u8; 64];
@@ -58,7 +60,7 @@ impl KeyPair {
 }
 
 impl fmt::Debug for KeyPair {
-    /// Shows the public half only.
+    /// Prints only the public key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "KeyPair({:?})", self.public)
     }

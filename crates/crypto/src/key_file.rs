@@ -1,4 +1,4 @@
-//! Key files: three lines of text, mode 0600, never overwritten.
+//! Key files. A key file has three lines of text and mode 0600, and is never overwritten.
 //!
 //! ```text
 //! outvote-key 1 consensus
@@ -6,7 +6,7 @@
 //! public <64 hexadecimal characters>
 //! ```
 //!
-//! The public line is checked against the secret one, so that a damaged file is noticed before
+//! Loading checks the public key against the secret key, so a damaged file is detected before
 //! anything is signed.
 
 use crate::error::KeyFileError;
@@ -17,24 +17,24 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 use zeroize::Zeroizing;
 
-/// Bytes of a key file at most; a longer one is no key file.
+/// Maximum size of a key file in bytes. Longer files are rejected.
 const MAX_KEY_FILE_BYTES: u64 = 1024;
-/// The first line's beginning: what it is and the format's version.
+/// The start of the first line, which identifies the file format and its version.
 const HEADER: &str = "outvote-key 1 ";
 
-/// What a key is for. A key has one use only, and its file says which.
+/// The purpose of a key. Each key has exactly one role, which is recorded in its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyRole {
-    /// Signs votes.
+    /// Signs a replica's votes.
     Consensus,
-    /// Opens TLS links.
+    /// Authenticates TLS connections.
     Link,
     /// Signs a client's requests.
     Client,
 }
 
 impl KeyRole {
-    /// The word in the file.
+    /// Returns the role's name as written in a key file.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -50,26 +50,27 @@ impl KeyRole {
 pub struct KeyFile;
 
 impl KeyFile {
-    /// Reads a key, refusing files that others may read or that belong to somebody else.
+    /// Loads a key. Rejects a file that other users can access or that belongs to another user.
     ///
     /// # Errors
-    /// See [`KeyFileError`]; each names the path and the cure.
+    /// See [`KeyFileError`]. Each error message includes the path and suggests a fix.
     pub fn load(path: &Path, role: KeyRole) -> Result<KeyPair, KeyFileError> {
         Self::load_as(path, role, rustix::process::geteuid().as_raw())
     }
 
-    /// As [`KeyFile::load`] when this user calls it: for root, who looks at what a service of
-    /// another user runs with.
+    /// Like [`KeyFile::load`], but expects the file to belong to user ID `us`. This lets root
+    /// inspect the keys of a service that runs as another user.
     ///
     /// # Errors
-    /// As [`KeyFile::load`].
+    /// Fails in the same cases as [`KeyFile::load`].
     pub fn load_as(path: &Path, role: KeyRole, us: u32) -> Result<KeyPair, KeyFileError> {
         let io = |doing| move |source| KeyFileError::Io { path: path.into(), doing, source };
         let file = File::open(path).map_err(|source| match source.kind() {
             ErrorKind::NotFound => KeyFileError::Missing { path: path.into() },
             _ => io("open")(source),
         })?;
-        // The open file is judged, not the path: it cannot be exchanged in between.
+        // Check the open file rather than the path, so that the file cannot be swapped between the
+        // check and the read.
         let metadata = file.metadata().map_err(io("inspect"))?;
         if !metadata.is_file() {
             return Err(malformed(path, "it is not a regular file"));
@@ -80,8 +81,8 @@ impl KeyFile {
         if metadata.mode() & 0o077 != 0 {
             return Err(KeyFileError::TooOpen { path: path.into(), mode: metadata.mode() & 0o7777 });
         }
-        // The whole length is reserved first, so that no half-filled buffer with the secret is left
-        // behind by growth.
+        // Allocate the full size up front, because a reallocation would leave an unwiped copy of
+        // the secret in memory.
         let mut text = Zeroizing::new(Vec::with_capacity(MAX_KEY_FILE_BYTES as usize + 1));
         file.take(MAX_KEY_FILE_BYTES + 1).read_to_end(&mut text).map_err(io("read"))?;
         if text.len() as u64 > MAX_KEY_FILE_BYTES {
@@ -91,10 +92,10 @@ impl KeyFile {
         Self::parse(path, text, role)
     }
 
-    /// Writes a key to a new file with mode 0600, flushed to disk together with its name.
+    /// Writes a key to a new file with mode 0600, then fsyncs the file and its directory.
     ///
     /// # Errors
-    /// When there is such a file already, or the system says no.
+    /// Fails if the file already exists or an I/O error occurs.
     pub fn save(path: &Path, role: KeyRole, pair: &KeyPair) -> Result<(), KeyFileError> {
         let io = |doing| move |source| KeyFileError::Io { path: path.into(), doing, source };
         let mut file =
@@ -117,7 +118,7 @@ impl KeyFile {
         text.extend_from_slice(pair.public_key().to_hex().as_bytes());
         text.push(b'\n');
         file.write_all(&text).and_then(|()| file.sync_all()).map_err(|error| {
-            // Half a key is none, and would stand in the way of the next one.
+            // Remove the partial file, which is useless and would make the next attempt fail.
             let _ = fs::remove_file(path);
             io("write")(error)
         })?;
@@ -125,10 +126,10 @@ impl KeyFile {
         File::open(folder).and_then(|folder| folder.sync_all()).map_err(io("flush the folder of"))
     }
 
-    /// Reads the text of the key file at `path`.
+    /// Parses the contents of a key file. `path` is only used in error messages.
     ///
     /// # Errors
-    /// When the text is no key of this role.
+    /// Fails if `text` is not a valid key for `role`.
     pub fn parse(path: &Path, text: &str, role: KeyRole) -> Result<KeyPair, KeyFileError> {
         let mut lines = text.lines();
         let header = lines.next().unwrap_or_default();

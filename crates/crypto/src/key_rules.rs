@@ -1,4 +1,4 @@
-//! Which public keys may be registered at all.
+//! Rules for which public keys are acceptable.
 
 use crate::error::CommitteeError;
 use curve25519_dalek::constants::EIGHT_TORSION;
@@ -6,7 +6,7 @@ use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use outvote_types::{Committee, PublicKey, Quorum, ReplicaId};
 use std::sync::LazyLock;
 
-/// The points of small order as they are written, without the sign of `x`.
+/// The encodings of the curve points of small order, with the sign bit of `x` cleared.
 static SMALL_ORDER: LazyLock<[[u8; 32]; 8]> =
     LazyLock::new(|| EIGHT_TORSION.map(|point| without_sign(point.compress().0)));
 
@@ -15,16 +15,16 @@ const fn without_sign(mut point: [u8; 32]) -> [u8; 32] {
     point
 }
 
-/// Whether its bytes alone forbid a key to stand for a session or an author: a point of small
-/// order, or one in another form than its own.
+/// Returns true if the key's bytes alone disqualify it as a session or author key, because they
+/// encode a point of small order or are non-canonical.
 ///
-/// No arithmetic on the curve, so any thread may ask it of as many keys as a stranger names. Bytes
-/// that are no point at all pass here: under them no signature holds, and the check of a signature
-/// finds out.
+/// This does no curve arithmetic, so it is cheap enough to call from any thread on any number of
+/// untrusted keys. Bytes that are not a curve point at all pass this check. No signature verifies
+/// under them, so signature verification rejects them later.
 pub(crate) fn is_misfit(key: &PublicKey) -> bool {
     let y = without_sign(key.0);
-    // From 2^255 - 19 on, a number has a second, lower form. A zero with the wrong sign belongs to
-    // a point of small order.
+    // A `y` of 2^255 - 19 or more is non-canonical, because it can be reduced. The other
+    // non-canonical case, `x` = 0 with the sign bit set, is a point of small order.
     let is_reducible = y[31] == 0x7f && y[0] >= 0xed && y[1..31].iter().all(|byte| *byte == 0xff);
     is_reducible || SMALL_ORDER.contains(&y)
 }
@@ -34,23 +34,27 @@ fn canonical_point(key: &PublicKey) -> Option<EdwardsPoint> {
     (point.compress().0 == key.0 && !point.is_small_order()).then_some(point)
 }
 
-/// Whether a key may stand for a member, a session or an author: a point of the curve in its
-/// canonical form and not of small order, for which anybody could sign anything.
+/// Returns true if the key is acceptable for a member, a session or an author. It must be a
+/// canonically encoded curve point and must not have small order, because anyone can forge
+/// signatures for such a key.
 ///
-/// Points that mix in a small-order part pass: making one takes the secret key, and ZIP-215 gives
-/// them one verdict everywhere. Members' keys are checked for that too, in [`check_committee`].
+/// Points with a small-order component are accepted: using one requires the secret key, and ZIP-215
+/// ensures that all replicas reach the same verdict on its signatures. [`check_committee`]
+/// additionally rejects such points as members' keys.
 #[must_use]
 pub fn is_usable_key(key: &PublicKey) -> bool {
-    // M6: keys of small order or in non-canonical form are refused at registration.
+    // M6: reject keys that have small order or a non-canonical encoding when they are registered.
     canonical_point(key).is_some()
 }
 
-/// M6: a member's key generates the prime-order group and nothing else.
+/// M6: returns true if the key is acceptable for a committee member, which requires it to generate
+/// exactly the prime-order subgroup.
 pub(crate) fn is_member_key(key: &PublicKey) -> bool {
     canonical_point(key).is_some_and(|point| point.is_torsion_free())
 }
 
-/// Everything that must hold before a committee's signatures mean anything.
+/// Validates a committee's size, checkpoint settings and keys, and returns its quorum sizes. Call
+/// this before trusting any of the committee's signatures.
 ///
 /// # Errors
 /// See [`CommitteeError`].

@@ -1,4 +1,4 @@
-//! A committee with everything that its signatures are checked against, computed once.
+//! A committee together with the precomputed values needed to verify its signatures.
 
 use crate::cache::{name, name_of_request};
 use crate::scheme::Check;
@@ -17,11 +17,11 @@ pub struct Keyring {
 }
 
 impl Keyring {
-    /// Of this committee.
+    /// Creates the keyring for `committee`.
     ///
     /// # Panics
-    /// When the committee has a size that [`crate::check_committee`] refuses: whoever loads one
-    /// calls that first.
+    /// Panics if the committee's size is invalid. Call [`crate::check_committee`] first when
+    /// loading a committee.
     #[must_use]
     pub fn new(committee: Committee) -> Self {
         let Ok(quorum) = committee.quorum() else {
@@ -32,50 +32,50 @@ impl Keyring {
         Self { committee, quorum, replicas, clients }
     }
 
-    /// The committee.
+    /// Returns the committee.
     #[must_use]
     pub const fn committee(&self) -> &Committee {
         &self.committee
     }
 
-    /// Its quorum arithmetic.
+    /// Returns the committee's quorum sizes.
     #[must_use]
     pub const fn quorum(&self) -> Quorum {
         self.quorum
     }
 
-    /// Its term.
+    /// Returns the committee's epoch.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
         self.committee.epoch()
     }
 
-    /// The domain of what replicas sign.
+    /// Returns the signing domain for replicas.
     #[must_use]
     pub const fn replica_domain(&self) -> &Domain {
         &self.replicas
     }
 
-    /// The domain of what clients and authors sign.
+    /// Returns the signing domain for clients and authors.
     #[must_use]
     pub const fn client_domain(&self) -> &Domain {
         &self.clients
     }
 
-    /// The check of one body's signature against the member that the body names; `None` when that
-    /// is no member.
+    /// Returns the `Check` that verifies `signature` against the key of the replica that `body`
+    /// names. Returns `None` if that replica is not a member.
     #[must_use]
     pub fn check<B: Signable>(&self, body: &B, signature: &Signature) -> Option<Check> {
         self.check_digest(body, &body.digest(), signature)
     }
 
-    /// The check of a signed body.
+    /// Returns the `Check` for a signed body, or `None` if its signer is not a member.
     #[must_use]
     pub fn check_signed<B: Signable>(&self, signed: &Signed<B>) -> Option<Check> {
         self.check(&signed.body, &signed.signature)
     }
 
-    /// The same where the body's digest is known already.
+    /// Like `check`, but takes the body's precomputed digest.
     pub(crate) fn check_digest<B: Signable>(
         &self,
         body: &B,
@@ -86,28 +86,33 @@ impl Keyring {
         Some(Check { key, bytes: self.replicas.signing_bytes(body.kind(), digest), signature: *signature })
     }
 
-    /// The key of the member that the body names; `None` when that is no member.
+    /// Returns the consensus key of the replica that `body` names, or `None` if that replica is not
+    /// a member.
     pub(crate) fn key_of<B: Signable>(&self, body: &B) -> Option<PublicKey> {
-        // M4: the signer's index is part of the signed body, and that member's key decides.
+        // M4: the signer's ID is part of the signed body, and determines which key to verify
+        // against.
         Some(self.committee.member(body.signer())?.consensus_key)
     }
 
-    /// The checks of a certificate; `None` when it is not well-formed.
+    /// Returns the signatures to verify for a certificate, or `None` if the certificate is
+    /// malformed.
     #[must_use]
     pub fn checks_of_certificate(&self, certificate: &Certificate) -> Option<Vec<Check>> {
-        // Q4: q different members over bodies that are identical but for the signer.
+        // Q4: require q distinct members, whose votes differ only in the signer.
         let is_sound = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
         is_sound.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
     }
 
-    /// The checks of a stable checkpoint; `None` when it is not well-formed.
+    /// Returns the signatures to verify for a checkpoint certificate, or `None` if the certificate
+    /// is malformed.
     #[must_use]
     pub fn checks_of_checkpoint(&self, certificate: &CheckpointCertificate) -> Option<Vec<Check>> {
         let is_sound = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
         is_sound.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
     }
 
-    /// The checks of a certificate of suspicion; `None` when it is not well-formed.
+    /// Returns the signatures to verify for a timeout certificate, or `None` if the certificate is
+    /// malformed.
     #[must_use]
     pub fn checks_of_timeout(&self, certificate: &TimeoutCertificate) -> Option<Vec<Check>> {
         let suspect = |id| Suspect { view: certificate.view, replica: id };
@@ -115,7 +120,8 @@ impl Keyring {
         is_sound.then(|| self.checks_of(&certificate.votes, suspect)).flatten()
     }
 
-    /// The check of each vote, over the body that this member must have signed.
+    /// Returns a `Check` for each vote. `body_of` rebuilds the body that each voter must have
+    /// signed.
     fn checks_of<B: Signable>(
         &self,
         votes: &[(ReplicaId, Signature)],
@@ -124,8 +130,8 @@ impl Keyring {
         votes.iter().map(|(id, signature)| self.check(&body_of(*id), signature)).collect()
     }
 
-    /// The checks of a request, the session's signature and every author's, each with the name by
-    /// which a good one is known.
+    /// Returns the signatures to verify for a request (the session's and every author's), each with
+    /// its signature cache key.
     pub(crate) fn checks_of_request(&self, request: &Request) -> impl Iterator<Item = (Digest, Check)> {
         let mut own = Some(name_of_request(request));
         request.signatures(&self.clients).map(move |(key, bytes, signature)| {

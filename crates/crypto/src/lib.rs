@@ -1,9 +1,11 @@
-//! Keys, signatures and the only production maker of verified messages.
+//! Keys, signing and signature verification. This is the only production crate that can mark a
+//! message as verified. It is internal to Outvote; applications should depend on `outvote` instead.
 //!
-//! Three layers: [`KeyPair`] signs and lives in a key file; [`Scheme`] signs and judges signatures
-//! by one rule, ZIP-215, single and batched alike; [`Checker`] knows which signatures a message
-//! must carry and turns bytes of strangers into [`Verified`](outvote_types::Verified) values. Rings
-//! 1 and 2 see nothing else.
+//! The crate has three layers. A [`KeyPair`] signs and is stored in a key file. A [`Scheme`] signs
+//! and verifies, applying the ZIP-215 rules identically to single signatures and batches. A
+//! [`Checker`] knows which signatures each message must carry, and turns untrusted messages into
+//! [`Verified`](outvote_types::Verified) values. The protocol and replica logic act only on such
+//! values.
 
 pub mod error;
 pub mod key;

@@ -1,26 +1,29 @@
-//! A cluster's committees from the first one on, each proven by the one before.
+//! The chain of a cluster's committees since genesis, each proven by its predecessor.
 
 use crate::border::check_border_after;
 use crate::scheme::Verify;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Base, BorderError, BorderProof, ChangeError, Committee, Epoch, Header, Sequence};
 
-/// The first committee, and those that followed by proofs which were checked. It only grows.
+/// A verified chain of committees: the genesis committee, and each later committee with the epoch
+/// change proof that introduced it. The chain only ever grows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lineage {
-    /// One for each epoch; never empty.
+    /// One committee per epoch. Never empty.
     committees: Vec<Committee>,
-    /// One for each epoch that has ended.
+    /// One proof per ended epoch.
     proofs: Vec<BorderProof>,
 }
 
 impl Lineage {
-    /// Of a cluster whose first committee this is. That one has passed [`crate::check_committee`].
+    /// Starts a chain at the genesis committee `first`, which must have passed
+    /// [`crate::check_committee`].
     ///
     /// # Errors
-    /// When it is a later one.
+    /// Fails if `first` is not a genesis committee or has an invalid size.
     pub fn new(first: Committee) -> Result<Self, BorderError> {
-        // H12: anybody can make a later committee under any name.
+        // H12: a later committee cannot be trusted on its own, because anyone can create one that
+        // claims any cluster ID.
         if first.epoch() != Epoch(0) {
             return Err(BorderError::NotFirst(first.epoch()));
         }
@@ -28,10 +31,11 @@ impl Lineage {
         Ok(Self { committees: vec![first], proofs: Vec::new() })
     }
 
-    /// With these proofs, as a file keeps them: in their order, and all good.
+    /// Builds a chain from the genesis committee and stored proofs, which must all be valid and in
+    /// epoch order.
     ///
     /// # Errors
-    /// At the first one that does not hold.
+    /// Fails at the first invalid proof.
     pub fn of<V: Verify + ?Sized>(
         verifier: &V,
         first: Committee,
@@ -45,31 +49,31 @@ impl Lineage {
         Ok(lineage)
     }
 
-    /// The committee whose digest is the cluster's name.
+    /// Returns the genesis committee, whose digest is the cluster ID.
     #[must_use]
     pub fn first(&self) -> &Committee {
         &self.committees[0]
     }
 
-    /// The latest committee that is proven.
+    /// Returns the latest proven committee.
     #[must_use]
     pub fn present(&self) -> &Committee {
         &self.committees[self.proofs.len()]
     }
 
-    /// Its epoch.
+    /// Returns the epoch of the latest proven committee.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.present().epoch()
     }
 
-    /// The committee of this epoch, if it is proven.
+    /// Returns the committee of `epoch`, if the chain reaches that far.
     #[must_use]
     pub fn committee(&self, epoch: Epoch) -> Option<&Committee> {
         self.committees.get(usize::try_from(epoch.0).ok()?)
     }
 
-    /// The proofs, each at the number of the epoch that it ends.
+    /// Returns the epoch change proofs, indexed by the epoch that each one ends.
     #[must_use]
     pub fn proofs(&self) -> &[BorderProof] {
         &self.proofs
@@ -77,19 +81,20 @@ impl Lineage {
 
     fn borders(&self) -> impl Iterator<Item = &Header> {
         let is_wrong = planted::is_on(Bug::EntersAtCertifiedBlock);
-        // H9: what stands above the border is never executed.
+        // H9: an epoch ends at the first header of its proof. The blocks after that header are
+        // never executed.
         self.proofs
             .iter()
             .filter_map(move |proof| if is_wrong { proof.headers.last() } else { proof.border() })
     }
 
-    /// Where the present epoch begins.
+    /// Returns the block on which the current epoch builds.
     #[must_use]
     pub fn base(&self) -> Base {
         self.base_after(self.proofs.len())
     }
 
-    /// Where this epoch begins, if it is proven.
+    /// Returns the block on which `epoch` builds, if the chain reaches that far.
     #[must_use]
     pub fn base_of(&self, epoch: Epoch) -> Option<Base> {
         let ended = usize::try_from(epoch.0).ok().filter(|ended| *ended <= self.proofs.len())?;
@@ -102,25 +107,26 @@ impl Lineage {
         Base { sequence: border.sequence, id: border.id(), time: border.time, former_keys }
     }
 
-    /// The committee that orders this sequence, as far as is proven. A border belongs to the epoch
-    /// that it ends.
+    /// Returns the committee that orders `sequence`, according to the proofs known so far. An
+    /// epoch's final block belongs to the epoch that it ends.
     #[must_use]
     pub fn committee_of_block(&self, sequence: Sequence) -> &Committee {
         &self.committees[self.borders().take_while(|border| border.sequence < sequence).count()]
     }
 
-    /// All committees, each with the sequence above which it orders.
+    /// Returns all committees, each with the sequence number after which it starts ordering.
     #[must_use]
     pub fn committees(&self) -> Vec<(Sequence, Committee)> {
         let bases = std::iter::once(Sequence(0)).chain(self.borders().map(|border| border.sequence));
         bases.zip(self.committees.iter().cloned()).collect()
     }
 
-    /// Takes one proof of anybody, and says whether the present epoch has ended by it.
+    /// Verifies one untrusted proof. Returns true if it ended the current epoch and extended the
+    /// chain, or false if that epoch change was already known.
     ///
     /// # Errors
-    /// When it does not hold, is for an epoch still to come, or shows another border than the one
-    /// that is known. Nothing has changed then.
+    /// Fails if the proof is invalid, is for a future epoch, or names a different final block than
+    /// the known proof for its epoch. The chain is then unchanged.
     pub fn take<V: Verify + ?Sized>(
         &mut self,
         verifier: &V,
@@ -139,11 +145,12 @@ impl Lineage {
         Ok(true)
     }
 
-    /// Follows as far as these proofs lead, which anybody may have brought in any order, and says
-    /// over how many borders. Those that do not hold count for nothing.
+    /// Extends the chain as far as the given untrusted proofs allow, and returns the number of
+    /// epochs added. The proofs may be in any order, and invalid ones are ignored.
     ///
     /// # Errors
-    /// When an epoch has two borders. It has then followed up to that epoch, and never goes back.
+    /// Fails if valid proofs name two different final blocks for one epoch. The chain keeps the
+    /// epochs added before the conflict, and is never rolled back.
     pub fn follow<V: Verify + ?Sized>(
         &mut self,
         verifier: &V,
@@ -153,7 +160,8 @@ impl Lineage {
         proofs.sort_by_key(BorderProof::epoch);
         let before = self.proofs.len();
         for of_epoch in proofs.chunk_by(|a, b| a.epoch() == b.epoch()) {
-            // H20: all proofs of an epoch are heard before any is followed.
+            // H20: check all proofs for an epoch before accepting any, so that a conflict is
+            // detected.
             let mut further = self.clone();
             for proof in of_epoch {
                 if let Err(fork @ BorderError::TwoBorders { .. }) = further.take(verifier, proof.clone()) {
@@ -165,7 +173,7 @@ impl Lineage {
         Ok(self.proofs.len() - before)
     }
 
-    /// The committee that follows the one of this epoch, which is proven, by this proof.
+    /// Verifies `proof` against the known committee of `epoch`, and returns the next committee.
     fn judge<V: Verify + ?Sized>(
         &self,
         verifier: &V,

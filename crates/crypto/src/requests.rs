@@ -1,4 +1,4 @@
-//! Clients' requests: what makes one valid, and vouching for it.
+//! Validation and signature verification of client requests.
 
 use crate::cache::SignatureCache;
 use crate::checker::Rejected;
@@ -8,9 +8,10 @@ use outvote_types::limits::MAX_REQUEST_BYTES;
 use outvote_types::{Committee, Digest, Request, Verified};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// What forbids a request whatever its signatures say; `None` when nothing does.
+/// Returns the reason why a request is invalid regardless of its signatures, or `None` if it is
+/// well-formed.
 ///
-/// A pure function of its bytes: the same at every replica (N8).
+/// The result depends only on the request's bytes, so it is the same on every replica (N8).
 pub(crate) fn fault<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Option<&'static str> {
     let body = &request.body;
     if body.operations.is_empty() {
@@ -19,9 +20,9 @@ pub(crate) fn fault<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Opti
     if request.encoded_bytes() > MAX_REQUEST_BYTES {
         return Some("M10: a request above its size");
     }
-    // M6: unusable keys are refused when a session is set up, and so in each request of one. B3:
-    // their bytes are looked at and no more. Whether they are points at all shows at their
-    // signatures, which the core leaves to other threads when there are many.
+    // M6: an unusable key cannot start a session, so check it in every request. B3: only look at
+    // the key's bytes here. Signature verification detects keys that are not curve points, and the
+    // core thread offloads that to other threads when there are many signatures.
     if !verifier.is_usable_key(&body.session) {
         return Some("M6: a session key that no one may use");
     }
@@ -34,25 +35,25 @@ pub(crate) fn fault<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Opti
     None
 }
 
-/// Requests whose signatures are still to be judged.
+/// Requests whose signatures have not been verified yet.
 #[derive(Debug)]
 pub struct PendingRequests {
-    /// The signatures to be judged, in order.
+    /// The signatures to verify, in order.
     pub checks: Vec<Check>,
-    /// Their names, by which good ones are remembered.
+    /// The signature cache key of each entry in `checks`.
     pub(crate) names: Vec<Digest>,
     pub(crate) requests: Vec<(Request, Result<usize, Rejected>)>,
 }
 
 impl PendingRequests {
-    /// All signatures of these requests but for those that are known to be good.
+    /// Collects the signatures of `requests`, except those for which `is_known` returns true.
     pub(crate) fn new(
         keyring: &Keyring,
         scheme: &dyn Scheme,
         requests: Vec<Request>,
         is_known: impl Fn(&Digest) -> bool,
     ) -> Self {
-        // One for each as a rule.
+        // Most requests have exactly one signature.
         let mut checks = Vec::with_capacity(requests.len());
         let mut names = Vec::with_capacity(requests.len());
         let requests = requests.into_iter().map(|request| {
@@ -75,7 +76,8 @@ impl PendingRequests {
         Self { checks, names, requests }
     }
 
-    /// Only the requests at the front all of whose signatures are among the first `judged`.
+    /// Keeps only the leading requests whose signatures are all among the first `judged`
+    /// signatures.
     #[must_use]
     pub fn first(mut self, judged: usize) -> Self {
         let (mut signatures, mut whole) = (0, 0);
@@ -93,10 +95,10 @@ impl PendingRequests {
         self
     }
 
-    /// Turns the verdicts into one outcome for each request, in order.
+    /// Turns the per-signature verdicts into one result per request, in order.
     ///
     /// # Panics
-    /// When there is not one verdict for each check: the caller lost some.
+    /// Panics unless there is exactly one verdict per signature.
     #[must_use]
     pub fn finish(self, verdicts: &[bool]) -> Vec<Result<Verified<Request>, Rejected>> {
         assert_eq!(verdicts.len(), self.checks.len(), "one verdict for each check");
@@ -114,13 +116,13 @@ impl PendingRequests {
     }
 }
 
-/// Good signatures of clients' requests that are remembered at most: those of the last seconds
-/// under load. A request that is soon sent again, by its client or by anybody who copied it, costs
-/// no second check.
+/// Capacity of the cache of valid request signatures, which covers the last few seconds under load.
+/// A request that is resent soon afterwards, by its client or by an attacker replaying it, is not
+/// verified again.
 pub const REQUEST_SIGNATURES_REMEMBERED: usize = 131_072;
 
-/// Vouches for clients' requests on any thread, for gateways: shares nothing with the core but the
-/// scheme.
+/// Verifies client requests for gateways, on any thread. It shares only the signature scheme with
+/// the core thread.
 #[derive(Clone)]
 pub struct RequestChecker {
     keyring: Keyring,
@@ -135,7 +137,7 @@ impl std::fmt::Debug for RequestChecker {
 }
 
 impl RequestChecker {
-    /// For the clients of this committee.
+    /// Creates a checker for requests to this committee's cluster.
     #[must_use]
     pub fn new(committee: Committee, scheme: Arc<dyn Scheme>) -> Self {
         let known = Arc::new(Mutex::new(SignatureCache::of(REQUEST_SIGNATURES_REMEMBERED)));
@@ -143,27 +145,30 @@ impl RequestChecker {
     }
 
     fn known(&self) -> MutexGuard<'_, SignatureCache> {
-        // A table of names: whole whatever a holder did.
+        // Ignore poisoning, because a panic cannot leave the cache in an unsafe state.
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What is to be judged in these requests: what was found good before is not (P8).
+    /// Checks the structure of `requests` and lists the signatures to verify, skipping those that
+    /// are cached as valid (P8).
     #[must_use]
     pub fn prepare(&self, requests: Vec<Request>) -> PendingRequests {
-        // Locked for each look and not while names are hashed: other threads wait for it.
+        // Take the lock once per lookup, so that other threads are not blocked while cache keys are
+        // hashed.
         PendingRequests::new(&self.keyring, &*self.scheme, requests, |name| self.known().has_name(name))
     }
 
-    /// Judges signatures here and now.
+    /// Verifies signatures on the calling thread.
     #[must_use]
     pub fn judge(&self, checks: &[Check]) -> Vec<bool> {
         self.scheme.verify(checks)
     }
 
-    /// Turns the verdicts into one outcome for each request, in order, and remembers the good ones.
+    /// Turns the per-signature verdicts into one result per request, in order, and caches the valid
+    /// signatures.
     ///
     /// # Panics
-    /// When there is not one verdict for each check: the caller lost some.
+    /// Panics unless there is exactly one verdict per signature.
     #[must_use]
     pub fn finish(
         &self,
@@ -174,7 +179,8 @@ impl RequestChecker {
         pending.finish(verdicts)
     }
 
-    /// Judges these requests here and now, all signatures in one batch; one outcome each, in order.
+    /// Verifies `requests` on the calling thread, with all signatures in one batch. Returns one
+    /// result per request, in order.
     #[must_use]
     pub fn check(&self, requests: Vec<Request>) -> Vec<Result<Verified<Request>, Rejected>> {
         let pending = self.prepare(requests);

@@ -1,5 +1,5 @@
-//! Signing and judging signatures, behind one trait: Ed25519 here, a cheap stand-in in the
-//! simulator.
+//! The trait for signing and verifying. Production uses Ed25519, and the simulator uses a cheap
+//! substitute.
 
 use crate::key::KeyPair;
 use crate::key_rules;
@@ -7,12 +7,12 @@ use crate::verify::Verifier;
 use outvote_types::{PublicKey, Signature};
 use std::slice;
 
-/// One signature to be judged.
+/// One signature to verify, with the key and the message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Check {
-    /// Whose it should be.
+    /// The public key of the claimed signer.
     pub key: PublicKey,
-    /// What it should sign.
+    /// The bytes that were supposedly signed.
     pub bytes: [u8; 65],
     /// The signature.
     pub signature: Signature,
@@ -23,35 +23,36 @@ pub trait Scheme: Send + Sync {
     /// Signs with this process's own key.
     fn sign(&self, bytes: &[u8; 65]) -> Signature;
 
-    /// The public half of that key.
+    /// Returns this process's public key.
     fn public_key(&self) -> PublicKey;
 
-    /// Judges each signature; one verdict each, in order. The verdict on a signature never depends
-    /// on its company.
+    /// Verifies the signatures and returns one verdict for each, in order. A verdict never depends
+    /// on the other signatures in the batch.
     fn verify(&self, checks: &[Check]) -> Vec<bool>;
 
-    /// The same verdict on one signature alone, for which no memory need be found.
+    /// Verifies a single signature. Gives the same verdict as `verify`, but lets implementations
+    /// avoid allocating.
     fn verify_one(&self, check: &Check) -> bool {
         self.verify(slice::from_ref(check)) == [true]
     }
 
-    /// Whether a key may stand for a session or an author, as far as its bytes show without
-    /// arithmetic.
+    /// Returns true if the key is acceptable for a session or an author. Only inspects the key's
+    /// bytes and does no curve arithmetic.
     fn is_usable_key(&self, key: &PublicKey) -> bool {
         !key_rules::is_misfit(key)
     }
 
-    /// Whether a key may be a member's.
+    /// Returns true if the key is acceptable for a committee member.
     fn is_member_key(&self, key: &PublicKey) -> bool {
         key_rules::is_member_key(key)
     }
 }
 
-/// What can sign: a key pair, or a scheme with its own key.
+/// A signer: either a key pair or a scheme with its own key.
 pub trait Sign {
-    /// Signs.
+    /// Signs `bytes`.
     fn sign(&self, bytes: &[u8; 65]) -> Signature;
-    /// The public half of the key that signs.
+    /// Returns the signer's public key.
     fn public_key(&self) -> PublicKey;
 }
 
@@ -73,20 +74,21 @@ impl<S: Scheme + ?Sized> Sign for S {
     }
 }
 
-/// What can judge signatures: a scheme, or a bare [`Verifier`] that needs no key of its own.
+/// A signature verifier: either a scheme or a plain [`Verifier`], which needs no key of its own.
 pub trait Verify {
-    /// Whether a key may be a member's.
+    /// Returns true if the key is acceptable for a committee member.
     fn is_member_key(&self, key: &PublicKey) -> bool {
         key_rules::is_member_key(key)
     }
-    /// Judges each signature; one verdict each, in order.
+    /// Verifies the signatures and returns one verdict for each, in order.
     fn verify(&self, checks: &[Check]) -> Vec<bool>;
-    /// The same verdict on one signature alone, for which no memory need be found.
+    /// Verifies a single signature. Gives the same verdict as `verify`, but lets implementations
+    /// avoid allocating.
     fn verify_one(&self, check: &Check) -> bool {
         self.verify(slice::from_ref(check)) == [true]
     }
-    /// Whether a key may stand for a session or an author, as far as its bytes show without
-    /// arithmetic.
+    /// Returns true if the key is acceptable for a session or an author. Only inspects the key's
+    /// bytes and does no curve arithmetic.
     fn is_usable_key(&self, key: &PublicKey) -> bool;
 }
 
@@ -117,7 +119,7 @@ impl<S: Scheme + ?Sized> Verify for S {
     }
 }
 
-/// The production scheme: signatures by aws-lc, verdicts by ZIP-215.
+/// The production scheme. It signs with aws-lc and verifies according to ZIP-215.
 #[derive(Debug)]
 pub struct Ed25519 {
     keys: KeyPair,
@@ -125,21 +127,21 @@ pub struct Ed25519 {
 }
 
 impl Ed25519 {
-    /// The scheme of the owner of these keys.
+    /// Creates a scheme that signs with `keys`.
     #[must_use]
     pub fn new(keys: KeyPair) -> Self {
         Self { keys, verifier: Verifier::default() }
     }
 
-    /// A scheme with a fresh key.
+    /// Creates a scheme with a newly generated key.
     ///
     /// # Errors
-    /// When the system has no randomness to give.
+    /// Fails if the operating system cannot provide randomness.
     pub fn generate() -> Result<Self, getrandom::Error> {
         KeyPair::generate().map(Self::new)
     }
 
-    /// The keys.
+    /// Returns the scheme's key pair.
     #[must_use]
     pub const fn keys(&self) -> &KeyPair {
         &self.keys

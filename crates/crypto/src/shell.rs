@@ -1,13 +1,13 @@
-//! Commands in messages are pasted as they stand, so a path in them is quoted where a shell would
-//! read it otherwise.
+//! Shell quoting. Users copy commands from error messages into a shell, so the paths in those
+//! commands must be quoted where necessary.
 
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
 
-/// What no shell reads as anything but itself, besides letters and digits.
+/// The characters, besides letters and digits, that have no special meaning in any shell.
 const PLAIN: &[u8] = b"/._-+:,@%=";
 
-/// One word of a shell command that means exactly this.
+/// Quotes `word`, if necessary, so that a shell reads it as a single literal argument.
 #[must_use]
 pub fn shell_word(word: impl AsRef<OsStr>) -> String {
     let word = word.as_ref();
@@ -15,7 +15,8 @@ pub fn shell_word(word: impl AsRef<OsStr>) -> String {
     match word.to_str().filter(|text| !text.contains(char::is_control)) {
         Some(text) if !text.is_empty() && text.as_bytes().iter().all(is_plain) => text.to_owned(),
         Some(text) => format!("'{}'", text.replace('\'', r"'\''")),
-        // Bytes that are no text, and what would not survive a terminal, as numbers.
+        // Use octal escapes for invalid UTF-8 and for control characters, which would not survive
+        // being printed to a terminal.
         None => {
             let bytes = word.as_bytes().iter().map(|byte| match byte {
                 byte if is_plain(byte) => char::from(*byte).to_string(),

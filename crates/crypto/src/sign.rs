@@ -1,18 +1,19 @@
-//! Making signed things.
+//! Functions for signing messages, requests and operations.
 
 use crate::scheme::Sign;
 use outvote_types::{
     Author, Domain, Kind, Nonce, Operation, PublicKey, Request, RequestBody, Sealed, Signable, Signed,
 };
 
-/// Signs a replica's body in the replicas' domain of its committee.
+/// Signs a replica's message body in its committee's signing domain.
 #[must_use]
 pub fn sign_body<S: Sign + ?Sized, B: Signable>(signer: &S, replicas: &Domain, body: B) -> Signed<B> {
     let signature = signer.sign(&replicas.signing_bytes(body.kind(), &body.digest()));
     Signed { body, signature }
 }
 
-/// Signs a request in the clients' domain. The session is always the signer's own key.
+/// Signs a request in the client signing domain. Overwrites `body.session` with the signer's public
+/// key.
 #[must_use]
 pub fn sign_request<S: Sign + ?Sized>(signer: &S, clients: &Domain, mut body: RequestBody) -> Request {
     body.session = signer.public_key();
@@ -21,8 +22,8 @@ pub fn sign_request<S: Sign + ?Sized>(signer: &S, clients: &Domain, mut body: Re
     Request { body, signature }
 }
 
-/// Signs one operation as its author, bound to its place `(session, nonce, index)` in somebody's
-/// envelope.
+/// Signs one operation as its author. The signature is only valid at position `index` of the
+/// request identified by `session` and `nonce`.
 #[must_use]
 pub fn sign_author<S: Sign + ?Sized>(
     signer: &S,

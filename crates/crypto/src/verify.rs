@@ -1,13 +1,14 @@
-//! The one place where an Ed25519 signature is judged: ZIP-215, single, batched and with cached
-//! keys alike.
+//! Ed25519 signature verification. All verification goes through this module, which applies the
+//! ZIP-215 rules identically to single signatures, batches and cached keys.
 //!
-//! ZIP-215 asks for `[8][s]B = [8]R + [8][k]A` with `s` below the group's order and any encoding of
-//! a point for `A` and `R`. The factor 8 is what makes batches agree with single checks. A rule
-//! without it lets a crafted signature pass at one replica and fail at another, which splits
-//! correct replicas.
+//! ZIP-215 requires `[8][s]B = [8]R + [8][k]A`, where `s` is below the group order and `A` and `R`
+//! may use any encoding of a point. The cofactor 8 makes batch verification agree with single
+//! verification. Without it, a crafted signature could pass on one replica and fail on another, so
+//! honest replicas would disagree.
 //!
-//! All arithmetic is that of `curve25519-dalek`, through its public API. This file only states the
-//! two equations. ADR 0039 says why `ed25519-zebra`, which states the same two, cannot do it.
+//! All arithmetic uses the public API of `curve25519-dalek`. This file only states the single and
+//! the batch equation. ADR 0039 explains why we do not use `ed25519-zebra`, which implements the
+//! same equations.
 
 use crate::scheme::Check;
 use curve25519_dalek::constants::ED25519_BASEPOINT_POINT;
@@ -20,21 +21,21 @@ use sha2::{Digest as _, Sha256, Sha512};
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// From this many on, one equation over all is cheaper than one each (measured: 2 signatures cost
-/// the same either way, 3 take 14 % less).
+/// The smallest number of signatures for which batch verification is faster. In measurements, 2
+/// signatures cost the same either way, and 3 took 14 % less time as a batch.
 const BATCH_MIN: usize = 3;
-/// Signatures in one equation at most: beyond it the gain is small and a failure costs more to
-/// find.
+/// Maximum number of signatures per batch. Larger batches gain little, and make it more expensive
+/// to locate an invalid signature.
 const BATCH_MAX: usize = 256;
-/// Decompressed keys in one generation of the cache at most (about 200 bytes each, two
-/// generations).
+/// Maximum number of decompressed keys in each of the key cache's two generations. An entry takes
+/// about 200 bytes.
 pub const KEY_CACHE_MAX: usize = 8192;
-/// No tables of multiples are kept. Released programs may name this.
+/// Always zero, because the verifier keeps no precomputed tables. Kept for backward compatibility.
 #[doc(hidden)]
 pub const COMBS_MAX: usize = 0;
 
-/// Judges signatures and remembers decompressed keys. Share one per process; it may be used by many
-/// threads at once.
+/// Verifies signatures and caches decompressed public keys. It is thread-safe, and a process should
+/// share one instance.
 pub struct Verifier {
     keys: Mutex<Recent<PublicKey, EdwardsPoint>>,
 }
@@ -52,8 +53,8 @@ impl fmt::Debug for Verifier {
 }
 
 impl Verifier {
-    /// The verdict on each signature, in order. A batch that fails is split until each bad
-    /// signature is found.
+    /// Verifies the signatures in batches and returns one verdict for each, in order. A failing
+    /// batch is split until every invalid signature has been found.
     #[must_use]
     pub fn verify_all(&self, checks: &[Check]) -> Vec<bool> {
         if checks.len() < BATCH_MIN {
@@ -61,7 +62,7 @@ impl Verifier {
         }
         let mut verdicts = vec![false; checks.len()];
         for (first, batch) in (0..).step_by(BATCH_MAX).zip(checks.chunks(BATCH_MAX)) {
-            // A term is large: a vector that grows would copy it again and again.
+            // Preallocate, because a `Term` is large and costly to copy when the vector grows.
             let mut terms = Vec::with_capacity(batch.len());
             terms.extend((first..).zip(batch).filter_map(|(at, check)| self.term(at, check)));
             judge(&terms, &mut verdicts);
@@ -69,19 +70,19 @@ impl Verifier {
         verdicts
     }
 
-    /// The verdict on one signature, by the single equation.
+    /// Verifies one signature without batching.
     #[must_use]
     pub fn verify_one(&self, check: &Check) -> bool {
         self.term(0, check).is_some_and(|term| term.is_valid())
     }
 
-    /// Decodes a signature. Nothing if the key or `R` is no point, or `s` is not below the group's
-    /// order: such a signature is invalid by its form alone.
+    /// Decodes a signature. Returns `None` if it is malformed: the key or `R` is not a curve point,
+    /// or `s` is not below the group order.
     fn term(&self, at: usize, check: &Check) -> Option<Term> {
         let a = self.point_of(&check.key)?;
         let (r, s) = (check.signature.0.first_chunk()?, check.signature.0.last_chunk()?);
         let s = Scalar::from_canonical_bytes(*s).into_option()?;
-        // ZIP-215 hashes the bytes as they came, not the canonical forms of their points.
+        // ZIP-215 hashes the bytes as received, without converting the points to canonical form.
         let mut hash = Sha512::new();
         [&r[..], &check.key.0, &check.bytes].into_iter().for_each(|part| hash.update(part));
         let k = Scalar::from_bytes_mod_order_wide(&hash.finalize().into());
@@ -89,26 +90,27 @@ impl Verifier {
     }
 
     fn keys(&self) -> MutexGuard<'_, Recent<PublicKey, EdwardsPoint>> {
-        // A cache has no invariant that a panic elsewhere could have broken half-way.
+        // Ignore poisoning, because the cache has no invariant that a panic could break.
         self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Nothing for bytes that are no point. They are not remembered: they cost little, and there
-    /// are many of them.
+    /// Decompresses a public key, using the cache. Returns `None` if the key is not a curve point.
+    /// Such keys are not cached, because they are cheap to reject and an attacker has plenty of
+    /// them.
     fn point_of(&self, key: &PublicKey) -> Option<EdwardsPoint> {
         if let Some(known) = self.keys().renew(key) {
             return Some(*known);
         }
-        // Computed outside the lock.
+        // Decompress without holding the lock.
         let point = CompressedEdwardsY(key.0).decompress()?;
         self.keys().insert(*key, point);
         Some(point)
     }
 }
 
-/// One decoded signature, and its share in the batch equation.
+/// A decoded signature, which contributes one term to the batch equation.
 struct Term {
-    /// Its index among the verdicts.
+    /// The signature's index in the list of verdicts.
     at: usize,
     key: PublicKey,
     a: EdwardsPoint,
@@ -118,21 +120,22 @@ struct Term {
 }
 
 impl Term {
-    /// `[8]( R + k A - s B ) = 0`
+    /// Checks the single-signature equation `[8]( R + k A - s B ) = 0`.
     fn is_valid(&self) -> bool {
         let sum = EdwardsPoint::vartime_double_scalar_mul_basepoint(&self.k, &self.a, &-self.s);
         (sum + self.r).mul_by_cofactor().is_identity()
     }
 }
 
-/// Judges the terms, all at once if they hold.
+/// Verifies the terms as one batch, and searches for the invalid ones if the batch fails.
 fn judge(terms: &[Term], verdicts: &mut [bool]) {
     if !all_hold(terms, verdicts) {
         find_bad(terms, verdicts);
     }
 }
 
-/// Whether the terms hold together. Says nothing of so few that each is judged alone.
+/// Verifies the terms as one batch. On success, marks them all valid and returns true. Returns
+/// false without checking if there are too few terms for a batch.
 fn all_hold(terms: &[Term], verdicts: &mut [bool]) -> bool {
     let holds = terms.len() >= BATCH_MIN && is_valid_batch(terms);
     if holds {
@@ -141,28 +144,28 @@ fn all_hold(terms: &[Term], verdicts: &mut [bool]) -> bool {
     holds
 }
 
-/// Judges terms that do not hold together.
+/// Determines the verdict of each term in a batch that did not pass.
 fn find_bad(terms: &[Term], verdicts: &mut [bool]) {
-    // M7: a batch that fails is split until each bad signature is found, and the good ones in it
-    // count.
+    // M7: bisect a failing batch to find the invalid signatures, so that the valid ones are still
+    // accepted.
     let (left, right) = terms.split_at(terms.len() / 2);
     if all_hold(left, verdicts) {
         find_bad(right, verdicts);
     } else if all_hold(right, verdicts) {
         find_bad(left, verdicts);
     } else {
-        // B3: where there are several, as a flooder sends them, halves of halves would cost more
-        // than each alone.
+        // B3: if both halves fail, as in a flood of bad signatures, further bisection would cost
+        // more than verifying each signature separately.
         terms.iter().for_each(|term| verdicts[term.at] = term.is_valid());
     }
 }
 
-/// `[8]( sum(z_i s_i) B - sum(z_i R_i) - sum(z_i k_i A_i) ) = 0`, the terms of one key added up
-/// first.
+/// Checks the batch equation `[8]( sum(z_i s_i) B - sum(z_i R_i) - sum(z_i k_i A_i) ) = 0`. Terms
+/// with the same public key are combined first.
 fn is_valid_batch(terms: &[Term]) -> bool {
     let coefficients = coefficients(terms);
     let base = terms.iter().zip(&coefficients).fold(Scalar::ZERO, |base, (term, z)| base - z * term.s);
-    // A point is large: references are put in order, and not the points.
+    // Sort references, because the curve points are large and costly to move.
     let mut terms_by_key: Vec<(&Term, &Scalar)> = terms.iter().zip(&coefficients).collect();
     terms_by_key.sort_unstable_by_key(|(one, _)| one.key);
     let mut keys: Vec<(Scalar, &EdwardsPoint)> = Vec::with_capacity(terms.len());
@@ -176,13 +179,14 @@ fn is_valid_batch(terms: &[Term]) -> bool {
     EdwardsPoint::vartime_multiscalar_mul(scalars, points).mul_by_cofactor().is_identity()
 }
 
-/// 128-bit coefficients, each a hash of every byte of the batch: no sender can choose signatures
-/// whose errors cancel without trying 2^128 batches, and the same batch is judged in the same way
-/// everywhere.
+/// Derives the 128-bit batch coefficients from a hash of the entire batch. An attacker would have
+/// to try about 2^128 batches to find invalid signatures whose errors cancel out. The derivation is
+/// deterministic, so every replica reaches the same verdict on the same batch.
 fn coefficients(terms: &[Term]) -> Vec<Scalar> {
     let mut transcript = Sha256::new();
     for term in terms {
-        // `k` is a hash of the key, of what is signed, and of the signature's other half.
+        // `k` already hashes the public key, the message and `R`, so `k` and `s` cover the whole
+        // input.
         transcript.update(term.k.as_bytes());
         transcript.update(term.s.as_bytes());
     }
@@ -191,11 +195,11 @@ fn coefficients(terms: &[Term]) -> Vec<Scalar> {
     for (pair, index) in terms.chunks(2).zip(0u64..) {
         let hash: [u8; 32] =
             Sha256::new().chain_update(seed).chain_update(index.to_le_bytes()).finalize().into();
-        // A half of it for each of the two.
+        // Each 256-bit hash supplies two coefficients.
         for (_, half) in pair.iter().zip(hash.as_chunks::<16>().0) {
             let mut low = [0u8; 32];
             low[..16].copy_from_slice(half);
-            // The lowest bit is set, so that no coefficient is zero.
+            // Set the lowest bit, so that no coefficient is zero.
             low[0] |= 1;
             coefficients.push(Scalar::from_bytes_mod_order(low));
         }

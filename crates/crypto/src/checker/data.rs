@@ -1,5 +1,5 @@
-//! Data: unsigned answers to a FETCH, each byte of which hangs on a digest that a leader or a
-//! quorum signed.
+//! Checks for `Data` messages. These responses to a FETCH are unsigned, but every byte is covered
+//! by a digest that a leader or a quorum signed.
 
 use super::gather::{Gather, Stop};
 use super::rules::{header, header_as};
@@ -23,17 +23,18 @@ pub(super) fn data(gather: &mut Gather<'_>, data: &Data) -> Result<(), Stop> {
         }
         Data::Range { blocks, certificate } => range(gather, blocks, certificate),
         Data::Manifest(snapshot) => manifest(gather, snapshot),
-        // C10: checked on arrival against the digests of the manifest, by the state transfer.
+        // C10: the state transfer code checks buckets against the manifest's digests when they
+        // arrive.
         Data::Bucket { .. } | Data::Gone { .. } => Ok(()),
     }
 }
 
-/// The batches are those that the header names, in its order; a proposal may also leave all of them
-/// out.
+/// Checks that `batches` are the ones that the header references, in the same order. A proposal may
+/// instead omit all of them.
 ///
-/// Only digests are compared here. Whether the header also tells the truth of their counts and
-/// sizes is for ring 1 to see (`Block::is_consistent`), because a header that lies convicts its
-/// leader and must not vanish with the message.
+/// This only compares digests. The protocol layer checks the counts and sizes in the header
+/// (`Block::is_consistent`), because a header that misstates them incriminates its leader and must
+/// not be dropped with the message.
 pub(super) fn named_batches(
     header: &Header,
     batches: &[Sealed<Batch>],
@@ -47,10 +48,10 @@ pub(super) fn named_batches(
     if same { Ok(()) } else { Err(Stop::Because("C10: batches that the header does not name")) }
 }
 
-/// A certified stretch of the chain: each block names the one before it, and a quorum certified the
-/// last.
+/// Checks a range of committed blocks: each block must be the child of the previous one, and the
+/// last must have a certificate.
 fn range(gather: &mut Gather<'_>, blocks: &[Block], certificate: &Certificate) -> Result<(), Stop> {
-    // C5: the range is checked by walking the parent hashes back from one certificate.
+    // C5: the parent hashes link every block in the range to the one certificate.
     let ids: Vec<Digest> = blocks.iter().map(|block| block.header.body.id()).collect();
     let (last, id) = blocks.last().zip(ids.last()).ok_or(Stop::Because("C5: an empty range"))?;
     if certificate.rank() != last.header.body.rank() || certificate.id != *id {
@@ -67,22 +68,23 @@ fn range(gather: &mut Gather<'_>, blocks: &[Block], certificate: &Certificate) -
     }
     gather.whole(gather.keyring.checks_of_certificate(certificate))?;
     for (block, id) in blocks.iter().zip(&ids) {
-        // The leaders' signatures are kept in the archive and shown in receipts, so a bad one is
-        // not taken over. The clients' were judged by the quorum that the certificate shows, and
-        // their bytes are under its digest (M9).
+        // Verify the leaders' signatures, because they are archived and appear in receipts. The
+        // clients' signatures are skipped: the certifying quorum has verified them, and the
+        // certified digest covers them (M9).
         header_as(gather, &block.header, id)?;
     }
     Ok(())
 }
 
 fn manifest(gather: &mut Gather<'_>, snapshot: &Snapshot) -> Result<(), Stop> {
-    // C6, C8: no snapshot is believed without its certificate.
+    // C6, C8: never accept a snapshot without its checkpoint certificate.
     let (certificate, body) = (&snapshot.certificate, &snapshot.header.body);
     if body.sequence != certificate.sequence || body.id() != certificate.id {
         return Err(Stop::Because("C6: the header is not the checkpoint's"));
     }
     gather.whole(gather.keyring.checks_of_checkpoint(certificate))?;
-    // H17: the border is the former committee's block, and known by its proof.
+    // H17: the previous epoch's final block was signed by the previous committee, and its epoch
+    // change proof has already authenticated it.
     if certificate.id == gather.base.id {
         return Ok(());
     }

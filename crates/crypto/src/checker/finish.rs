@@ -1,4 +1,5 @@
-//! Draws the conclusion from the verdicts.
+//! The last step of checking a message: accepts or rejects it based on the results of signature
+//! verification.
 
 use super::gather::{Item, Open};
 use super::{Rejected, Vouched};
@@ -24,7 +25,7 @@ pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Reje
     Ok(without(message.take(), bad))
 }
 
-/// The message without its bad parts.
+/// Removes the invalid batches or requests from the message and marks the rest as verified.
 fn without(message: Option<Message>, bad: &[usize]) -> Vouched {
     let mut invalid_batches = Vec::new();
     let message = match message {
@@ -47,7 +48,8 @@ fn without(message: Option<Message>, bad: &[usize]) -> Vouched {
         }
         other => unreachable!("only batches and relayed requests are parts, and this is {other:?}"),
     };
-    // M8: the rules see verified messages only, and this is where a stranger's becomes one.
+    // M8: the protocol only sees verified messages. This is the point at which an untrusted message
+    // becomes `Verified`.
     Vouched { message: message.map(Verified::vouched_for), invalid_batches }
 }
 

@@ -1,4 +1,5 @@
-//! Collects the signatures of a message, leaving out those that are known to be good.
+//! Collects the signatures in a message that need verifying, and skips those already cached as
+//! valid.
 
 use super::headers::KnownHeaders;
 use super::rules;
@@ -8,47 +9,51 @@ use crate::requests;
 use crate::scheme::{Check, Scheme};
 use outvote_types::{Base, Batch, Digest, Evidence, Message, ReplicaId, Request, Signable, Signed};
 
-/// To which part of a message a check belongs.
+/// The part of a message that a signature belongs to, which determines what happens if the
+/// signature is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Item {
-    /// Without it there is no message.
+    /// The message as a whole. An invalid signature rejects the message.
     Whole,
-    /// An approval or a consent in a header; without it there is no message either.
+    /// An approval or a consent for a header's membership change. An invalid signature rejects the
+    /// message.
     Change,
-    /// One batch of it, or one relayed request, by position.
+    /// The batch or relayed request at this index. An invalid signature removes only that part.
     Part(usize),
 }
 
-/// Why collecting ended early.
+/// The reason why collecting signatures stopped early.
 pub(super) enum Stop {
-    /// Nothing can save the message, and no signer is to blame for it.
+    /// The message is invalid regardless of its signatures, and it proves nothing against any
+    /// signer.
     Because(&'static str),
-    /// A body that no rule allows: if its own signature holds, it is evidence.
+    /// The message contains a body that no honest replica would sign. If the body's signature is
+    /// valid, it is evidence against the signer.
     Doomed {
-        /// Why.
+        /// The reason for the rejection.
         why: &'static str,
-        /// The proof, if the signature holds.
+        /// The evidence against the signer, provided that the signature is valid.
         evidence: Box<Evidence>,
-        /// That signature.
+        /// The signature on the offending body.
         check: Box<Check>,
     },
 }
 
-/// What is collected of one message.
+/// The state of a message whose verification is in progress.
 #[derive(Debug, Default)]
 pub(super) struct Open {
-    /// The message itself, once all of it was looked at and until it is judged.
+    /// The message, stored here from the end of collection until verification finishes.
     pub(super) message: Option<Message>,
-    /// The signatures to be judged.
+    /// The signatures to verify.
     pub(super) checks: Vec<Check>,
-    /// The name of each check, under which it is remembered if it is good.
+    /// The cache key of each signature in `checks`.
     pub(super) names: Vec<Digest>,
-    /// To which part of the message each check belongs.
+    /// The part of the message that each signature in `checks` belongs to.
     pub(super) items: Vec<Item>,
-    /// Parts that are bad by their structure alone.
+    /// The indexes of parts that are structurally invalid.
     pub(super) bad: Vec<usize>,
-    /// Set when the message is to be rejected in any case; if the signature holds, this is the
-    /// proof against its signer.
+    /// Set if the message will be rejected in any case. Holds the reason, and the evidence against
+    /// the signer in case the signature is valid.
     pub(super) doom: Option<(&'static str, Box<Evidence>)>,
 }
 
@@ -70,14 +75,14 @@ impl Open {
     }
 }
 
-/// Collects, and knows what needs no judging.
+/// Collects the signatures of one message, skipping those that need no verification.
 pub(super) struct Gather<'a> {
     pub(super) keyring: &'a Keyring,
     pub(super) base: &'a Base,
     pub(super) scheme: &'a dyn Scheme,
     pub(super) known: &'a SignatureCache,
     pub(super) headers: &'a KnownHeaders,
-    /// Whose words in its own name need no judging.
+    /// In crash-tolerant mode, the authenticated sender, whose own signatures are not verified.
     pub(super) speaker: Option<ReplicaId>,
     pub(super) open: &'a mut Open,
 }
@@ -87,12 +92,13 @@ impl Gather<'_> {
         rules::message(self, message)
     }
 
-    /// A member's signature.
+    /// Adds a replica's signature.
     pub(super) fn push(&mut self, check: Check, item: Item) {
         self.push_named(name_of_word(&check.bytes, &check.signature), check, item);
     }
 
-    /// A signature whose signed bytes do not tell which key made it.
+    /// Adds a signature whose signed bytes do not identify the signer, so the public key must be
+    /// part of the cache key.
     pub(super) fn push_keyed(&mut self, check: Check, item: Item) {
         self.push_named(name(&check), check, item);
     }
@@ -103,12 +109,13 @@ impl Gather<'_> {
         }
     }
 
-    /// A signature of the member that the body names, which the message cannot do without.
+    /// Adds the signature of the replica that the body names. If it is invalid, the whole message
+    /// is rejected.
     pub(super) fn signed<B: Signable>(&mut self, signed: &Signed<B>) -> Result<(), Stop> {
         self.signed_as(signed, &signed.body.digest())
     }
 
-    /// The same where the body's digest is known already.
+    /// Like `signed`, but takes the body's precomputed digest.
     pub(super) fn signed_as<B: Signable>(&mut self, signed: &Signed<B>, digest: &Digest) -> Result<(), Stop> {
         let Signed { body, signature } = signed;
         let key = self.keyring.key_of(body).ok_or(Stop::Because("M4: the signer is no member"))?;
@@ -123,21 +130,23 @@ impl Gather<'_> {
         Ok(())
     }
 
-    /// The signatures of a certificate, which the message cannot do without.
+    /// Adds a certificate's signatures. If the certificate is malformed (`None`) or a signature is
+    /// invalid, the whole message is rejected.
     pub(super) fn whole(&mut self, checks: Option<Vec<Check>>) -> Result<(), Stop> {
         let checks = checks.ok_or(Stop::Because("Q4: no quorum of different members in order"))?;
         checks.into_iter().for_each(|check| self.push(check, Item::Whole));
         Ok(())
     }
 
-    /// The signatures of one request, as part `part` of the message.
+    /// Adds the signatures of one request, as part number `part` of the message.
     pub(super) fn request(&mut self, part: usize, request: &Request) {
         if requests::fault(self.scheme, request).is_some() {
             self.open.bad.push(part);
             return;
         }
         if self.keyring.quorum().takes_members_word() {
-            // M8: whoever took it from its client has checked it.
+            // M8: in crash-tolerant mode, trust the replica that received the request from its
+            // client to have verified it.
             return;
         }
         let item = Item::Part(part);
@@ -147,17 +156,17 @@ impl Gather<'_> {
         }
     }
 
-    /// The signatures of one batch's requests, as part `part` of the message.
+    /// Adds the signatures of a batch's requests, as part number `part` of the message.
     pub(super) fn batch(&mut self, part: usize, batch: &Batch) {
         if batch.requests.is_empty() {
             self.open.bad.push(part);
         }
-        // One for each as a rule. A vector that grows would copy them again and again.
+        // Most requests have one signature. Reserve space up front to avoid repeated reallocation.
         if !self.keyring.quorum().takes_members_word() {
             self.open.checks.reserve(batch.requests.len());
         }
         for request in &batch.requests {
-            // One bad request spoils the batch, so nothing more of it needs judging.
+            // One invalid request invalidates the whole batch, so skip the rest.
             if self.open.bad.last() == Some(&part) {
                 break;
             }

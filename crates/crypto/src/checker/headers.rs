@@ -1,13 +1,14 @@
-//! Headers under good signatures that were seen lately.
+//! A cache of recently verified headers.
 
 use outvote_types::{Digest, Header, SignedHeader};
 
-/// Headers that are kept, one for each of as many slots in a row: twice what a leader has in flight
-/// as shipped.
+/// The number of cached headers, one for each consecutive sequence number. This is twice the number
+/// of blocks that a leader keeps in flight by default.
 const PLACES: usize = 16;
 
-/// Each header comes back in every PREPARE for its block. To compare it with the one that was
-/// vouched for takes a fraction of hashing it for its identity, and its signature for a name.
+/// Recently verified headers and their IDs. Every PREPARE vote carries a copy of its block's
+/// header. Comparing that copy with the verified header is much cheaper than hashing it for its ID
+/// and again for the signature cache.
 #[derive(Debug)]
 pub(super) struct KnownHeaders(Vec<Option<(Digest, SignedHeader)>>);
 
@@ -22,17 +23,18 @@ const fn place(header: &Header) -> usize {
 }
 
 impl KnownHeaders {
-    /// The identity of a header that was vouched for, with this very signature.
+    /// Returns the header's ID if the same header with the same signature has already been
+    /// verified.
     pub(super) fn id(&self, signed: &SignedHeader) -> Option<Digest> {
-        // M7: key, message and signature are compared, all of them.
+        // M7: the comparison covers the signer, the message and the signature.
         let (id, known) = self.0.get(place(&signed.body))?.as_ref()?;
         (known == signed).then_some(*id)
     }
 
-    /// Keeps a header that was vouched for, and its identity.
+    /// Caches a verified header and its ID.
     pub(super) fn keep(&mut self, id: &Digest, signed: &SignedHeader) {
-        // No two headers have the same signature: one that comes back is known by it, and not
-        // copied again.
+        // Different headers have different signatures, so an equal signature means that the header
+        // is already cached and need not be cloned.
         if let Some(kept) = self.0.get_mut(place(&signed.body))
             && kept.as_ref().is_none_or(|(_, it)| it.signature != signed.signature)
         {

@@ -1,9 +1,10 @@
-//! Turns strangers' messages into vouched ones: which signatures each must carry, and what its
-//! verdicts mean.
+//! Turns untrusted peer messages into verified ones. This module knows which signatures each
+//! message must carry and what to do if one is invalid.
 //!
-//! Three steps, so that the slow one may run on any thread: [`Checker::prepare`] looks at the
-//! structure and lists the signatures that are not known to be good yet, [`Scheme::verify`] judges
-//! them, [`Checker::finish`] draws the conclusion. No bytes whatsoever make any of them panic.
+//! Checking has three steps, so that the expensive one can run on any thread. [`Checker::prepare`]
+//! checks the structure and lists the signatures that are not cached yet, [`Scheme::verify`]
+//! verifies them, and [`Checker::finish`] accepts or rejects the message. No input can make any of
+//! these steps panic.
 
 mod data;
 mod finish;
@@ -25,85 +26,86 @@ use outvote_types::{
 use std::fmt;
 use std::sync::Arc;
 
-/// Room for checks that is kept for the next message. A proposal may take thousands of times as
-/// much.
+/// Maximum capacity, in signatures, of a buffer that is reused for the next message. A proposal may
+/// need thousands of times as much.
 const SPARE_CHECKS: usize = 64;
 
-/// Why something was not vouched for, and the proof of misbehaviour if it is one.
+/// The reason why a message or request was rejected, with evidence if it proves misbehaviour.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejected {
-    /// A rule's number and a few words.
+    /// The number of the violated rule and a short explanation.
     pub why: &'static str,
-    /// The signed body that no rule allows, its own signature checked: worth an EVIDENCE.
+    /// A validly signed body that no honest replica would sign. It should be sent to peers as
+    /// EVIDENCE.
     pub evidence: Option<Box<Evidence>>,
 }
 
 impl Rejected {
-    /// The reason where a header's change is not what members and newcomers may sign, or did sign.
+    /// The reason given when a header's membership change is not allowed or lacks valid signatures.
     pub const INVALID_CHANGE: &'static str = "H5: a change without its signatures, or with a used key";
 
-    /// Without proof against anybody.
+    /// Creates a rejection without evidence.
     #[must_use]
     pub const fn because(why: &'static str) -> Self {
         Self { why, evidence: None }
     }
 
-    /// The proof as a message for everybody, vouched for: its signatures were checked on the way
-    /// here.
+    /// Returns the evidence, if any, as a message for broadcasting. The message is `Verified`
+    /// because its signatures were checked before the rejection.
     #[must_use]
     pub fn accusation(self) -> Option<Verified<Message>> {
         self.evidence.map(|evidence| Verified::vouched_for(Message::Evidence(evidence)))
     }
 }
 
-/// A message whose structure is sound and whose signatures are still to be judged.
+/// A structurally valid message whose signatures have not been verified yet.
 #[derive(Debug)]
 pub struct Pending(Box<Open>);
 
 impl Pending {
-    /// The signatures to be judged, in order. May be empty: all were known.
+    /// Returns the signatures to verify, in order. The list is empty if none needs verifying.
     #[must_use]
     pub fn checks(&self) -> &[Check] {
         &self.0.checks
     }
 
-    /// Takes these signatures out, to be judged elsewhere.
+    /// Moves the signatures out, so that they can be verified on another thread.
     #[must_use]
     pub fn take_checks(&mut self) -> Vec<Check> {
         std::mem::take(&mut self.0.checks)
     }
 
-    /// How many verdicts it takes, wherever the signatures are.
+    /// Returns the number of verdicts that `Checker::finish` expects, even after `take_checks`.
     #[must_use]
     pub fn count(&self) -> usize {
         self.0.names.len()
     }
 
-    /// The message, not vouched for.
+    /// Returns the message, which is still unverified.
     #[must_use]
     pub fn message(&self) -> &Message {
         self.0.message.as_ref().unwrap_or_else(|| unreachable!("it leaves with its verdicts"))
     }
 }
 
-/// What came of a message.
+/// The result of successfully checking a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vouched {
-    /// The message without its bad parts; `None` when nothing is left of it.
+    /// The verified message, with any invalid parts removed. `None` if nothing remains.
     pub message: Option<Verified<Message>>,
-    /// Batches that were taken out, because they hold a request that no rule allows.
+    /// The digests of batches that were removed because they contain an invalid request.
     pub invalid_batches: Vec<Digest>,
 }
 
-/// Knows the committee and what was found good before.
+/// Verifies peer messages against one committee, and caches valid signatures.
 pub struct Checker {
     keyring: Keyring,
     base: Base,
     scheme: Arc<dyn Scheme>,
     known: SignatureCache,
     headers: KnownHeaders,
-    /// What the last message was collected in: most have a signature or two, and need no memory of
-    /// their own.
+    /// The previous message's buffers, kept for reuse. Most messages have only one or two
+    /// signatures and thus need no allocation.
     spare: Option<Box<Open>>,
 }
 
@@ -114,14 +116,15 @@ impl fmt::Debug for Checker {
 }
 
 impl Checker {
-    /// For a cluster's first committee, which has passed [`crate::check_committee`].
+    /// Creates a checker for a cluster's first committee, which must have passed
+    /// [`crate::check_committee`].
     #[must_use]
     pub fn new(committee: Committee, scheme: Arc<dyn Scheme>) -> Self {
         let base = Base::genesis(&committee);
         Self::from_base(committee, base, scheme)
     }
 
-    /// For the committee of any epoch, which begins at `base`.
+    /// Creates a checker for the committee of the epoch that starts at `base`.
     #[must_use]
     pub fn from_base(committee: Committee, base: Base, scheme: Arc<dyn Scheme>) -> Self {
         Self {
@@ -134,26 +137,26 @@ impl Checker {
         }
     }
 
-    /// The committee and its domains.
+    /// Returns the committee and its signing domains.
     #[must_use]
     pub const fn keyring(&self) -> &Keyring {
         &self.keyring
     }
 
-    /// Checks the structure of a message and lists the signatures that are still to be judged.
-    /// Judges none itself.
+    /// Checks the structure of a message and lists the signatures that still need verifying. Does
+    /// not verify any signature itself.
     ///
     /// # Errors
-    /// When no signature could save the message.
+    /// Fails if the message is invalid regardless of its signatures.
     pub fn prepare(&mut self, message: Message) -> Result<Pending, Rejected> {
         self.prepare_of(message, None)
     }
 
-    /// The same for a message that came on this member's own link. Where members trust each other,
-    /// what it says there in its own name needs no judging (M8).
+    /// Like `prepare`, for a message received on the authenticated connection of replica `from`. In
+    /// crash-tolerant mode, that replica's own signatures are not verified (M8).
     ///
     /// # Errors
-    /// Like [`Self::prepare`].
+    /// Fails in the same cases as [`Self::prepare`].
     pub fn prepare_from(&mut self, from: ReplicaId, message: Message) -> Result<Pending, Rejected> {
         let speaker = self.keyring.quorum().takes_members_word().then_some(from);
         self.prepare_of(message, speaker)
@@ -183,34 +186,34 @@ impl Checker {
         Gather { keyring, base, scheme: &**scheme, known, headers, speaker: None, open }
     }
 
-    /// Keeps the memory for the next message, if it is little.
+    /// Keeps the buffers for the next message, unless they have grown large.
     fn put_by(&mut self, mut open: Box<Open>) {
-        // The checks may have been taken out.
+        // Also look at `names`, because `take_checks` may have emptied `checks`.
         if open.checks.capacity().max(open.names.capacity()) <= SPARE_CHECKS {
             open.clear();
             self.spare = Some(open);
         }
     }
 
-    /// Draws the conclusion from the verdicts on [`Pending::checks`], and remembers the good
-    /// signatures.
+    /// Accepts or rejects a message, given the verification results for [`Pending::checks`], and
+    /// caches the valid signatures.
     ///
-    /// A bad request takes its batch out of a proposal or of data, or itself out of a relay; a bad
-    /// signature elsewhere rejects the message.
+    /// An invalid request removes its batch from a proposal or a `Data` message, and removes only
+    /// itself from a relay. Any other invalid signature rejects the whole message.
     ///
     /// # Errors
-    /// When nothing can be vouched for. [`Rejected::evidence`] holds the proof when the signer
-    /// itself is at fault.
+    /// Fails if the message is rejected. [`Rejected::evidence`] holds the proof if the signer
+    /// misbehaved.
     ///
     /// # Panics
-    /// When there is not one verdict for each check: the caller lost some.
+    /// Panics unless there is exactly one verdict per signature.
     pub fn finish(&mut self, pending: Pending, verdicts: &[bool]) -> Result<Vouched, Rejected> {
         assert_eq!(verdicts.len(), pending.count(), "one verdict for each check");
         let Pending(mut open) = pending;
         self.known.insert_good(&open.names, verdicts);
         let outcome = finish::finish(&mut open, verdicts);
         match outcome.as_ref().ok().and_then(|vouched| vouched.message.as_deref()) {
-            // N4: the vote names the header beside it.
+            // N4: the vote has been checked to contain the ID of the accompanying header.
             Some(Message::Propose(propose)) => self.headers.keep(&propose.prepare.body.id, &propose.header),
             Some(Message::Prepare(prepare)) => self.headers.keep(&prepare.vote.body.id, &prepare.header),
             _ => {}
@@ -219,26 +222,26 @@ impl Checker {
         outcome
     }
 
-    /// All three steps at once, in place.
+    /// Runs all three steps on the calling thread.
     ///
     /// # Errors
-    /// Like [`Self::finish`].
+    /// Fails in the same cases as `prepare` and [`Self::finish`].
     pub fn check(&mut self, message: Message) -> Result<Vouched, Rejected> {
         let pending = self.prepare(message)?;
         let verdicts = self.scheme.verify(pending.checks());
         self.finish(pending, &verdicts)
     }
 
-    /// What is to be judged in these requests.
+    /// Checks the structure of `requests` and lists the signatures that still need verifying.
     #[must_use]
     pub fn prepare_requests(&self, requests: Vec<Request>) -> PendingRequests {
         PendingRequests::new(&self.keyring, &*self.scheme, requests, |name| self.known.has_name(name))
     }
 
-    /// One outcome for each request, in order; good signatures are remembered.
+    /// Returns one result per request, in order, and caches the valid signatures.
     ///
     /// # Panics
-    /// When there is not one verdict for each check: the caller lost some.
+    /// Panics unless there is exactly one verdict per signature.
     pub fn finish_requests(
         &mut self,
         pending: PendingRequests,
@@ -248,10 +251,10 @@ impl Checker {
         pending.finish(verdicts)
     }
 
-    /// Judges one request in place.
+    /// Verifies one request on the calling thread.
     ///
     /// # Errors
-    /// When it is not valid.
+    /// Fails if the request is malformed or has an invalid signature.
     pub fn check_request(&mut self, request: Request) -> Result<Verified<Request>, Rejected> {
         let pending = self.prepare_requests(vec![request]);
         let verdicts = self.scheme.verify(&pending.checks);
@@ -259,11 +262,12 @@ impl Checker {
         outcomes.pop().unwrap_or(Err(Rejected::because("no request")))
     }
 
-    /// Remembers the signatures of a request that was vouched for elsewhere, so that the proposal
-    /// that carries it is not checked again.
+    /// Caches the signatures of a request that was verified elsewhere, so that they are not
+    /// verified again when a proposal includes the request.
     pub fn remember(&mut self, request: &Verified<Request>) {
         if self.keyring.quorum().takes_members_word() {
-            // M8: nobody will ask.
+            // M8: in crash-tolerant mode, the requests in a proposal are never verified, so there
+            // is no point in caching.
             return;
         }
         for (name, _) in self.keyring.checks_of_request(request) {
@@ -271,38 +275,42 @@ impl Checker {
         }
     }
 
-    /// Remembers the header of a proposal of our own: it comes back in each PREPARE.
+    /// Caches the header of this replica's own proposal, because every PREPARE vote will carry a
+    /// copy of it.
     pub fn remember_own(&mut self, propose: &Propose) {
         let Propose { header, prepare, .. } = propose;
-        // N4: our vote names the header beside it, which need not be hashed for that.
+        // N4: our own vote already contains the header's ID, so the header need not be hashed
+        // again.
         let bytes = self.keyring.replica_domain().signing_bytes(header.body.kind(), &prepare.body.id);
         self.known.insert_name(name_of_word(&bytes, &header.signature));
         self.headers.keep(&prepare.body.id, header);
     }
 
-    /// Judges evidence in place: the charge if it proves one, `None` if it proves nothing.
+    /// Verifies evidence on the calling thread. Returns the accusation that it proves, or `None` if
+    /// it proves nothing.
     #[must_use]
     pub fn check_evidence(&self, evidence: &Evidence) -> Option<Charge> {
-        // X3: a vote repeated, or two votes of different slots, are no charge against any signer.
+        // X3: a repeated vote, or two votes for different slots, do not incriminate their signer.
         let charge = evidence.charge(self.keyring.quorum(), self.keyring.epoch())?;
         let mut checks = rules::checks_of_evidence(&self.keyring, evidence)?;
         checks.retain(|check| !self.known.has_name(&name_of_word(&check.bytes, &check.signature)));
         self.scheme.verify(&checks).into_iter().all(|verdict| verdict).then_some(charge)
     }
 
-    /// Whether this proof ends the committee's epoch. Judges every signature, in place.
+    /// Returns true if `proof` is a valid proof that this committee's epoch has ended. Verifies
+    /// every signature on the calling thread.
     #[must_use]
     pub fn is_border(&self, proof: &BorderProof) -> bool {
         check_border_after(&*self.scheme, self.keyring.committee(), &self.base.former_keys, proof).is_ok()
     }
 
-    /// Vouches for a message of our own that was just signed.
+    /// Marks a message that this replica has just signed as verified.
     #[must_use]
     pub fn own(message: Message) -> Verified<Message> {
         Verified::vouched_for(message)
     }
 
-    /// Vouches for a request of our own that was just signed.
+    /// Marks a request that this process has just signed as verified.
     #[must_use]
     pub fn own_request(request: Request) -> Verified<Request> {
         Verified::vouched_for(request)

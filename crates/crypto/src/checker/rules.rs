@@ -1,4 +1,4 @@
-//! Message by message: what its structure must be and whose signatures it must carry.
+//! The structural rules and required signatures for each type of message.
 
 use super::gather::{Gather, Item, Stop};
 use super::{Rejected, data};
@@ -43,7 +43,7 @@ fn require(holds: bool, why: &'static str) -> Result<(), Stop> {
     if holds { Ok(()) } else { Err(Stop::Because(why)) }
 }
 
-/// A header by the leader of its view; gives its identity.
+/// Checks a header, which must be signed by the leader of its view, and returns its ID.
 pub(super) fn header(gather: &mut Gather<'_>, signed: &SignedHeader) -> Result<Digest, Stop> {
     if let Some(id) = gather.headers.id(signed) {
         return Ok(id);
@@ -53,11 +53,11 @@ pub(super) fn header(gather: &mut Gather<'_>, signed: &SignedHeader) -> Result<D
     Ok(id)
 }
 
-/// The same where its identity is known already. A header that no rule allows dooms the message and
-/// becomes evidence if it is signed.
+/// Like `header`, but takes the precomputed ID. An invalid header rejects the message, and becomes
+/// evidence if its signature is valid.
 pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Digest) -> Result<(), Stop> {
-    // X1: one signed body that no rule allows; X2: judged from signed bytes and the committee
-    // alone.
+    // X1: a single forbidden signed body is evidence. X2: the decision depends only on the signed
+    // bytes and the committee.
     if !is_header_allowed(&signed.body, gather.keyring.quorum(), gather.keyring.epoch()) {
         return Err(doomed(
             "N8: a header that no rule allows",
@@ -72,8 +72,9 @@ pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Dig
     gather.signed_as(signed, id)
 }
 
-/// H5: in federated mode too, whoever says it. One machine could otherwise hand the cluster to
-/// strangers.
+/// H5: adds the signatures of a header's membership change. They are verified even in
+/// crash-tolerant mode, whoever the sender is, because a single replica could otherwise hand the
+/// cluster over to outsiders.
 fn change(gather: &mut Gather<'_>, header: &Header) -> Result<(), Stop> {
     let (committee, former_keys) = (gather.keyring.committee(), &gather.base.former_keys);
     let checks = Control::of(header)
@@ -90,7 +91,7 @@ fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> Stop {
     }
 }
 
-/// Whether `vote` is a PREPARE for exactly this header, whose identity is `id`.
+/// Returns true if `vote` is a PREPARE for exactly this header, whose ID is `id`.
 fn is_for(vote: &Vote, header: &SignedHeader, id: &Digest) -> bool {
     vote.phase == Phase::Prepare && vote.rank() == header.body.rank() && vote.id == *id
 }
@@ -109,7 +110,8 @@ fn proposal(gather: &mut Gather<'_>, propose: &Propose) -> Result<(), Stop> {
 }
 
 fn prepare_vote(gather: &mut Gather<'_>, prepare: &Prepare) -> Result<(), Stop> {
-    // N4: the echoed header counts like one from the leader, also when it convicts it.
+    // N4: treat the copied header as if it came from the leader, even if it incriminates the
+    // leader.
     let id = header(gather, &prepare.header)?;
     let fits = is_for(&prepare.vote.body, &prepare.header, &id);
     require(fits, "N4: the PREPARE is not for the header beside it")?;
@@ -122,11 +124,12 @@ fn commit_vote(gather: &mut Gather<'_>, vote: &Signed<Vote>) -> Result<(), Stop>
     gather.signed(vote)
 }
 
-/// Whether `certificate` is exactly what is claimed: none for the base, else one of this rank for
-/// this block.
+/// Checks that `certificate` has the claimed rank and block ID. It may only be absent if the claim
+/// is for the epoch's base block.
 fn is_claimed(base: &Base, certificate: Option<&Certificate>, rank: Rank, id: &Digest) -> Result<(), Stop> {
     let holds = match certificate {
-        // H15: the border is to its next epoch what genesis is to the first.
+        // H15: the previous epoch's final block plays the same role as genesis does in the first
+        // epoch.
         None => rank == base.rank() && *id == base.id,
         Some(certificate) => certificate.rank() == rank && certificate.id == *id,
     };
@@ -143,8 +146,8 @@ fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop>
             Evidence::ViewChange(change.head.clone()),
         ));
     }
-    // V16: what is attached is not signed, so a wrong attachment rejects the message and blames
-    // nobody.
+    // V16: the attached certificates are not covered by the head's signature, so a wrong one
+    // rejects the message without incriminating anyone.
     let fits = change.timeout.view.next() == head.view;
     require(fits, "V12: the suspicions are not of the view before")?;
     is_claimed(gather.base, change.certificate.as_ref(), head.rank, &head.id)?;
@@ -204,7 +207,8 @@ fn evidence(gather: &mut Gather<'_>, proof: &Evidence) -> Result<(), Stop> {
     gather.whole(Some(checks))
 }
 
-/// The accused's own signatures under the bodies: nothing else of a piece of evidence counts.
+/// Returns the accused replica's signatures on the offending bodies. No other signature in the
+/// evidence matters.
 pub(super) fn checks_of_evidence(keyring: &Keyring, evidence: &Evidence) -> Option<Vec<Check>> {
     let checks = match evidence {
         Evidence::Headers(a, b) => vec![keyring.check_signed(a)?, keyring.check_signed(b)?],
