@@ -1,5 +1,5 @@
-//! How a committee came from the first one, as its file says: the key `borders`. Its first entry is
-//! the first committee, and each further one a border proof.
+//! The `borders` key of a committee file, which proves that the committee descends from genesis.
+//! Its first entry is the genesis committee, and each further entry is an epoch change proof.
 
 use crate::committee_fields::Fields;
 use crate::committee_file::{CommitteeFile, CommitteeFileError};
@@ -8,25 +8,28 @@ use outvote_types::{BorderProof, Committee, decode, encode};
 use toml::de::DeValue;
 
 pub(crate) const KEY: &str = "borders";
-/// Characters of a file with proofs at most: they grow with each change, for as long as the cluster
-/// lives. One change of four members takes about two thousand.
+/// Maximum length of a committee file that contains epoch change proofs. The file grows with every
+/// membership change for the life of the cluster, by about 2,000 characters per change with four
+/// replicas.
 pub const MAX_CHARACTERS: usize = 32 << 20;
 
-/// Whether a text has the line with which proofs begin.
+/// Returns true if `text` has a line that sets the `borders` key.
 #[must_use]
 pub fn has_borders(text: &str) -> bool {
     text.lines().any(|line| line.strip_prefix(KEY).is_some_and(|rest| rest.trim_start().starts_with('=')))
 }
 
-/// The committee of a file with all that came before it, every proof checked.
+/// Parses a committee file, verifies its proofs, and returns the chain of committees since genesis.
 ///
 /// # Errors
-/// When it is no committee file, or its proofs are missing or do not lead to its committee.
+/// Fails if `text` is not a valid committee file, or if its proofs are missing or do not lead to
+/// its committee.
 pub fn lineage_in(text: &str) -> Result<Lineage, CommitteeFileError> {
     Ok(CommitteeFile::parse_with_lineage(text)?.1)
 }
 
-/// H12: the name that a later committee claims proves nothing. Its proofs do.
+/// H12: verifies that the file's proofs lead from genesis to `committee`. The cluster ID that a
+/// later committee claims proves nothing by itself.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, CommitteeFileError> {
     let unsound = |why: &dyn std::fmt::Display| {
         let cure = "get the file again with `outvote committee fetch`";
@@ -42,7 +45,8 @@ pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, 
     if lineage.present() == committee { Ok(lineage) } else { Err(unsound(&"it leads to another one")) }
 }
 
-/// The text of the file of a lineage's present committee, with the proofs.
+/// Adds the epoch change proofs from `lineage` to `text`, which must be the committee file of the
+/// lineage's current committee.
 #[must_use]
 pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
     if lineage.proofs().is_empty() {
@@ -55,7 +59,7 @@ pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
     format!("{top}{about}\n{KEY} = [\n{}]\n\n[[member]]{members}", lines.concat())
 }
 
-/// The first committee and the proofs, unchecked.
+/// Decodes the genesis committee and the proofs without verifying them.
 fn read(value: &DeValue<'_>) -> Option<(Committee, Vec<BorderProof>)> {
     let DeValue::Array(lines) = value else { return None };
     let mut entries = lines.iter().map(|line| match line.get_ref() {

@@ -1,11 +1,11 @@
-//! Reads the fields of one TOML table, with errors that name the line and the cure.
+//! Reads the fields of one TOML table. Errors give the line number and suggest a fix.
 
 use crate::committee_file::CommitteeFileError;
 use outvote_types::Digest;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// One table whose keys were all found to be known.
+/// A TOML table that has been checked to contain no unknown keys.
 pub(crate) struct Fields<'a> {
     source: &'a str,
     table: &'a DeTable<'a>,
@@ -13,7 +13,7 @@ pub(crate) struct Fields<'a> {
 }
 
 impl<'a> Fields<'a> {
-    /// Takes the table if it has no key but the `known` ones.
+    /// Wraps `table`. Fails if it has a key that is not in `known`.
     pub(crate) fn new(
         source: &'a str,
         table: &'a DeTable<'a>,
@@ -37,7 +37,7 @@ impl<'a> Fields<'a> {
         self.get(key).ok_or(CommitteeFileError::Missing { line: self.line, key })
     }
 
-    /// An error about the value of `key`.
+    /// Returns an error that reports `problem` with the value of `key`.
     pub(crate) fn bad(&self, key: &'static str, problem: &str) -> CommitteeFileError {
         let line = self.get(key).map_or(self.line, |value| line_at(self.source, value.span().start));
         CommitteeFileError::BadValue { line, key: key.into(), problem: problem.into() }
@@ -74,12 +74,13 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The number of the line that holds this byte, from 1.
+/// Returns the line number, starting at 1, of the byte at offset `byte`.
 pub(crate) fn line_at(text: &str, byte: usize) -> usize {
     text.bytes().take(byte).filter(|byte| *byte == b'\n').count() + 1
 }
 
-/// The cure for an unknown key: the most similar known one, or all of them.
+/// Returns a hint for an unknown key: the most similar known key, or the list of all known keys if
+/// none is close.
 fn suggestion(key: &str, known: &[&str]) -> String {
     let nearest = known.iter().map(|candidate| (strsim::levenshtein(key, candidate), candidate)).min();
     match nearest {

@@ -1,4 +1,5 @@
-//! `committee.toml`: the public file that every member and every client has.
+//! Parsing and writing `committee.toml`, the public cluster description that every replica and
+//! client needs.
 
 use crate::committee_fields::Fields;
 use crate::{borders, committee_parameters, handovers};
@@ -9,7 +10,8 @@ use outvote_types::{
 use std::fmt::Write as _;
 use toml::de::{DeTable, DeValue};
 
-/// Characters of a committee file at most; 128 members take a quarter of it.
+/// Maximum length of a committee file without epoch change proofs. A committee of 128 members needs
+/// a quarter of this.
 const MAX_FILE_CHARACTERS: usize = 256 * 1024;
 const TOP_KEYS: &[&str] = &[
     "cluster",
@@ -27,117 +29,120 @@ const TOP_KEYS: &[&str] = &[
     "member",
 ];
 const MEMBER_KEYS: &[&str] = &["name", "consensus_key", "link_key", "address", "http"];
-/// Bytes of a machine's name at most.
+/// Maximum length of a replica's display name in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
-/// Why a committee file cannot be used. Each message names the line, the key and the cure.
+/// An error in a committee file. Each message gives the line, the key and a suggested fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommitteeFileError {
-    /// Not TOML.
+    /// The file is not valid TOML.
     #[error(
         "committee file, line {line}: {message}; it must be TOML as `outvote committee create` writes it"
     )]
     Syntax {
-        /// Where.
+        /// The line number of the error.
         line: usize,
-        /// What the parser said.
+        /// The parser's error message.
         message: String,
     },
-    /// A key that this program does not know.
+    /// The file contains a key that this version does not know.
     #[error("committee file, line {line}: unknown key `{key}`; {cure}")]
     UnknownKey {
-        /// Where.
+        /// The line number of the key.
         line: usize,
-        /// Which.
+        /// The unknown key.
         key: String,
-        /// The most similar known key, or all of them.
+        /// A hint that names the most similar known key, or lists all known keys.
         cure: String,
     },
-    /// A key that must be there.
+    /// A required key is missing.
     #[error(
         "committee file, line {line}: `{key}` is missing; get the file again from whoever created the committee"
     )]
     Missing {
-        /// The line of the table that should hold it.
+        /// The line number of the table that should contain the key.
         line: usize,
-        /// Which.
+        /// The missing key.
         key: &'static str,
     },
-    /// A value of the wrong type or form.
+    /// A value has the wrong type or format.
     #[error("committee file, line {line}: `{key}` {problem}")]
     BadValue {
-        /// Where.
+        /// The line number of the value.
         line: usize,
-        /// Which.
+        /// The key with the invalid value.
         key: String,
-        /// What is wrong, and what belongs there.
+        /// A description of the problem and of the expected value.
         problem: String,
     },
-    /// A size that the mode cannot serve.
+    /// The number of members is not supported in the committee's mode.
     #[error("committee file: {0}")]
     Size(#[from] QuorumError),
-    /// A member's key that cannot be used.
+    /// A member's public key is invalid or duplicated.
     #[error("committee file{}: {problem}", at(*line))]
     Member {
-        /// Where the member begins; 0 when the committee does not come from a file.
+        /// The line at which the member's entry starts, or 0 if the committee was not read from a
+        /// file.
         line: usize,
-        /// Which.
+        /// The member with the invalid key.
         member: ReplicaId,
-        /// What is wrong with which member, and the cure.
+        /// A description of the problem, with a suggested fix.
         problem: String,
     },
-    /// The committee as a whole is unsound.
+    /// The committee is invalid for another reason, such as a checkpoint setting of zero.
     #[error("committee file: {0}")]
     Unsound(String),
-    /// The cluster's name does not fit the rest of the file.
+    /// The cluster ID in the file does not match the rest of the file.
     #[error(
         "committee file, line {line}: `cluster` says {written}, but the members and settings give {computed}; \
          the file was changed: get it again from whoever created the committee"
     )]
     OtherCluster {
-        /// Where.
+        /// The line number of the `cluster` key.
         line: usize,
-        /// What the file says.
+        /// The cluster ID written in the file.
         written: String,
-        /// What follows from its other fields.
+        /// The cluster ID computed from the file's other fields.
         computed: String,
     },
-    /// What earlier versions say of a mode that they do not run. This one runs both.
+    /// Returned only by earlier versions, which did not support crash-tolerant mode. This version
+    /// never returns it.
     #[error("committee file: mode \"federated\" is not part of this version")]
     FederatedNotAvailable,
 }
 
-/// The place of a finding, if there is a file yet.
+/// Formats the line number for an error message. Line 0 means that there is no file, and yields an
+/// empty string.
 fn at(line: usize) -> String {
     if line == 0 { String::new() } else { format!(", line {line}") }
 }
 
-/// One member's lines.
+/// One `[[member]]` entry of a committee file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberEntry {
-    /// Its public keys.
+    /// The replica's public keys.
     pub member: Member,
-    /// Where it listens, `host:port`.
+    /// The `host:port` on which the replica listens.
     pub address: String,
 }
 
-/// A checked committee and where its members listen.
+/// A validated committee and its members' network addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitteeFile {
     /// The committee.
     pub committee: Committee,
-    /// The members' addresses, in the members' order. They may change without a new committee.
+    /// The replicas' addresses, indexed by replica ID. They may change without a membership change.
     pub addresses: Vec<String>,
-    /// Where the members' pages are, `host:port`, in the members' order; empty for a member without
-    /// one.
+    /// The `host:port` of each replica's web app, indexed by replica ID. Empty for a replica that
+    /// serves none.
     pub http: Vec<String>,
 }
 
 impl CommitteeFile {
-    /// A file for a new committee of these members, of whom some may lie.
+    /// Creates the committee file for a new cluster in Byzantine mode.
     ///
     /// # Errors
-    /// When there are too few or too many, or their keys cannot be used.
+    /// Fails if there are too few or too many members, or if their keys are invalid.
     pub fn create(
         members: Vec<MemberEntry>,
         genesis_salt: [u8; 32],
@@ -147,7 +152,7 @@ impl CommitteeFile {
         Self::create_in(Mode::Byzantine, members, genesis_salt, demo, parameters)
     }
 
-    /// The same for either kind of trust among the members.
+    /// Creates the committee file for a new cluster in the given fault tolerance mode.
     ///
     /// # Errors
     /// See [`CommitteeFile::create`].
@@ -167,7 +172,7 @@ impl CommitteeFile {
         Ok(Self { committee, addresses, http })
     }
 
-    /// Reads the text of a committee file.
+    /// Parses and validates the contents of a committee file.
     ///
     /// # Errors
     /// See [`CommitteeFileError`].
@@ -175,7 +180,7 @@ impl CommitteeFile {
         Ok(Self::parse_with_lineage(text)?.0)
     }
 
-    /// The same, with all committees that its proofs lead through.
+    /// Like `parse`, but also returns the verified chain of committees since genesis.
     ///
     /// # Errors
     /// See [`CommitteeFileError`].
@@ -205,7 +210,8 @@ impl CommitteeFile {
         };
         let ((line, written), epoch) = (top.digest("cluster")?, committee.epoch);
         let committee = committee.in_epoch(epoch, written);
-        // First: the size may suit the other mode alone.
+        // Detect an edited `mode` first. Otherwise the size check could fail with a misleading
+        // error, because the size may only suit the original mode.
         let is_first = committee.epoch == Epoch(0);
         if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
             let (here, made) = (mode.name(), mode.other().name());
@@ -233,7 +239,8 @@ impl CommitteeFile {
         Ok((Self { committee, addresses, http }, lineage))
     }
 
-    /// The same file with the addresses of the members' pages; missing ones stay as they are.
+    /// Sets the addresses of the replicas' web apps, in order of replica ID. If `http` is too
+    /// short, the remaining addresses are unchanged.
     #[must_use]
     pub fn with_http(mut self, http: impl IntoIterator<Item = String>) -> Self {
         for (own, address) in self.http.iter_mut().zip(http) {
@@ -242,14 +249,14 @@ impl CommitteeFile {
         self
     }
 
-    /// The file's text.
+    /// Serialises the file as TOML.
     #[must_use]
     pub fn to_toml(&self) -> String {
         self.to_toml_with_names(&[])
     }
 
-    /// The file's text, with whose machine each member is: the committee's identity does not cover
-    /// that.
+    /// Serialises the file as TOML, with a display name for each replica. The committee's digest
+    /// does not cover the names.
     #[must_use]
     pub fn to_toml_with_names(&self, names: &[String]) -> String {
         let committee = &self.committee;
@@ -261,8 +268,9 @@ impl CommitteeFile {
         let _ = writeln!(text, "cluster = \"{}\"", committee.cluster_id());
         let _ = writeln!(text, "mode = \"{mode}\"\ndemo = {}\nepoch = {}", committee.demo, committee.epoch());
         let _ = writeln!(text, "genesis_salt = \"{}\"", Digest(committee.genesis_salt));
-        // The salt says this, too. But a program that cannot read it there would follow other rules
-        // than its peers, and such a program refuses a key that it does not know.
+        // The salt also contains the rules version, but an older program would not find it there
+        // and would apply different rules than its peers. The explicit key makes such a program
+        // reject the file, because it does not know the key.
         if let rules @ 2.. = committee.initial_rules() {
             let _ =
                 writeln!(text, "# The generation of the application's rules with which the cluster began.");
@@ -287,15 +295,15 @@ impl CommitteeFile {
         text
     }
 
-    /// A member's address.
+    /// Returns the address of replica `id`.
     #[must_use]
     pub fn address(&self, id: ReplicaId) -> Option<&str> {
         self.addresses.get(id.index()).map(String::as_str)
     }
 }
 
-/// Whose machine each member is, as a committee file says, in the members' order; empty for a
-/// member of which it does not, and nothing at all for a text that is no committee file.
+/// Returns the replicas' display names from a committee file, indexed by replica ID. A replica
+/// without a name gets an empty string. Returns an empty list if `text` is not a committee file.
 #[must_use]
 pub fn machine_names(text: &str) -> Vec<String> {
     let Ok(document) = DeTable::parse(text) else { return Vec::new() };
@@ -309,7 +317,8 @@ pub fn machine_names(text: &str) -> Vec<String> {
     members.iter().map(|member| name(member.get_ref())).collect()
 }
 
-/// Whether a machine can have this name: one line, and not long.
+/// Returns true if `name` is a valid display name for a replica: 1 to 64 bytes without control
+/// characters.
 #[must_use]
 pub fn is_machine_name(name: &str) -> bool {
     (1..=MAX_NAME_BYTES).contains(&name.len()) && !name.chars().any(char::is_control)
@@ -326,11 +335,11 @@ fn check(committee: &Committee, lines: &[usize]) -> Result<(), CommitteeFileErro
     })
 }
 
-/// The members, their pages' addresses, and the lines at which they begin.
+/// The member entries, their web app addresses, and the line on which each entry starts.
 type Members = (Vec<MemberEntry>, Vec<String>, Vec<usize>);
 
 fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> {
-    // How many it takes depends on the mode.
+    // Leave the check of the member count to the caller, because the minimum depends on the mode.
     let Some(value) = top.get("member") else { return Ok(Members::default()) };
     let DeValue::Array(tables) = value.get_ref() else {
         return Err(top.bad("member", "must be written as [[member]], once for each member"));
@@ -364,7 +373,7 @@ fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> 
     Ok((entries, pages, lines))
 }
 
-/// Whether this is `host:port`.
+/// Returns true if `text` has the form `host:port`.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
     text.rsplit_once(':').is_some_and(|(host, port)| {
@@ -374,12 +383,12 @@ pub fn is_address(text: &str) -> bool {
     })
 }
 
-/// Whether this is `host:port`, with nothing in it that could end a line of a file or of a header.
-/// For addresses that others announce.
+/// Returns true if `text` has the form `host:port` and contains only characters that are safe in a
+/// file or an HTTP header. Use this for addresses announced by other replicas.
 #[must_use]
 pub fn is_plain_address(text: &str) -> bool {
     is_address(text) && text.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign))
 }
 
-/// Stands for an address that nobody has told yet. Nobody listens there.
+/// A placeholder for an address that has not been announced yet. Nothing listens there.
 pub const NOWHERE: &str = "0.0.0.0:0";

@@ -1,11 +1,11 @@
-//! The numbers in a committee file that all members agree on.
+//! The numeric settings in a committee file, which must be the same on all replicas.
 
 use crate::committee_fields::Fields;
 use crate::committee_file::CommitteeFileError;
 use outvote_types::Parameters;
 
-/// Key, default and meaning of each. They can be chosen only when the committee is made, since its
-/// name covers them.
+/// The key, default value and description of each setting. The settings can only be chosen when the
+/// cluster is created, because the cluster ID covers them.
 pub const PARAMETERS: &[(&str, u64, &str)] = &[
     (
         "checkpoint_interval",
@@ -29,7 +29,7 @@ pub const PARAMETERS: &[(&str, u64, &str)] = &[
     ),
 ];
 
-/// Reads them.
+/// Reads the settings from the file's top-level table.
 pub(crate) fn read(top: &Fields<'_>) -> Result<Parameters, CommitteeFileError> {
     Ok(Parameters {
         checkpoint_interval: top.number("checkpoint_interval")?,
@@ -39,7 +39,7 @@ pub(crate) fn read(top: &Fields<'_>) -> Result<Parameters, CommitteeFileError> {
     })
 }
 
-/// Their lines, each below what it means.
+/// Formats the settings as TOML, each preceded by a comment that describes it.
 pub(crate) fn written(parameters: &Parameters) -> String {
     let Parameters { checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms } = *parameters;
     let values = [checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms];

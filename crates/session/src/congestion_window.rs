@@ -1,36 +1,41 @@
-//! How many requests of one session are under way at once: fewer when replicas are full, more again
-//! as outcomes come (P5).
+//! Congestion control: limits how many requests a session has in flight (P5). The window shrinks
+//! when replicas are overloaded and grows as outcomes arrive.
 //!
-//! A session that is refused and sends the same again at once gains nothing and keeps others out.
-//! So sessions share what replicas can do as connections share a network: a few at first and one
-//! more with each outcome, until that was too much; then half as many, and one more for each round
-//! that went well. It was too much when replicas say that much waits there, and at the latest when
-//! they refuse something: a crowd that goes on until it is refused sends most of what it has
-//! several times.
+//! A session that immediately resends a rejected request gains nothing and crowds out others.
+//! Sessions therefore share the replicas' capacity in the way that TCP connections share a network.
+//! The window starts small and grows by one per outcome (slow start). On congestion it is halved,
+//! and then grows by one per full window of outcomes.
+//!
+//! Congestion is signalled when replicas report long queues, or at the latest when they reject a
+//! request. The early signal matters, because clients that only slow down once rejected send most
+//! requests several times.
 
 use outvote_types::Instant;
 use outvote_types::limits::NONCE_WINDOW;
 
-/// Replicas refuse many requests at the same time, and may speak of a crowd for a moment after it
-/// is gone: that counts once in so long, microseconds.
+/// Minimum time between two reductions of the window, in microseconds. Replicas reject many
+/// requests at once and may briefly keep reporting congestion after it has ended, and all of that
+/// should count as one event.
 const SHRINKS_EVERY_US: u64 = 200_000;
-/// When it was not too much for so long, room is looked for as fast as at first, microseconds.
+/// After this many microseconds without congestion, the window grows as fast as in slow start
+/// again.
 const CALM_AFTER_US: u64 = 1_000_000;
 
-/// What replicas seem to have room for.
+/// The number of requests that a session may have in flight, based on the replicas' apparent
+/// capacity.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CongestionWindow {
     requests: usize,
-    /// Outcomes since it changed.
+    /// The number of outcomes since the window last changed.
     outcomes: usize,
-    /// When it was too much last.
+    /// The time of the last reduction.
     shrunk_at: Option<Instant>,
 }
 
-/// What a new session begins with: a thousand of them at once must not bring a thousand windows
-/// full.
+/// The initial window. It is small so that a thousand sessions starting together do not each send a
+/// full window.
 const FIRST: usize = 4;
-/// All that a session may have in flight.
+/// The maximum window.
 const MOST: usize = NONCE_WINDOW as usize;
 
 impl Default for CongestionWindow {
@@ -44,18 +49,22 @@ impl CongestionWindow {
         self.requests
     }
 
-    /// With so many under way, some were refused.
+    /// Shrinks the window because replicas rejected a request while `under_way` requests were in
+    /// flight.
     pub(crate) fn refuse(&mut self, now: Instant, under_way: usize) {
         self.shrink(now, under_way, 1);
     }
 
-    /// With so many under way, much waits at the replicas, as the outcome of a request shows that
-    /// was sent then; what was sent before it was too much last says nothing new. This alone takes
-    /// no session below what new ones begin with: few keys suffice to make others wait, and a
-    /// session with little under way is not the crowd.
+    /// Shrinks the window because replicas reported congestion with the outcome of a request sent
+    /// at `sent_at`. Ignores requests sent before the last reduction, because they carry no new
+    /// information.
+    ///
+    /// This signal never shrinks the window below its initial size: an attacker needs only a few
+    /// keys to cause congestion, and a session with few requests in flight is not the cause.
     pub(crate) fn give_way(&mut self, now: Instant, sent_at: Instant, under_way: usize) {
         if self.requests < FIRST {
-            // It was refused something, and has less than anybody who comes anew.
+            // Earlier rejections have left this session with a smaller window than a new session's,
+            // so let it recover.
             self.grow(now);
         } else if self.shrunk_at.is_none_or(|at| sent_at >= at) {
             self.shrink(now, under_way, FIRST);
@@ -69,7 +78,7 @@ impl CongestionWindow {
         }
     }
 
-    /// An outcome came, and it is not too much.
+    /// Grows the window because an outcome arrived without a congestion signal.
     pub(crate) fn grow(&mut self, now: Instant) {
         self.outcomes += 1;
         let is_calm = self.shrunk_at.is_none_or(|at| now.since(at) >= CALM_AFTER_US);

@@ -1,34 +1,34 @@
-//! The file of a proof that a replica lied, as people keep and hand it on.
+//! The file format in which users store and share evidence that a replica lied.
 
 use outvote_types::{Evidence, decode};
 use serde_json::Value;
 
-/// Why a text is no proof.
+/// The reason why a text could not be parsed as evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EvidenceFileError {
-    /// JSON of something else.
+    /// The text is JSON but has no `proof` field.
     #[error("it has no field `proof`")]
     NoProof,
-    /// Neither of the two forms.
+    /// The evidence is not in hexadecimal.
     #[error("it is neither JSON nor hexadecimal digits")]
     NoDigits,
-    /// Hexadecimal digits of something else.
+    /// The hexadecimal bytes do not encode evidence.
     #[error("its bytes are no evidence")]
     NoEvidence,
 }
 
-/// Reads a proof: JSON with the signed bytes in its field `proof`, or these bytes alone, in
-/// hexadecimal. Says nothing of whether it proves anything.
+/// Parses evidence from hexadecimal text, given either on its own or in the `proof` field of a JSON
+/// object. Does not verify the evidence.
 ///
 /// # Errors
-/// When it is neither.
+/// Fails if the text has neither form.
 pub fn read_evidence(text: &str) -> Result<Evidence, EvidenceFileError> {
     let value = serde_json::from_str::<Value>(text).ok();
     let digits = match &value {
         Some(value) => value.get("proof").and_then(Value::as_str).ok_or(EvidenceFileError::NoProof)?,
         None => text,
     };
-    // Mail wraps long lines.
+    // Ignore whitespace, because email clients wrap long lines.
     let digits: String = digits.split_whitespace().collect();
     let bytes = hex::decode(digits).map_err(|_| EvidenceFileError::NoDigits)?;
     decode(&bytes).map_err(|_| EvidenceFileError::NoEvidence)

@@ -1,4 +1,4 @@
-//! Gathers the parts of one receipt.
+//! Collects the parts of one receipt from the replicas.
 
 use crate::receipt::Receipt;
 use outvote_crypto::{Lineage, Verify};
@@ -7,14 +7,15 @@ use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Blob, Digest, Instant, ReplicaId};
 use std::collections::BTreeMap;
 
-/// A wish for a receipt on its way.
+/// A pending request for a receipt.
 #[derive(Debug)]
 pub(crate) struct ReceiptWish {
-    /// The question that goes to every replica.
+    /// The message that is sent to every replica.
     pub(crate) ask: ToReplica,
     pub(crate) deadline: Instant,
     pub(crate) ask_again_at: Instant,
-    /// What the operation may say, for one whose bytes replicas keep from strangers.
+    /// Candidate payloads supplied by the caller, for an operation whose payload the replicas
+    /// conceal.
     known: Vec<Blob<MAX_OPERATION_BYTES>>,
     parts: BTreeMap<ReplicaId, ReceiptParts>,
 }
@@ -36,8 +37,8 @@ impl ReceiptWish {
         self.parts.contains_key(&from)
     }
 
-    /// Whether the parts are about what was asked; a liar would otherwise hand out a sound receipt
-    /// for something else.
+    /// Returns true if the parts are for the requested operation. Without this check, a liar could
+    /// supply a valid receipt for a different operation.
     fn fits(&self, parts: &ReceiptParts) -> bool {
         match &self.ask {
             ToReplica::Receipt { session, nonce, index, .. } => {
@@ -51,10 +52,12 @@ impl ReceiptWish {
         }
     }
 
-    /// Takes a replica's parts; says whether they are kept.
+    /// Stores a replica's parts. Returns false if they are from the wrong signer or for the wrong
+    /// operation.
     pub(crate) fn on_parts(&mut self, from: ReplicaId, mut parts: ReceiptParts) -> bool {
         let kept = parts.reply.body.replica == from && self.fits(&parts);
-        // What is known already is put in where it is the one that was agreed on.
+        // If a candidate payload matches the committed digest, use it in place of the payload that
+        // the replica sent.
         let agreed = parts.payload_leaf.payload;
         if let Some(known) = self.known.iter().find(|known| Digest::of(known) == agreed) {
             parts.payload = known.clone();
@@ -65,7 +68,7 @@ impl ReceiptWish {
         kept
     }
 
-    /// The receipt, once enough parts fit together.
+    /// Builds the receipt, or returns `None` if there are not enough matching parts yet.
     pub(crate) fn build(&self, lineage: &Lineage, verify: &(dyn Verify + Send + Sync)) -> Option<Receipt> {
         if self.parts.len() < lineage.present().quorum().ok()?.weak() {
             return None;

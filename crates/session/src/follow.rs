@@ -1,4 +1,5 @@
-//! The stream of committed blocks, each taken only when `f + 1` replicas say the same.
+//! The client side of the stream of committed blocks. A block is accepted only when `f + 1`
+//! replicas send identical copies.
 
 use crate::follower_output::{CommittedBlock, FollowerOutput};
 use crate::timers::after_ms;
@@ -11,44 +12,49 @@ use outvote_types::{
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// Blocks beyond the last taken one that are held per replica at most; what comes later is asked
-/// for again.
+/// Maximum number of blocks buffered per replica beyond the last accepted block. Later blocks are
+/// dropped and requested again.
 const MAX_BLOCKS_AHEAD: usize = 2 * FOLLOW_WINDOW_BLOCKS as usize;
-/// Operations that one block of the stream shows at most, with those that it releases (E3); a
-/// replica that shows more is not believed.
+/// Maximum number of operations in one streamed block, including the held operations that it
+/// releases (E3). A replica that sends more is reported as faulty.
 const MAX_SHOWN_OPERATIONS: usize = 1 << 18;
-/// Bytes that are held of one replica at most: no block comes to more, with all that it may release
-/// (N8, E3, E12).
+/// Maximum number of bytes buffered per replica. No valid block is larger, even with all the held
+/// requests that it may release (N8, E3, E12).
 const MAX_SHOWN_BYTES: usize = 128 * 1024 * 1024;
-/// What an operation of the stream takes besides its payload and its answer.
+/// The memory overhead charged per buffered operation, in addition to its payload and result.
 const OPERATION_BYTES: usize = 256;
-/// How long a replica may lag behind another that showed the next block before all are followed,
-/// milliseconds.
+/// How many milliseconds to wait for the other subscribed replicas after one has sent the next
+/// block, before subscribing to all replicas.
 const PATIENCE_MS: u64 = 500;
-/// How often that doubles at most while it is in vain to follow them anew: each begins with the
-/// next block again, and behind a slow link a long one would never be whole.
+/// Maximum number of times that the wait doubles when resubscribing does not help. The backoff is
+/// needed because each resubscription restarts the next block, so a large block could never
+/// complete over a slow connection.
 const MAX_DOUBLINGS: u32 = 6;
 
-/// A block as one replica shows it, perhaps only its first pages.
+/// One replica's copy of a block, possibly with only its first pages of operations.
 #[derive(Debug)]
 struct Shown {
     header: Header,
     reply: Signed<Reply>,
     operations: Vec<StreamedOperation>,
-    /// What they take.
+    /// The memory charged for `operations`.
     bytes: usize,
-    /// Over their leaves. Hashed as they come: a liar may send a page for each operation, and they
-    /// must not all be hashed for each page.
+    /// The Merkle root of the result leaves so far. It is computed incrementally, because a liar
+    /// could send one page per operation, and rehashing everything for each page would take
+    /// quadratic time.
     leaves: merkle::Growing,
-    /// Set when the operations are all there: the digest of everything but the signature.
+    /// Set once all operations have arrived: a digest of everything except the signature, for
+    /// comparing the replicas' copies.
     complete: Option<Digest>,
 }
 
-/// Follows the committed blocks from a place on. To resume exactly once, store the sequence of the
-/// last block together with its effects and start at the next.
+/// Streams the committed blocks from a given sequence number onwards.
+///
+/// For exactly-once processing, store each block's sequence number atomically with its effects, and
+/// resume from the next number.
 pub struct Follower {
     next: Sequence,
-    /// The last block that the consumer has dealt with.
+    /// The last block that the consumer has processed.
     taken: Sequence,
     verifier: ReplyVerifier,
     up: Vec<bool>,
@@ -57,16 +63,17 @@ pub struct Follower {
     gone: BTreeMap<ReplicaId, Sequence>,
     parent: Option<Digest>,
     stalled_at: Option<Instant>,
-    /// How often all were followed anew in vain since nothing was left to be agreed on.
+    /// The number of times that the follower has resubscribed after a stall since its buffers were
+    /// last empty. Drives the exponential backoff.
     in_vain: u32,
     outputs: Vec<FollowerOutput>,
 }
 
 impl Follower {
-    /// A follower whose first block is `from` (the first of all is 1).
+    /// Creates a follower that starts at block `from`. The log's first block is 1.
     ///
     /// # Errors
-    /// When the committee has a size that Byzantine agreement cannot serve.
+    /// Fails if the committee's size is not supported in its mode.
     pub fn new(committee: &Committee, verify: SharedVerify, from: Sequence) -> Result<Self, QuorumError> {
         let n = committee.quorum()?.n();
         let next = from.max(Sequence(1));
@@ -85,13 +92,13 @@ impl Follower {
         })
     }
 
-    /// The next block's place: what to store as the cursor.
+    /// Returns the sequence number of the next block. Store it as the cursor from which to resume.
     #[must_use]
     pub const fn next(&self) -> Sequence {
         self.next
     }
 
-    /// A link came up or went down.
+    /// Reports that the connection to `peer` came up or went down.
     pub fn on_link(&mut self, now: Instant, peer: ReplicaId, up: bool) {
         let Some(slot) = self.up.get_mut(peer.index()) else { return };
         *slot = up;
@@ -99,10 +106,11 @@ impl Follower {
         self.follow_some(now);
     }
 
-    /// Goes on where it is, with another committee and all links down (H22).
+    /// Switches to a new committee and keeps the position in the stream. All connections are then
+    /// considered down (H22).
     ///
     /// # Errors
-    /// As [`Follower::new`].
+    /// Fails in the same cases as [`Follower::new`].
     pub fn enter(&mut self, committee: &Committee, verify: SharedVerify) -> Result<(), QuorumError> {
         let mut outputs = self.drain();
         outputs.retain(|output| !matches!(output, FollowerOutput::Send { .. }));
@@ -125,14 +133,15 @@ impl Follower {
         self.gone.remove(&peer);
     }
 
-    /// Whether more may be asked for. A replica that is followed anew sends a window of blocks
-    /// whatever was taken, and a replica that shows the next block by itself could bring that about
-    /// again and again: all would pile up here.
+    /// Returns true if the consumer has kept up enough for a new subscription. Each subscription
+    /// delivers a full window of blocks regardless of flow control, and a liar can trigger
+    /// resubscriptions by sending the next block alone. Without this check, unconsumed blocks would
+    /// pile up.
     const fn has_room(&self) -> bool {
         self.next.0 <= self.taken.0.saturating_add(FOLLOW_WINDOW_BLOCKS)
     }
 
-    /// Keeps `f + 1` replicas followed, or all of them while those do not agree in time.
+    /// Keeps `f + 1` replicas subscribed, or all of them if those do not agree in time.
     fn follow_some(&mut self, now: Instant) {
         if !self.has_room() {
             return;
@@ -147,8 +156,8 @@ impl Follower {
                 return;
             }
             let index = to.index();
-            // B1: one that went too far ahead is followed again when half of what it showed is
-            // taken.
+            // B1: a replica that exceeded its buffer limit is resubscribed only once the buffer is
+            // at most half full.
             let is_full = held(&self.shown[index]) > MAX_SHOWN_BYTES / 2;
             if self.up[index] && !self.followed[index] && !is_full {
                 self.followed[index] = true;
@@ -158,8 +167,8 @@ impl Follower {
         }
     }
 
-    /// Takes a message from the authenticated link of `from`; all but those of the stream are
-    /// passed over.
+    /// Handles a message from the authenticated connection to `from`. Ignores messages that are not
+    /// part of the block stream.
     pub fn on_message(&mut self, now: Instant, from: ReplicaId, message: ToClient) {
         match message {
             ToClient::Block { header, reply, operations } => {
@@ -170,12 +179,13 @@ impl Follower {
                 self.gone.insert(from, oldest);
                 self.follow_some(now);
                 let quorum = self.verifier.keyring().quorum();
-                // A replica that was away for long has a hole in what it keeps, and the others may
-                // show the block all the same.
+                // A replica that was offline for a long time has a gap in its archive, but others
+                // may still have the block. Give up only if fewer than `f + 1` replicas remain.
                 if self.gone.len() > quorum.n() - quorum.weak() {
                     self.give_up();
                 } else if self.gone.len() >= quorum.weak() {
-                    // They have a while for it: some of them may be away for good.
+                    // Wait for the remaining replicas, but with a timeout, because some may be
+                    // permanently offline.
                     self.stalled_at.get_or_insert(now);
                 }
             }
@@ -183,9 +193,10 @@ impl Follower {
         }
     }
 
-    /// Says that the next block is gone.
+    /// Reports that the next block has been pruned.
     fn give_up(&mut self) {
-        // The lowest of the claims: starting there skips nothing that an honest replica still has.
+        // Report the lowest claimed sequence number, so that resuming there skips nothing that an
+        // honest replica still has.
         if let Some(oldest) = self.gone.values().min() {
             self.outputs.push(FollowerOutput::Gone(*oldest));
         }
@@ -219,8 +230,8 @@ impl Follower {
             None => last.header.sequence,
         });
         if header.sequence != expected {
-            // A gap, or a repetition after the link was renewed: what is missing is asked for
-            // again.
+            // Ignore a gap, or a duplicate after a reconnect. Missing blocks are requested again
+            // later.
             return;
         }
         if shown.back().is_none_or(|last| last.complete.is_some()) {
@@ -232,7 +243,8 @@ impl Follower {
         }
         let bytes: usize = operations.iter().map(size).sum();
         if held(shown) + bytes > MAX_SHOWN_BYTES {
-            // What is whole stays. If nothing is, this block is longer than any can be.
+            // Drop the incomplete block and keep the complete ones. If there are none, this block
+            // alone exceeds the maximum size, so the replica is lying.
             shown.pop_back();
             self.followed[from.index()] = false;
             if shown.is_empty() {
@@ -251,13 +263,14 @@ impl Follower {
         let is_empty = operations.is_empty();
         open.bytes += bytes;
         open.add(operations);
-        // Only a block without operations has an empty page, and is whole with it.
+        // An empty page is only valid for a block without operations, and then it completes the
+        // block.
         if is_empty && open.complete.is_none() {
             self.distrust(from, "an empty page of a block that is not whole");
         }
     }
 
-    /// Takes every block that `f + 1` replicas show alike.
+    /// Emits each consecutive block for which `f + 1` replicas have sent identical copies.
     fn advance(&mut self, now: Instant) {
         let mut has_advanced = false;
         while let Some(block) = self.take_next() {
@@ -278,8 +291,8 @@ impl Follower {
                 self.in_vain = 0;
             }
         }
-        // Somebody shows the next block and the others do not: a liar or a laggard is among those
-        // followed.
+        // Some subscribed replicas have sent the next block and others have not, so one of them is
+        // lying or lagging. Start the stall timer.
         if self.has_room() && self.shown.iter().any(|shown| !shown.is_empty()) {
             self.stalled_at.get_or_insert(now);
         }
@@ -301,7 +314,8 @@ impl Follower {
         Some(CommittedBlock { header: chosen.header.clone(), operations: chosen.operations.clone(), proof })
     }
 
-    /// The consumer has dealt with the blocks up to this one: the replicas may send that many more.
+    /// Acknowledges that the consumer has processed all blocks through `upto`, which lets the
+    /// replicas send more.
     pub fn taken(&mut self, now: Instant, upto: Sequence) {
         self.taken = self.taken.max(upto);
         self.follow_some(now);
@@ -310,7 +324,7 @@ impl Follower {
         }
     }
 
-    /// Does what is due.
+    /// Handles expired timers. Call this at the time returned by `wake_at`.
     pub fn tick(&mut self, now: Instant) {
         if self.wake_at().is_some_and(|at| now >= at) {
             let weak = self.verifier.keyring().quorum().weak();
@@ -320,12 +334,13 @@ impl Follower {
             self.follow_some(now);
             self.restart_stuck();
             self.in_vain = (self.in_vain + 1).min(MAX_DOUBLINGS);
-            // The next block that somebody shows starts the clock again.
+            // The stall timer restarts when a replica next sends a block.
             self.stalled_at = None;
         }
     }
 
-    /// Follows anew all replicas that were shed or show another block than the rest.
+    /// Restarts the stream from every subscribed replica, because some may have dropped the
+    /// subscription or sent a conflicting block.
     fn restart_stuck(&mut self) {
         for to in self.verifier.keyring().quorum().members() {
             let index = to.index();
@@ -337,20 +352,20 @@ impl Follower {
         }
     }
 
-    /// When [`Follower::tick`] has something to do next.
+    /// Returns the time at which [`Follower::tick`] should next be called.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.stalled_at.map(|since| after_ms(since, PATIENCE_MS << self.in_vain))
     }
 
-    /// All that is to be sent and reported, in order.
+    /// Takes the queued messages to send and events to report, in order.
     #[must_use]
     pub fn drain(&mut self) -> Vec<FollowerOutput> {
         core::mem::take(&mut self.outputs)
     }
 }
 
-/// What an operation takes while it is held.
+/// Returns the memory charged for buffering an operation.
 fn size(operation: &StreamedOperation) -> usize {
     OPERATION_BYTES + operation.payload.len() + operation.answer.length()
 }
@@ -360,13 +375,14 @@ fn held(shown: &VecDeque<Shown>) -> usize {
 }
 
 impl Shown {
-    /// Takes a page. The block is whole when its leaves lead to the signed root.
+    /// Appends a page of operations. The block is complete once its leaves hash to the signed
+    /// result root.
     fn add(&mut self, page: Vec<StreamedOperation>) {
         page.iter().for_each(|operation| self.leaves.push(operation.leaf.digest()));
         self.operations.extend(page);
         if self.leaves.root() == self.reply.body.result_root {
-            // Payloads and authors are under no root here, so replicas must agree on every byte of
-            // them.
+            // The result root does not cover payloads and authors, so include them in the digest on
+            // which replicas must agree.
             let bytes = encode(&self.operations);
             self.complete =
                 Some(Digest::of_parts(&[&self.reply.body.id.0, &self.reply.body.result_root.0, &bytes]));

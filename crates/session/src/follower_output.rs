@@ -1,50 +1,51 @@
-//! What a follower asks for and reports.
+//! The outputs of a `Follower`.
 
 use outvote_types::client::{StreamedOperation, ToReplica};
 use outvote_types::{Header, ReplicaId, Reply, ResultKind, Sequence, Signed};
 
-/// A committed block with all that came of it.
+/// A committed block with its operations and their results.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CommittedBlock {
-    /// The header.
+    /// The block's header.
     pub header: Header,
-    /// The operations that the block executed, in order. Some blocks have none: each new leader
-    /// begins with an empty one.
+    /// The operations that the block executed, in order. This may be empty, because each new leader
+    /// starts with an empty block.
     pub operations: Vec<StreamedOperation>,
-    /// The words of `f + 1` replicas, equal but for the signer.
+    /// Matching signed replies from `f + 1` replicas, which prove the block's results.
     pub proof: Vec<Signed<Reply>>,
 }
 
 impl CommittedBlock {
-    /// The operations that the application took, in order: not those that it refused, or that came
-    /// twice or too early.
+    /// Returns the operations that the application applied, in order. Skips those that were
+    /// rejected, duplicated or ordered too early.
     ///
-    /// A question that had to be ordered is among them: see [`StreamedOperation`].
+    /// The result includes queries that went through consensus. See [`StreamedOperation`] for how
+    /// to recognise them.
     pub fn applied(&self) -> impl Iterator<Item = &StreamedOperation> {
         self.operations.iter().filter(|operation| operation.leaf.kind == ResultKind::Applied)
     }
 }
 
-/// What a follower asks for and reports.
+/// An action that a `Follower` requests, or an event that it reports.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FollowerOutput {
-    /// Send this over the link to `to`.
+    /// Send a message to a replica.
     Send {
-        /// Over which link.
+        /// The recipient.
         to: ReplicaId,
-        /// What.
+        /// The message to send.
         message: ToReplica,
     },
-    /// The next block, each exactly once and without a gap.
+    /// The next committed block. Each block is delivered exactly once, in order and without gaps.
     Block(Box<CommittedBlock>),
-    /// Too few replicas still have the next block for `f + 1` of them to show it; the lowest place
-    /// that the others say they have.
+    /// Fewer than `f + 1` replicas still have the next block. Contains the lowest sequence number
+    /// that the replicas which pruned it claim to have.
     Gone(Sequence),
-    /// A replica sent what no honest one sends.
+    /// A replica sent a message that no honest replica would send.
     Distrust {
-        /// Which replica.
+        /// The misbehaving replica.
         replica: ReplicaId,
-        /// What it did.
+        /// A description of the misbehaviour.
         why: &'static str,
     },
 }

@@ -1,4 +1,5 @@
-//! How a committee came to follow others, as its file says: the key `handovers`, the newest first.
+//! The `handovers` key of a committee file, which lists the handovers from earlier clusters, newest
+//! first.
 
 use crate::committee_fields::Fields;
 use crate::committee_file::CommitteeFileError;
@@ -7,18 +8,19 @@ use outvote_types::{BoundedVec, Committee, Handover, Handovers, decode, encode};
 use toml::de::{DeTable, DeValue};
 
 pub(crate) const KEY: &str = "handovers";
-/// Bytes of all of them at most, unless the newest alone has more: the file has room for twice as
-/// many characters, and its members.
+/// Maximum total size of the handovers in bytes, unless the newest alone is larger. In hexadecimal
+/// they take twice as many characters, which leaves room in the file for the members.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// The handovers in the text of a committee file; none in any other text.
+/// Returns the handovers in a committee file, or an empty list if there are none or `text` is not a
+/// committee file.
 #[must_use]
 pub fn handovers_in(text: &str) -> Handovers {
     let Ok(document) = DeTable::parse(text) else { return Handovers::default() };
     document.get_ref().get(KEY).and_then(|value| read(value.get_ref())).unwrap_or_default()
 }
 
-/// The text of a committee file with these handovers.
+/// Returns the committee file `text` with `handovers` added.
 #[must_use]
 pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
     if handovers.is_empty() {
@@ -32,7 +34,8 @@ pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
     format!("{top}{key}\n[[member]]{members}")
 }
 
-/// Those of the committee that follows by this one: as many as its file has room for.
+/// Returns the handover list for a successor cluster: `latest`, followed by as many of `earlier` as
+/// fit in a committee file.
 #[must_use]
 pub fn followed_by(latest: Handover, earlier: &[Handover]) -> Handovers {
     let mut all: Vec<Handover> = std::iter::once(latest).chain(earlier.iter().cloned()).collect();
@@ -43,7 +46,7 @@ pub fn followed_by(latest: Handover, earlier: &[Handover]) -> Handovers {
     BoundedVec::truncated(all)
 }
 
-/// Whether those in a file are this committee's, if there are any.
+/// Checks that the newest handover in the file, if there is one, leads to `committee`.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<(), CommitteeFileError> {
     let Some(value) = top.get(KEY) else { return Ok(()) };
     let handovers = read(value.get_ref());

@@ -1,7 +1,7 @@
-//! Deterministic jitter: the same seed gives the same pauses, so that a simulated run repeats byte
-//! for byte.
+//! Deterministic jitter. The same seed gives the same delays, so a simulation is exactly
+//! reproducible.
 
-/// A SplitMix64 generator. Nothing secret hangs on it.
+/// A SplitMix64 generator. It is not cryptographically secure, and nothing secret depends on it.
 #[derive(Clone, Debug)]
 pub(crate) struct Jitter(u64);
 
@@ -18,7 +18,7 @@ impl Jitter {
         mixed ^ (mixed >> 31)
     }
 
-    /// Between `pause` and one and a half times as much.
+    /// Returns a pseudo-random delay between `pause` and 1.5 times `pause`.
     pub(crate) fn around(&mut self, pause: u64) -> u64 {
         let spread = (pause / 2).max(1);
         pause.saturating_add(self.next() % spread)

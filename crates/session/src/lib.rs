@@ -1,13 +1,16 @@
-//! The client's half of the protocol: submit, retry, weigh answers, make and check receipts.
+//! The client side of the protocol: submitting and retrying requests, comparing the replicas'
+//! replies, and building and verifying receipts. This crate is internal to Outvote; applications
+//! should depend on `outvote` instead.
 //!
-//! Sans-I/O, like the replica: messages, link changes and ticks go in, [`Output`]s come out, and
-//! time is an argument. One [`Pool`] serves any number of sessions (signing keys) over one set of
-//! links; [`Session`] is a pool of one. The pool trusts no single replica: what it reports was
-//! said, under signature, by more replicas than may lie.
+//! The crate does no I/O. The caller passes in messages, connection changes, timer ticks and the
+//! current time, and carries out the resulting [`Output`]s. A [`Pool`] serves any number of
+//! sessions (signing keys) over one set of connections, and a [`Session`] is a pool with a single
+//! session. The pool only reports a result once `f + 1` replicas have signed it, where `f` is the
+//! number of replicas that may lie.
 //!
-//! Reading order: `tunables`, `output`, `links`, `verifier`, `tally`, `pending`, `session_state`,
-//! `next_nonce`, `query`, `fetch_receipt`, `pool`, `follow`, then what needs no network: `receipt`,
-//! `signed_answer` and `committee_file`.
+//! Suggested reading order: `tunables`, `output`, `links`, `verifier`, `tally`, `pending`,
+//! `session_state`, `next_nonce`, `query`, `fetch_receipt`, `pool`, `follow`, and then the offline
+//! parts: `receipt`, `signed_answer` and `committee_file`.
 
 pub mod output;
 pub mod tunables;
@@ -64,6 +67,6 @@ pub use signed_answer::{ANSWER_FORMAT, AnswerError, AnswerSignature, SignedAnswe
 pub use tunables::Tunables;
 pub use verifier::{ReplyVerifier, SharedVerify};
 
-// The name that released programs know.
+// The type's former name, kept for backward compatibility.
 #[doc(hidden)]
 pub use ProvenOperation as Verdict;

@@ -1,18 +1,19 @@
-//! Which replicas can be reached, and who probably leads.
+//! Tracks which replicas are reachable and which one is probably the leader.
 
 use crate::tunables::{BASE_WINDOW_MS, WINDOW_MAX_MS};
 use outvote_types::client::Hint;
 use outvote_types::{Instant, Quorum, ReplicaId, View};
 
-/// The links as the pool knows them.
+/// The pool's knowledge of its connections to the replicas.
 #[derive(Clone, Debug)]
 pub(crate) struct Links {
     quorum: Quorum,
     up: Vec<bool>,
-    /// What each replica said last, and when.
+    /// Each replica's latest hint. `heard_at` holds the time at which it arrived.
     hints: Vec<Hint>,
     heard_at: Vec<Instant>,
-    /// What `f + 1` of them reach, the view and the window each by itself.
+    /// The highest view and, independently, the highest view timeout that `f + 1` replicas have
+    /// reached.
     believed: (View, u32),
     turn: usize,
 }
@@ -20,7 +21,7 @@ pub(crate) struct Links {
 impl Links {
     pub(crate) fn new(quorum: Quorum, seed: u64) -> Self {
         let n = quorum.n();
-        // Each client begins elsewhere, so that many of them spread over the replicas.
+        // Start the rotation at a different replica for each client, to spread the load.
         let turn = usize::try_from(seed % u64::try_from(n).unwrap_or(1)).unwrap_or(0);
         let (hints, believed) = (vec![Hint::default(); n], (View(0), 0));
         Self { quorum, up: vec![false; n], hints, heard_at: vec![Instant(0); n], believed, turn }
@@ -31,7 +32,8 @@ impl Links {
             Some(slot) if *slot != up => {
                 *slot = up;
                 if !up {
-                    // What it claimed is of then; it says so anew when it is there again.
+                    // Forget the replica's timeout and load reports, which are now stale. It sends
+                    // new ones when it reconnects.
                     self.believe(peer, Hint { view: self.hints[peer.index()].view, ..Hint::default() });
                 }
                 true
@@ -44,7 +46,7 @@ impl Links {
         self.up.get(peer.index()).copied().unwrap_or(false)
     }
 
-    /// Takes a replica's claim of its term; says whether the probable leader changed.
+    /// Records a replica's hint, and returns true if the probable leader has changed.
     pub(crate) fn on_hint(&mut self, now: Instant, from: ReplicaId, hint: Hint) -> bool {
         if let Some(heard_at) = self.heard_at.get_mut(from.index()) {
             *heard_at = now;
@@ -63,26 +65,28 @@ impl Links {
         self.leader() != before
     }
 
-    /// The highest value that `f + 1` replicas reach: one of them is honest.
+    /// Returns the highest value that at least `f + 1` replicas have reached, which means that an
+    /// honest replica has reached it.
     fn reached<T: Ord + Default>(&self, of: impl Fn(&Hint) -> T) -> T {
         let mut claims: Vec<T> = self.hints.iter().map(of).collect();
         claims.sort_unstable_by(|a, b| b.cmp(a));
         claims.into_iter().nth(self.quorum.f()).unwrap_or_default()
     }
 
-    /// The highest view that `f + 1` replicas claim, so no liar leads us to itself.
+    /// Returns the highest view that `f + 1` replicas have reached, so a liar cannot pose as the
+    /// leader.
     pub(crate) const fn view(&self) -> View {
         self.believed.0
     }
 
-    /// R4: the longest window that `f + 1` replicas claim, milliseconds; so no liar makes a client
-    /// wait longer.
+    /// R4: returns the longest view timeout, in milliseconds, that `f + 1` replicas have reached,
+    /// so a liar cannot make the client wait longer.
     pub(crate) fn window_ms(&self) -> u64 {
         u64::from(self.believed.1).clamp(BASE_WINDOW_MS, WINDOW_MAX_MS)
     }
 
-    /// P5: whether `f + 1` replicas have said since then that much waits there, so that it is true
-    /// of an honest one.
+    /// P5: returns true if `f + 1` replicas, and thus at least one honest one, have reported
+    /// congestion since `then`.
     pub(crate) fn is_crowded_since(&self, then: Instant) -> bool {
         let crowded =
             self.hints.iter().zip(&self.heard_at).filter(|(hint, at)| hint.is_crowded && **at >= then);
@@ -97,8 +101,9 @@ impl Links {
         self.quorum.members().filter(|id| self.is_up(*id)).collect()
     }
 
-    /// R4: `f + 1` replicas that can be reached, the probable leader among them. The others take
-    /// turns; where one is enough, the next leader takes the place of one that is gone.
+    /// R4: returns the `f + 1` reachable replicas that get a request first: the probable leader,
+    /// and others in rotation. If one replica is enough and the leader is unreachable, returns the
+    /// next leader instead.
     pub(crate) fn first_choice(&self) -> Vec<ReplicaId> {
         let leader = self.leader();
         let others: Vec<ReplicaId> = self.reachable().into_iter().filter(|id| *id != leader).collect();
@@ -114,9 +119,9 @@ impl Links {
             .collect()
     }
 
-    /// R4: other replicas hear of what is sent from now on. A leader that is slow on purpose is
-    /// judged by those who know of its work; with the same `f` others each time no quorum would
-    /// come to suspect it.
+    /// R4: advances the rotation, so that the next requests go to different followers. Only
+    /// replicas that know of a request can notice that the leader is delaying it. If the same `f`
+    /// followers got every request, no quorum would ever suspect a deliberately slow leader.
     pub(crate) fn turn(&mut self) {
         self.turn = self.turn.checked_add(1).unwrap_or(0);
     }

@@ -1,9 +1,9 @@
-//! Where a session stands: the nonce of its next request, as a quorum of replicas says.
+//! Determines a session's next nonce by asking a quorum of replicas.
 
 use outvote_types::{Instant, Nonce, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 
-/// The answers so far for one session.
+/// The responses received so far about one session's next nonce.
 #[derive(Debug)]
 pub(crate) struct NextNonce {
     answers: BTreeMap<ReplicaId, Nonce>,
@@ -16,7 +16,7 @@ impl NextNonce {
         Self { answers: BTreeMap::new(), grace_until, ask_again_at }
     }
 
-    /// Takes a replica's answer; its latest counts.
+    /// Records a replica's response, replacing any earlier one.
     pub(crate) fn on_answer(&mut self, from: ReplicaId, next: Nonce) {
         self.answers.insert(from, next);
     }
@@ -25,14 +25,14 @@ impl NextNonce {
         self.answers.contains_key(&from)
     }
 
-    /// The highest nonce that `f + 1` replicas have reached, once all answered, or once a quorum
-    /// did and the grace for the others is over.
+    /// Returns the highest nonce that `f + 1` replicas have reached. Returns `None` until either
+    /// all replicas have responded, or a quorum has and the grace period is over.
     ///
-    /// Of these `f + 1` one is honest, so liars cannot push the nonce above what an honest replica
-    /// says. Nor can they hold it below what all honest ones say: a quorum is `2f + 1` at least, so
-    /// `f + 1` honest replicas are among those that answered. To wait for `n - f` would tell
-    /// nothing more, and where `n` is a multiple of three one replica fewer could be away than
-    /// while operations are agreed on.
+    /// One of those `f + 1` replicas is honest, so liars cannot raise the nonce above every honest
+    /// response. Nor can they lower it below every honest response, because a quorum has at least
+    /// `2f + 1` members and so includes `f + 1` honest ones. Waiting for `n - f` responses would
+    /// add nothing. If `n` is a multiple of three, it would also tolerate one offline replica fewer
+    /// than consensus does.
     pub(crate) fn decided(&self, quorum: Quorum, now: Instant) -> Option<Nonce> {
         let enough = self.answers.len() >= quorum.n()
             || (self.answers.len() >= quorum.quorum() && now >= self.grace_until);

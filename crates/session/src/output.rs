@@ -1,176 +1,182 @@
-//! What a pool asks for and reports.
+//! The outputs of a `Pool`: messages to send, outcomes, and errors.
 
 use outvote_types::client::ToReplica;
 use outvote_types::reply::Outcome as SignedOutcome;
 use outvote_types::{Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, ResultKind, Sequence, Signed};
 
-/// Names one request: the session and its nonce. Asking again under the same ticket never executes
-/// twice.
+/// Identifies a request by its session and nonce. Retrying with the same ticket never executes the
+/// request twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket {
-    /// The session's key.
+    /// The session's public key.
     pub session: PublicKey,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
 }
 
-/// Names a query of this pool.
+/// Identifies a query within its pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QueryId(pub u64);
 
-/// Names a wish for a receipt of this pool.
+/// Identifies a request for a receipt within its pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ReceiptId(pub u64);
 
-/// Everything that a pool can ask of its surroundings or report to them.
+/// An action that a pool requests, or an event that it reports.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Send this over the link to `to`. Losing it is harmless.
+    /// Send a message to a replica. Losing the message is harmless, because the pool retries.
     Send {
-        /// Over which link.
+        /// The recipient.
         to: ReplicaId,
-        /// What.
+        /// The message to send.
         message: ToReplica,
     },
-    /// A submission ended. Exactly one for each submission, and one for each time it is asked
-    /// again.
+    /// A submission has finished. Reported exactly once per submission, and once more for each call
+    /// to `Pool::ask_again`.
     Finished {
-        /// Which.
+        /// The request's ticket.
         ticket: Ticket,
-        /// How.
+        /// The request's outcome.
         outcome: Outcome,
     },
-    /// Something came of a request whose outcome nobody waits for: "pending" was said of it, and
-    /// this is its outcome, which asking again gives, or the end of another deadline; or it was a
-    /// question's. There may be room for others now.
+    /// A request that no caller is waiting for has progressed, so its session may have room for
+    /// more requests.
+    ///
+    /// Either the request was an ordered query, or it was already reported as pending. In the
+    /// second case it has now passed another deadline, or has an outcome that `Pool::ask_again`
+    /// will deliver.
     Late {
-        /// Which.
+        /// The request's ticket.
         ticket: Ticket,
     },
-    /// `f + 1` replicas said where the session stands: submissions may begin.
+    /// The session's next nonce is known, so the session now accepts submissions.
     Ready {
-        /// Which session.
+        /// The session's public key.
         session: PublicKey,
-        /// The nonce of its next request.
+        /// The nonce of the session's next request.
         next: Nonce,
     },
-    /// A query ended.
+    /// A query has finished.
     Answered {
-        /// Which.
+        /// The query's ID.
         query: QueryId,
-        /// The answer that `f + 1` replicas gave; `None` when the deadline passed without one.
+        /// The response on which `f + 1` replicas agree, or `None` if the deadline passed first.
         answer: Option<Answered>,
     },
-    /// A wish for a receipt ended.
+    /// A request for a receipt has finished.
     Receipt {
-        /// Which.
+        /// The ID returned when the receipt was requested.
         receipt: ReceiptId,
-        /// The receipt, already verified; `None` when the deadline passed without `f + 1` matching
-        /// parts.
+        /// The verified receipt, or `None` if `f + 1` matching parts did not arrive before the
+        /// deadline.
         result: Option<Box<crate::receipt::Receipt>>,
     },
-    /// A replica sent what no honest one sends. For logs and for people; the pool goes on without
-    /// it.
+    /// A replica sent a message that no honest replica would send. This is only for logging and
+    /// diagnostics: the pool ignores the message and carries on.
     Distrust {
-        /// Which replica.
+        /// The misbehaving replica.
         replica: ReplicaId,
-        /// What it did.
+        /// A description of the misbehaviour.
         why: &'static str,
     },
 }
 
-/// What became of one operation of a committed request.
+/// The result of one operation in a committed request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OperationResult {
-    /// The operation's index in its envelope.
+    /// The operation's index within its request.
     pub index: u32,
-    /// Applied, or refused by the application.
+    /// Whether the application applied or rejected the operation.
     pub kind: ResultKind,
-    /// The application's answer.
+    /// The application's result.
     pub answer: Answer,
 }
 
-/// A request that was ordered and executed.
+/// A request that has been committed and executed, with its results.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committed {
-    /// The block that executed it.
+    /// The sequence number of the block that executed the request.
     pub sequence: Sequence,
-    /// That block's identity.
+    /// The ID of the block that executed the request.
     pub block: Digest,
-    /// The request's identity.
+    /// The request's ID.
     pub request: Digest,
-    /// One result per operation, in order; at least one of them is applied.
+    /// One result per operation, in order. At least one operation was applied.
     pub results: Vec<OperationResult>,
-    /// The words of `f + 1` replicas, equal but for the signer, each signature checked.
+    /// Matching replies from `f + 1` replicas, with verified signatures.
     pub proof: Vec<Signed<Reply>>,
 }
 
 impl Committed {
-    /// The first operation's answer: the answer, for a request with a single operation.
+    /// Returns the first operation's result. This is convenient for requests with a single
+    /// operation.
     #[must_use]
     pub fn answer(&self) -> Option<&Answer> {
         self.results.first().map(|result| &result.answer)
     }
 }
 
-/// A request that `f + 1` replicas refuse alike. It changed nothing.
+/// A request that `f + 1` replicas have rejected. None of its operations took effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejected {
-    /// A stable word for programs, such as `no-such-room` or `nonce-reused`.
+    /// A stable, machine-readable error code, such as `no-such-room` or `nonce-reused`.
     pub code: String,
-    /// A sentence for people.
+    /// A human-readable explanation.
     pub reason: String,
 }
 
-/// How a submission ended.
+/// The outcome of a submitted request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It stands in the agreed order, was executed, and this came of it.
+    /// The request was committed and executed.
     Committed(Committed),
-    /// It was refused, with a reason that all honest replicas give.
+    /// The request was rejected, for a reason on which all honest replicas agree.
     Rejected(Rejected),
-    /// The deadline passed, and it may be executed yet. Asking again under the same ticket is safe
-    /// and never executes twice. Whatever the session submits later takes it along, for a session's
-    /// operations run in their order.
+    /// The deadline passed without a result, but the request may still be executed. Retrying with
+    /// the same ticket is safe and never executes it twice. Submitting a later request in the same
+    /// session also resends this one, because a session's requests are executed in order.
     Pending,
 }
 
-/// A query's answer.
+/// The verified response to a query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answered {
-    /// The answer.
+    /// The application's response.
     pub answer: Answer,
-    /// The answer is at least as new as this executed sequence.
+    /// The response reflects the state at this sequence number or later.
     pub sequence: Sequence,
-    /// Whether the question had to be ordered, because `f + 1` replicas did not agree in time.
+    /// Whether the query had to go through consensus because `f + 1` replicas did not agree in
+    /// time.
     pub ordered: bool,
-    /// The signed words of the replicas that agreed; empty for an ordered question and for a read.
-    /// [`Answered::signed`] has them in the form that is handed on.
+    /// The signed statements of the replicas that agreed. Empty if the query went through consensus
+    /// or was made with `read` or `read_latest`. [`Answered::signed`] converts them to a proof that
+    /// can be shared.
     pub proof: Vec<Signed<SignedOutcome>>,
 }
 
-/// Why a request was not taken.
+/// The reason why a request could not be submitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// The session was never opened in this pool.
+    /// The session is not open in this pool.
     #[error("this pool has no session with that key; open it first")]
     UnknownSession,
-    /// Where the session stands is not known yet.
+    /// The session's next nonce is not known yet.
     #[error("the replicas have not said yet where this session stands; wait for Ready")]
     NotReady,
-    /// Too many requests without an outcome.
+    /// The session has too many requests without an outcome.
     #[error("the session's window is full; wait for an outcome, or ask again for those that are pending")]
     WindowFull,
-    /// A request has at least one operation.
+    /// The request has no operations.
     #[error("a request without operations; give it at least one")]
     Empty,
-    /// Larger than replicas take.
+    /// The request exceeds the replicas' size limits.
     #[error("the request exceeds 1 MiB or 1024 operations, or one of these 68 KiB; split it")]
     TooLarge,
-    /// A nonce that is taken by another request.
+    /// The nonce already belongs to a different request.
     #[error("this nonce already belongs to another request")]
     NonceTaken,
-    /// Nothing is known under this ticket.
+    /// The pool knows no request with this ticket.
     #[error("no request is known under this ticket; submit the signed request again")]
     UnknownTicket,
 }

@@ -1,4 +1,4 @@
-//! One request on its way to an outcome.
+//! The state of one request that is waiting for its outcome.
 
 use crate::output::{Committed, OperationResult, Outcome, Rejected};
 use crate::tally::{Decision, Tally, Word};
@@ -8,22 +8,22 @@ use outvote_types::{Answer, Digest, Instant, ReplicaId, Reply, Request, ResultKi
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Characters of a replica's own words that are shown to a user at most.
+/// Maximum number of characters from a replica's error text that are shown to the user.
 const MAX_REASON_CHARACTERS: usize = 300;
 
-/// The code of a request under whose nonce another one was ordered.
+/// The error code for a request whose nonce was used by a different request.
 pub(crate) const NONCE_REUSED_CODE: &str = "nonce-reused";
-/// What replicas mean by it, and what to do.
+/// The explanation and advice that accompany `NONCE_REUSED_CODE`.
 const NONCE_REUSED: &str = "another request was ordered under this session's nonce. A key is for one program \
                             at a time; if no other has it, that one was still on its way when this program \
                             was started: submit yours again";
 
-/// A set of replicas as bits; a committee has at most 128 members.
+/// A set of replicas, stored as a bitmask. A committee has at most 128 members.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Members(u128);
 
 impl Members {
-    /// Adds `id`; says whether it is new.
+    /// Adds `id`, and returns true if it was not in the set before.
     pub(crate) const fn add(&mut self, id: ReplicaId) -> bool {
         let fresh = !self.has(id);
         self.0 |= 1u128 << (id.0 % 128);
@@ -47,66 +47,72 @@ impl Members {
     }
 }
 
-/// What one replica's result led to.
+/// The follow-up that one replica's result requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Weighed {
-    /// Nothing of interest.
+    /// No follow-up is needed, beyond checking whether the request is now decided.
     Nothing,
-    /// The replica executed it earlier: ask it for the original result.
+    /// The replica had already executed the request, so ask it for the original result.
     AskOriginal,
-    /// It came before an earlier one of its session, and there was no room to hold it.
+    /// The request arrived before an earlier request of its session, and the replica had no room to
+    /// hold it.
     NotHeld,
 }
 
-/// A request without an outcome, with all claims about it.
+/// A request without an outcome, together with everything that replicas have reported about it.
 #[derive(Debug)]
 pub(crate) struct Pending {
     pub(crate) request: Request,
     pub(crate) digest: Digest,
-    /// When it was sent first, or somebody asked again.
+    /// The time at which the caller submitted or last retried the request.
     pub(crate) launched: Instant,
-    /// When the outcome becomes "pending".
+    /// The time at which the request is reported as pending.
     pub(crate) deadline: Instant,
-    /// When it goes to every replica; [`Instant`]'s maximum once it did.
+    /// The time at which the request is broadcast to all replicas. Set to the maximum [`Instant`]
+    /// afterwards.
     pub(crate) spread_at: Instant,
-    /// When it is sent again.
+    /// The time of the next retransmission.
     pub(crate) resend_at: Instant,
-    /// The pause after the next sending, milliseconds.
+    /// The current retransmission interval in milliseconds.
     pub(crate) pause_ms: u64,
-    /// Whether it goes to every replica by now.
+    /// Whether the request is now sent to all replicas rather than `f + 1`.
     pub(crate) spread: bool,
-    /// Whether the deadline passed: results are still weighed, but nothing is sent until somebody
-    /// asks again, or submits something that must run after it.
+    /// Whether the request is parked because its deadline passed. Results are still counted, but
+    /// the request is not sent again until the caller retries it or submits a later request that
+    /// depends on it.
     pub(crate) parked: bool,
-    /// Since when it is known that its nonce was used up, by it or by another one, while nobody has
-    /// told its outcome since it was launched; [`Instant`]'s maximum if it is not.
+    /// The time since which, in the current attempt, the nonce has been known to be used by this
+    /// request or another. The maximum [`Instant`] if the nonce is not known to be used.
     pub(crate) passed_at: Instant,
-    /// Whether "pending" was said of it, so that nobody waits for its outcome now.
+    /// Whether the request has been reported as pending, so that no caller is waiting for its
+    /// outcome.
     pub(crate) is_told: bool,
-    /// Whether it was sent since it was launched.
+    /// Whether the request has been sent in the current attempt.
     pub(crate) is_sent: bool,
-    /// When it was, or was launched.
+    /// The time at which the request was sent, or at which the attempt started if it has not been
+    /// sent yet.
     pub(crate) sent_at: Instant,
-    /// Whether it is due to be sent and waits for the session's earlier ones.
+    /// Whether the request is due to be sent but is waiting for earlier requests of its session.
     pub(crate) put_off: bool,
-    /// The timer that is set for it.
+    /// The time for which the request's timer is set.
     pub(crate) timer_at: Instant,
-    /// Replicas asked for the original result since the last retransmission.
+    /// The replicas that have been asked for the original result since the last retransmission.
     pub(crate) asked: Members,
-    /// Replicas that were too busy for it, each with the moment at which it goes there again.
+    /// The replicas that responded "busy", each with the time at which to resend the request to it.
     pub(crate) waiting_for: BTreeMap<ReplicaId, Instant>,
-    /// How often each replica was too busy, for the pauses' growth.
+    /// The number of "busy" responses from each replica, for exponential backoff.
     pub(crate) busy: BTreeMap<ReplicaId, u32>,
     tally: Tally,
     invalid: BTreeMap<ReplicaId, String>,
-    /// Replicas that say that another request was executed under its nonce.
+    /// The replicas that report that a different request was executed with this nonce.
     displaced: Members,
-    /// Replicas that say that there was no room to hold it.
+    /// The replicas that report that they had no room to hold this request.
     not_held: Members,
 }
 
 impl Pending {
-    /// Forgets whom it asked, and what they said.
+    /// Clears the per-replica lookups, backoffs and results, because replica IDs may differ after a
+    /// membership change.
     pub(crate) fn forget_members(&mut self) {
         (self.asked, self.waiting_for, self.busy, self.tally) = Default::default();
     }
@@ -139,49 +145,52 @@ impl Pending {
         }
     }
 
-    /// R4: when half the patience is gone it goes to every replica, and after a pause it is sent
-    /// again.
+    /// R4: schedules the broadcast to all replicas after half the retry timeout, and the first
+    /// retransmission after `pause_ms`.
     pub(crate) const fn start_clocks(&mut self, now: Instant, patience_ms: u64, pause_ms: u64) {
         self.sent_at = now;
         self.spread_at = after_ms(now, patience_ms / 2);
         self.resend_at = after_ms(now, pause_ms);
     }
 
-    /// The earliest moment at which something is to be done for it.
+    /// Returns the time of the request's next deadline, retransmission or broadcast.
     pub(crate) fn next_moment(&self) -> Instant {
         let due = self.deadline.min(self.resend_at);
-        // R4: patience with replicas begins when they have it. Where more is asked than they can
-        // do, most requests wait for their turn here for seconds, and to look at each of them every
-        // time would cost this client as much as to send it.
+        // R4: the retry timeout only starts once the request has been sent. Under overload most
+        // requests queue in the client for seconds, and waking up for each of them would cost as
+        // much as sending it.
         if self.is_sent { due.min(self.spread_at) } else { due }
     }
 
-    /// Whether a result from `from` under this word can still matter; asked before its signature is
-    /// checked.
+    /// Returns true if this result from `from` is for this request and is not already recorded.
+    /// Called before verifying the signature, to avoid needless work.
     pub(crate) fn wants(&self, from: ReplicaId, result: &ProvenResult, word: &Word) -> bool {
-        // One block executes a whole request, and honest replicas tell all that came of it
+        // A request is executed entirely in one block, and honest replicas send all of its results
         // together.
         result.request == self.digest
             && result.operations.len() == self.request.body.operations.len()
             && !self.tally.has(from, word)
     }
 
-    /// Weighs a result that is wanted. That its replica signed the root, and that its leaves stand
-    /// under it, was checked.
+    /// Processes a result for which `wants` returned true. The caller must have verified the
+    /// reply's signature and the Merkle proof.
     pub(crate) fn weigh(&mut self, reply: &Arc<Signed<Reply>>, result: ProvenResult) -> Weighed {
-        // Only what the application itself refuses differs between the operations of a request.
+        // The first operation's kind is representative, because operations of one request differ
+        // only in whether the application rejected them.
         let Some(kind) = result.operations.first().map(|first| first.kind) else {
             return Weighed::Nothing;
         };
         match kind {
-            // E3: its final result comes with the block that releases it.
+            // E3: a held request gets its final result in the block that releases it.
             ResultKind::Held => Weighed::Nothing,
-            // E4: executed before; only the original leaves prove it.
+            // E4: the request was executed earlier, and only the original result leaves can prove
+            // its outcome.
             ResultKind::Duplicate if self.asked.add(reply.body.replica) => Weighed::AskOriginal,
             ResultKind::Duplicate => Weighed::Nothing,
-            // E6: the session is as it was.
+            // E6: the session is unchanged, so the request can be sent again.
             ResultKind::TooFar => Weighed::NotHeld,
-            // E9: not now; sent again like any other that got no outcome.
+            // E9: the request was only deferred. It is retransmitted like any other request without
+            // an outcome.
             ResultKind::Refused if result.operations.iter().all(|one| kind.is_put_off(&one.answer)) => {
                 Weighed::Nothing
             }
@@ -192,10 +201,11 @@ impl Pending {
         }
     }
 
-    /// Takes a replica's word that it was not held. Once one of them is honest, it goes out again
-    /// when the next of its session has its outcome: as a rule that is the one which was missing,
-    /// and a leader that turns the order round, while others have taken all the room (E3), would
-    /// else have each wait for its own clock.
+    /// Records a replica's report that it could not hold the request. Once `weak` replicas agree,
+    /// the request is marked for resending at the session's next outcome, which is usually that of
+    /// the missing predecessor. Otherwise, if other clients fill the space for held requests (E3),
+    /// a leader that reverses the order could make every request wait for its own retransmission
+    /// timer.
     pub(crate) fn on_not_held(&mut self, from: ReplicaId, weak: usize) {
         self.not_held.add(from);
         if self.not_held.count() >= weak {
@@ -204,43 +214,45 @@ impl Pending {
         }
     }
 
-    /// Takes a replica's word that the request's bytes are invalid.
+    /// Records a replica's report that the request is invalid.
     pub(crate) fn on_invalid(&mut self, from: ReplicaId, reason: &[u8]) {
         let words = String::from_utf8_lossy(reason);
         let words = words.chars().filter(|c| !c.is_control()).take(MAX_REASON_CHARACTERS).collect();
         self.invalid.insert(from, words);
     }
 
-    /// Whether `from` says, and has not said before, that another request was executed under this
-    /// nonce. Where one was, this one never is (E2), and if it comes long after, replicas take it
-    /// for a duplicate (E4) and have no other word for it.
+    /// Returns true if `from` newly reports that a different request was executed with this nonce.
+    /// This request can then never be executed (E2). If it arrives much later, replicas mistake it
+    /// for a duplicate (E4), so this report is the only way to learn the truth.
     pub(crate) fn is_displaced(&self, from: ReplicaId, result: &ProvenResult) -> bool {
         let is_end = result.operations.iter().any(|operation| operation.kind.is_end(&operation.answer));
         result.request != self.digest && is_end && !self.displaced.has(from)
     }
 
-    /// Takes a replica's word on another request under this nonce; says whether it matters.
+    /// Records a replica's result for a different request with this nonce. Returns true if it
+    /// counts towards rejecting this request.
     pub(crate) fn on_other(&mut self, from: ReplicaId, result: &ProvenResult) -> bool {
         self.is_displaced(from, result) && self.displaced.add(from)
     }
 
-    /// They are not: all that was said of them is forgotten.
+    /// Discards all reports that the request is invalid, after the client has found it to be valid.
     pub(crate) fn forget_invalid(&mut self) {
         self.invalid.clear();
     }
 
-    /// Whether `weak` replicas say that its bytes are invalid. Such a request is never ordered
-    /// (N8), so its nonce is still to be used.
+    /// Returns true if `weak` replicas report that the request is invalid. An invalid request is
+    /// never ordered (N8), so its nonce remains unused.
     pub(crate) fn is_invalid(&self, weak: usize) -> bool {
         self.invalid.len() >= weak
     }
 
-    /// R3: committed or rejected as soon as `weak` replicas say the same, otherwise not decided.
+    /// R3: returns the committed or rejected outcome once `weak` replicas agree on it, and `None`
+    /// until then.
     pub(crate) fn outcome(&self, weak: usize) -> Option<Outcome> {
         if self.is_invalid(weak) {
             return Some(Outcome::Rejected(self.invalid_reason()));
         }
-        // E5
+        // E5: a different request has used this nonce.
         if self.displaced.count() >= weak {
             return Some(Outcome::Rejected(nonce_reused()));
         }
@@ -258,12 +270,12 @@ impl Pending {
         Some(Outcome::Committed(Committed { sequence, block, request, results, proof }))
     }
 
-    /// Whether more than `liars` replicas contradict all others about it.
+    /// Returns true if more than `liars` replicas disagree with the most common result.
     pub(crate) fn is_contradicted(&self, liars: usize) -> bool {
         self.tally.is_contradicted(liars)
     }
 
-    /// The reason that most replicas gave.
+    /// Returns a rejection with the reason that most replicas gave.
     fn invalid_reason(&self) -> Rejected {
         let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
         for reason in self.invalid.values() {

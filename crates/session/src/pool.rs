@@ -1,4 +1,4 @@
-//! Many sessions over one set of links.
+//! The client's state machine, which runs many sessions over one set of connections.
 
 use crate::fetch_receipt::ReceiptWish;
 use crate::gone::Inquiry;
@@ -23,10 +23,10 @@ use outvote_types::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Any number of sessions (signing keys) that share the links to one committee.
+/// Any number of sessions (signing keys) that share the connections to one committee.
 ///
-/// Tell it what happens with [`Pool::on_link`], [`Pool::on_message`] and [`Pool::tick`]; after
-/// each, or after a handful, carry out what [`Pool::drain`] gives.
+/// Feed it events with [`Pool::on_link`], [`Pool::on_message`] and [`Pool::tick`]. After each
+/// event, or after a few, call [`Pool::drain`] and carry out the outputs.
 pub struct Pool {
     pub(crate) tunables: Tunables,
     pub(crate) verifier: ReplyVerifier,
@@ -35,32 +35,35 @@ pub struct Pool {
     pub(crate) next_nonces: BTreeMap<PublicKey, NextNonce>,
     pub(crate) queries: BTreeMap<u64, Query>,
     pub(crate) reads: Reads,
-    /// Who is asked for its lock by the next [`Pool::drain`], and the last question that needs it.
+    /// The replicas that the next [`Pool::drain`] asks for their lock, each with the ID of the
+    /// latest query that needs it.
     pub(crate) lock_wishes: BTreeMap<ReplicaId, u64>,
-    /// The highest id under which each was asked for it, and how many statements it still owes.
+    /// For each replica, the highest ID with which its lock was requested, and the number of status
+    /// statements still outstanding.
     pub(crate) locks_owed: BTreeMap<ReplicaId, (u64, u64)>,
     pub(crate) ordered: BTreeMap<Ticket, u64>,
     pub(crate) wishes: BTreeMap<u64, ReceiptWish>,
-    /// What receipts bring along. A pool of a later committee has none until it is told.
+    /// The chain of committees to include in receipts. After the first epoch it is `None` until
+    /// `know_lineage` supplies it.
     pub(crate) lineage: Option<Lineage>,
     pub(crate) timers: Timers,
     pub(crate) jitter: Jitter,
     pub(crate) outputs: Vec<Output>,
-    /// Requests for each replica, sent together by the next [`Pool::drain`].
+    /// The requests queued for each replica, which the next [`Pool::drain`] sends together.
     pub(crate) requests: BTreeMap<ReplicaId, Vec<Request>>,
-    /// Sessions that no replica was told of yet.
+    /// Newly opened sessions whose results the pool has not subscribed to yet.
     pub(crate) unwatched: Vec<PublicKey>,
-    /// What is asked about requests whose nonces were used up.
+    /// Pending lookups of the outcomes of requests whose nonces have been used.
     pub(crate) inquiries: BTreeMap<Ticket, Inquiry>,
     next_id: u64,
     seen: Sequence,
 }
 
 impl Pool {
-    /// A pool without sessions and with all links down.
+    /// Creates a pool with no sessions and all connections down.
     ///
     /// # Errors
-    /// When the committee has a size that Byzantine agreement cannot serve.
+    /// Fails if the committee's size is not supported in its mode.
     pub fn new(committee: &Committee, verify: SharedVerify, tunables: Tunables) -> Result<Self, QuorumError> {
         let quorum = committee.quorum()?;
         let tunables = tunables.sane();
@@ -89,15 +92,16 @@ impl Pool {
         })
     }
 
-    /// Opens the session of this key. Without `next`, the nonce of its next request, the replicas
-    /// are asked, and the session takes submissions after [`Output::Ready`]. A fresh key stands at
-    /// nonce 1.
+    /// Opens a session for `signer` and returns its public key. `next` is the nonce of its next
+    /// request, which is 1 for a new key. If `next` is `None`, the pool asks the replicas, and the
+    /// session accepts submissions after [`Output::Ready`].
     ///
-    /// A session that is open already learns from `next` that all nonces below it are used up.
+    /// If the session is already open, `next` tells it that all lower nonces have been used.
     pub fn open(&mut self, now: Instant, signer: SessionKey, next: Option<Nonce>) -> PublicKey {
         let key = signer.public_key();
         if let Some(state) = self.sessions.get_mut(&key) {
-            // Before the replicas have answered, others still wait for their word.
+            // Ignore `next` until the replicas have responded, because other callers are still
+            // waiting for `Ready`.
             if let Some(next) = next.filter(|_| state.is_ready()) {
                 state.stands_at(next);
             }
@@ -114,8 +118,8 @@ impl Pool {
         key
     }
 
-    /// Forgets a session and its requests. Those in flight may still be executed; no outcome is
-    /// reported for them.
+    /// Closes a session and forgets its requests. Requests in flight may still be executed, but
+    /// their outcomes are not reported.
     pub fn close(&mut self, session: &PublicKey) {
         if let Some(state) = self.sessions.remove(session) {
             for (nonce, pending) in &state.pending {
@@ -125,8 +129,8 @@ impl Pool {
         self.next_nonces.remove(session);
         self.inquiries.retain(|ticket, _| ticket.session != *session);
         self.unwatched.retain(|key| key != session);
-        // A question that took its place in the order has no outcome to wait for any more: only
-        // replicas that agree can answer it.
+        // A query that was being ordered through this session will get no outcome now. It can only
+        // finish if enough replicas' direct responses agree.
         let unordered = self.ordered.extract_if(.., |ticket, _| ticket.session == *session);
         for (_, id) in unordered {
             if let Some(query) = self.queries.get_mut(&id) {
@@ -136,31 +140,31 @@ impl Pool {
         }
     }
 
-    /// The nonce that the session's next request will carry, for operations whose authors sign it
-    /// in advance.
+    /// Returns the nonce of the session's next request. Authors need it to sign their operations in
+    /// advance.
     #[must_use]
     pub fn next_nonce(&self, session: &PublicKey) -> Option<Nonce> {
         self.sessions.get(session)?.next_nonce()
     }
 
-    /// Whether [`Pool::submit`] would take a request of this session now.
+    /// Returns true if [`Pool::submit`] would currently accept a request for this session.
     #[must_use]
     pub fn has_room(&self, session: &PublicKey) -> bool {
         self.sessions.get(session).is_some_and(|state| state.room(self.tunables.in_flight).is_ok())
     }
 
-    /// Whether anything is being done for a request of this session; if not, no [`Output`] will
-    /// come of those without an outcome.
+    /// Returns true if the pool is actively sending or waiting for a request of this session. If
+    /// not, do not wait for an [`Output`] about the session's undecided requests.
     #[must_use]
     pub fn is_at_work(&self, session: &PublicKey) -> bool {
         self.sessions.get(session).is_some_and(SessionState::is_at_work)
     }
 
-    /// Signs the operations as one request of `session` and sends it. Exactly one
+    /// Signs `operations` as one request of `session` and sends it. Exactly one
     /// [`Output::Finished`] follows.
     ///
     /// # Errors
-    /// See [`SubmitError`]; nothing was sent then.
+    /// See [`SubmitError`]. Nothing is sent if this fails.
     pub fn submit(
         &mut self,
         now: Instant,
@@ -173,11 +177,10 @@ impl Pool {
         self.submit_signed(now, request)
     }
 
-    /// Sends a request that the session's owner signed elsewhere, or in an earlier life of this
-    /// process.
+    /// Sends an already signed request, such as one signed elsewhere or saved before a restart.
     ///
     /// # Errors
-    /// See [`SubmitError`]; nothing was sent then.
+    /// See [`SubmitError`]. Nothing is sent if this fails.
     pub fn submit_signed(&mut self, now: Instant, request: Request) -> Result<Ticket, SubmitError> {
         let ticket = Ticket { session: request.body.session, nonce: request.body.nonce };
         let state = self.sessions.get_mut(&ticket.session).ok_or(SubmitError::UnknownSession)?;
@@ -186,12 +189,12 @@ impl Pool {
         Ok(ticket)
     }
 
-    /// Asks again for a request whose deadline passed: the same bytes under the same nonce, so it
-    /// never runs twice (R3).
+    /// Retries a request whose deadline has passed. The retry uses the same bytes and nonce, so the
+    /// request is never executed twice (R3).
     ///
     /// # Errors
-    /// [`SubmitError::UnknownTicket`] when the request already had its final outcome or never was
-    /// one of this pool.
+    /// Returns [`SubmitError::UnknownTicket`] if the request's final outcome has already been
+    /// reported, or if it was never submitted to this pool.
     pub fn ask_again(&mut self, now: Instant, ticket: Ticket) -> Result<(), SubmitError> {
         let state = self.sessions.get_mut(&ticket.session).ok_or(SubmitError::UnknownSession)?;
         if let Some(outcome) = state.take_late(ticket.nonce) {
@@ -203,7 +206,7 @@ impl Pool {
         Ok(())
     }
 
-    /// A link came up or went down.
+    /// Reports that the connection to `peer` came up or went down.
     pub fn on_link(&mut self, peer: ReplicaId, up: bool) {
         if !self.links.set(peer, up) {
             return;
@@ -214,13 +217,14 @@ impl Pool {
             self.requests.remove(&peer);
             self.forget_watch(peer);
         }
-        // Requests that went only to whom is lost, or to nobody, need not wait for their next turn.
+        // Some requests may have gone only to the lost replica, or to too few replicas, so resend
+        // now instead of waiting for the retransmission timer.
         if !up || self.links.reachable().len() <= self.verifier.keyring().quorum().weak() {
             self.resend_all();
         }
     }
 
-    /// Does what is due.
+    /// Handles expired timers. Call this at the time returned by `wake_at`.
     pub fn tick(&mut self, now: Instant) {
         while let Some(timer) = self.timers.pop_due(now) {
             match timer {
@@ -237,33 +241,33 @@ impl Pool {
         }
     }
 
-    /// When [`Pool::tick`] has something to do next.
+    /// Returns the time at which [`Pool::tick`] should next be called.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.timers.next()
     }
 
-    /// The highest sequence at which something of this pool was seen committed, or a question
-    /// answered.
+    /// Returns the highest sequence number at which this pool has seen a request committed or a
+    /// query answered.
     #[must_use]
     pub const fn seen(&self) -> Sequence {
         self.seen
     }
 
-    /// The highest view that `f + 1` replicas claim.
+    /// Returns the highest view that `f + 1` replicas claim to have reached.
     #[must_use]
     pub fn view(&self) -> View {
         self.links.view()
     }
 
-    /// The committee with its domains.
+    /// Returns the committee and its signing domains.
     #[must_use]
     pub const fn keyring(&self) -> &Arc<Keyring> {
         self.verifier.keyring()
     }
 
-    /// All that is to be sent and reported, in order. Requests that were submitted together travel
-    /// together.
+    /// Takes the queued messages to send and events to report, in order. Requests submitted since
+    /// the last call are batched into shared messages.
     #[must_use]
     pub fn drain(&mut self) -> Vec<Output> {
         self.ask_for_locks();
@@ -287,7 +291,8 @@ impl Pool {
         outputs
     }
 
-    /// Tells a replica that has just become reachable all that it must know.
+    /// Sends the current subscriptions and all unanswered lookups and queries to a replica that has
+    /// just become reachable.
     fn greet(&mut self, peer: ReplicaId) {
         self.watch_again(peer);
         let unanswered =
@@ -315,7 +320,7 @@ impl Pool {
         }
     }
 
-    /// R4: how long an outcome is waited for, as the replicas' window is now.
+    /// R4: returns how long to wait for an outcome, given the replicas' current view timeout.
     pub(crate) fn deadline_ms(&self) -> u64 {
         self.tunables.deadline_in(self.links.window_ms())
     }
@@ -324,19 +329,20 @@ impl Pool {
         self.requests.entry(to).or_default().push(request.clone());
     }
 
-    /// Takes note of the place of something that `f + 1` replicas say alike.
+    /// Raises the sequence number returned by `seen`. `f + 1` replicas must have confirmed
+    /// `sequence`.
     pub fn note_seen(&mut self, sequence: Sequence) {
         self.seen = self.seen.max(sequence);
     }
 
-    /// An id for a question to replicas that this pool uses for none of its own.
+    /// Returns a message ID that the pool will not use for anything else.
     pub const fn fresh_id(&mut self) -> u64 {
         self.next_id += 1;
         self.next_id
     }
 }
 
-/// Cuts requests into messages within the bounds of count and bytes.
+/// Splits `requests` into `Submit` messages that respect the count and size limits.
 fn submit(to: ReplicaId, requests: Vec<Request>, outputs: &mut Vec<Output>) {
     let mut send = |part: Vec<Request>| {
         outputs.push(Output::Send { to, message: ToReplica::Submit(BoundedVec::truncated(part)) });

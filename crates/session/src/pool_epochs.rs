@@ -1,4 +1,4 @@
-//! A pool goes over to the next committee, with all that waits (H22).
+//! Switches a pool and its pending work to a new committee after a membership change (H22).
 
 use crate::links::Links;
 use crate::output::{Output, Ticket};
@@ -8,15 +8,16 @@ use outvote_types::{Instant, QuorumError};
 use std::sync::Arc;
 
 impl Pool {
-    /// Goes on with the present committee of this lineage, with all links down. Requests keep their
-    /// bytes, so each still runs once.
+    /// Switches to the current committee of `lineage`. All connections are then considered down.
+    /// Pending requests are resent unchanged, so each is still executed at most once.
     ///
     /// # Errors
-    /// When that committee has a size that agreement cannot serve.
+    /// Fails if the new committee's size is not supported in its mode.
     pub fn enter(&mut self, now: Instant, lineage: Lineage) -> Result<(), QuorumError> {
         self.links = Links::new(lineage.present().quorum()?, self.tunables.seed);
         self.verifier = self.verifier.with_keyring(Arc::new(Keyring::new(lineage.present().clone())));
-        // A member's number may be another member's now. So nothing that one said counts on.
+        // Replica IDs may now belong to different replicas, so discard everything that is keyed by
+        // them.
         self.outputs.retain(|output| !matches!(output, Output::Send { .. }));
         self.requests.clear();
         self.lock_wishes.clear();

@@ -1,4 +1,4 @@
-//! What a pool does with messages.
+//! The pool's handling of messages from replicas.
 
 use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, Ticket};
 use crate::pending::{NONCE_REUSED_CODE, Weighed};
@@ -10,16 +10,17 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Answer, Instant, Nonce, PublicKey, ReplicaId, Reply, Signed};
 use std::sync::Arc;
 
-/// How often a repeated question of any kind goes out again, milliseconds.
+/// The interval in milliseconds at which unanswered queries and lookups are repeated.
 pub(crate) const REPEAT_MS: u64 = 200;
 
 impl Pool {
-    /// Takes a message that came over the authenticated link of `from`.
+    /// Handles a message from the authenticated connection to `from`.
     pub fn on_message(&mut self, now: Instant, from: ReplicaId, message: ToClient) {
         match message {
             ToClient::Results { reply, hint, bundle } => {
-                // How much waits is judged with these results, but what they end is not sent again
-                // to another leader.
+                // Record the hint first, so that congestion control sees it when processing these
+                // results. Resend to a new leader last, so that requests which just finished are
+                // not resent.
                 let has_moved = self.links.on_hint(now, from, hint);
                 self.on_results(now, from, reply, bundle);
                 if has_moved {
@@ -47,7 +48,8 @@ impl Pool {
             }
             ToClient::Receipt { id, parts } => self.on_receipt_parts(from, id, parts.map(|parts| *parts)),
             ToClient::Report { id, json } => self.on_statement(now, from, id, &json),
-            // These belong to a follower or to the caller that asked that one replica.
+            // These messages are handled by a `Follower`, or by the caller that contacted this
+            // replica directly.
             ToClient::Block { .. }
             | ToClient::StreamGone { .. }
             | ToClient::Behaved { .. }
@@ -60,9 +62,10 @@ impl Pool {
         self.outputs.push(Output::Distrust { replica, why });
     }
 
-    /// A replica's word on a nonce, which does not say on which request. If an earlier one gave
-    /// this nonce back, the word may be on that, and late: a request that is executed would be
-    /// called invalid, and its user would submit it anew.
+    /// Handles a replica's report that a request is invalid. The report names only the nonce, so it
+    /// may be a late report about an earlier request that released this nonce. Trusting it could
+    /// make the user resubmit a request that was in fact executed, so the request is also checked
+    /// locally.
     fn on_invalid(&mut self, now: Instant, from: ReplicaId, ticket: Ticket, reason: &[u8]) {
         let weak = self.keyring().quorum().weak();
         let Some(pending) =
@@ -71,7 +74,8 @@ impl Pool {
             return;
         };
         pending.on_invalid(from, reason);
-        // N8: a pure function of its bytes, which are here, too. Looked at only when it matters.
+        // N8: validity depends only on the request's bytes, so the client can check it too. Do so
+        // only once enough reports have arrived to reject the request.
         if pending.is_invalid(weak) && self.verifier.is_valid_request(&pending.request) {
             return pending.forget_invalid();
         }
@@ -87,15 +91,15 @@ impl Pool {
                 pending.wants(from, result, &word) || pending.is_displaced(from, result)
             })
         };
-        // R1: one signature and one proof for all that came of the block, looked at only when a
-        // result still matters.
+        // R1: one signature and one Merkle proof cover all of these results. Skip verifying them if
+        // no result is still needed.
         if !bundle.results.iter().any(is_wanted) {
             return;
         }
         if !self.verifier.is_word_of(from, &reply) {
             return self.distrust(from, "a REPLY without its own valid signature");
         }
-        // R2: the proof must lead from the leaves to the root that was signed.
+        // R2: the Merkle proof must lead from the results to the signed root.
         let is_covered = self.verifier.is_proven(&bundle, reply.body.result_root);
         if !is_covered {
             return self.distrust(from, "results that its own signed root does not cover");
@@ -125,9 +129,9 @@ impl Pool {
         }
     }
 
-    /// Reports the outcome of a request, if enough replicas said the same.
+    /// Reports a request's outcome if enough replicas agree on it.
     fn settle(&mut self, now: Instant, ticket: Ticket) {
-        // R2, R3: one of f + 1 replicas is honest.
+        // R2, R3: require f + 1 replicas, so that at least one is honest.
         let weak = if planted::is_on(Bug::OneWordIsEnough) { 1 } else { self.keyring().quorum().weak() };
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
         let Some(outcome) = state.pending.get(&ticket.nonce).and_then(|pending| pending.outcome(weak)) else {
@@ -136,8 +140,8 @@ impl Pool {
         let Some(pending) = state.pending.remove(&ticket.nonce) else { return };
         self.inquiries.remove(&ticket);
         state.on_outcome(now, pending.sent_at, self.links.is_crowded_since(pending.sent_at));
-        // E2: what an application refuses uses up its nonce, whatever word the application has for
-        // it.
+        // E2: only an invalid request leaves its nonce unused. A rejection by the application uses
+        // up the nonce, whatever its error code.
         if pending.is_invalid(weak) || planted::is_on(Bug::RetriesUnderNewNonce) {
             state.release(ticket.nonce);
         }
@@ -150,8 +154,8 @@ impl Pool {
         }
         let is_behind = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
         if is_behind && !self.next_nonces.contains_key(&ticket.session) {
-            // Another program may have used up many more: what is submitted from now on is not to
-            // share its fate.
+            // Another program with this key may have used many more nonces. Fetch the next nonce
+            // again, so that later requests are not rejected too.
             self.ask_standing(now, ticket.session);
         }
         if pending.is_told {
@@ -167,11 +171,13 @@ impl Pool {
             self.outputs.push(Output::Finished { ticket, outcome });
             return;
         };
-        // What waits for room in this session hears of no other end.
+        // An ordered query produces no `Finished`, so emit `Late` to wake callers that are waiting
+        // for room in this session.
         self.outputs.push(Output::Late { ticket });
         let is_displaced = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
         if is_displaced && let Some(query) = self.queries.get_mut(&id) {
-            // E5: nobody has answered it yet, and it changes nothing: its timer orders it anew.
+            // E5: the query lost its nonce to another request. It has no side effects, so its timer
+            // can safely submit it again.
             self.timers.cancel(query.timer_at, Timer::Query(id));
             (query.ticket, query.timer_at) = (None, after_ms(now, REPEAT_MS).min(query.deadline));
             self.timers.set(query.timer_at, Timer::Query(id));
@@ -197,17 +203,17 @@ impl Pool {
         self.outputs.push(Output::Answered { query: QueryId(id), answer });
     }
 
-    /// Whether replicas contradict each other about this request more than `f` liars can: it was
-    /// executed, and as a rule the application is not deterministic. It has no outcome as long as
-    /// that is so.
+    /// Returns true if the replicas disagree about this request's result more than `f` liars could
+    /// explain. The request was executed, and the usual cause is a non-deterministic application.
+    /// The request gets no outcome while the disagreement lasts.
     #[must_use]
     pub fn is_contradicted(&self, ticket: &Ticket) -> bool {
         let pending = self.sessions.get(&ticket.session).and_then(|state| state.pending.get(&ticket.nonce));
         pending.is_some_and(|pending| pending.is_contradicted(self.keyring().quorum().f()))
     }
 
-    /// A replica's claim of its term. When the probable leader changed, it gets what is in flight
-    /// without delay.
+    /// Handles a replica's hint. If the probable leader has changed, resends the requests in flight
+    /// immediately.
     fn on_hint(&mut self, now: Instant, from: ReplicaId, hint: Hint) {
         if self.links.on_hint(now, from, hint) {
             self.resend_all();
@@ -235,7 +241,8 @@ impl Pool {
         if !was_ready {
             self.outputs.push(Output::Ready { session, next });
         } else if let Some(nonce) = passed {
-            // It holds up nothing any more, so there may be room.
+            // This request's nonce has been used, so it no longer blocks later requests and the
+            // session may have room.
             self.outputs.push(Output::Late { ticket: Ticket { session, nonce } });
         }
     }
@@ -249,7 +256,7 @@ impl Pool {
         }
         question.ask_again_at = after_ms(now, self.tunables.retransmit_ms);
         self.timers.set(question.ask_again_at, Timer::NextNonce(session));
-        // Asked of all: an earlier answer may be outdated by now.
+        // Ask all replicas again, because their earlier responses may be outdated.
         for to in reachable {
             self.outputs.push(Output::Send { to, message: ToReplica::Session(session) });
         }
@@ -260,9 +267,8 @@ impl Pool {
             self.on_silence(from, id);
         }
         let Some(wish) = self.wishes.get_mut(&id) else { return };
-        // A replica that has nothing yet is asked again by the timer. Its first parts count:
-        // whatever else it sends would have all of them judged anew, which takes dozens of
-        // signatures.
+        // The timer asks again if a replica has no parts yet. Only accept a replica's first parts,
+        // because each new set would trigger verifying dozens of signatures again.
         let Some(parts) = parts.filter(|_| !wish.has(from)) else { return };
         if !wish.on_parts(from, parts) {
             self.distrust(from, "parts of a receipt that nobody asked for");

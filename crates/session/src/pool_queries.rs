@@ -1,4 +1,4 @@
-//! How a pool asks questions, until `f + 1` replicas answer alike.
+//! The pool's handling of queries, which it repeats until `f + 1` replicas give the same response.
 
 use crate::output::{Output, QueryId};
 use crate::pool::Pool;
@@ -17,10 +17,12 @@ use outvote_types::{
 use std::collections::BTreeMap;
 
 impl Pool {
-    /// Asks a question at every replica; [`Output::Answered`] follows. With `via`, the question is
-    /// ordered in that session if the replicas do not agree in time. `min_sequence` demands an
-    /// answer at least that new; pass [`Pool::seen`] to read one's own writes. `None` when the
-    /// question is longer than replicas take.
+    /// Sends a query to all replicas. The result arrives as [`Output::Answered`]. Returns `None` if
+    /// the query exceeds the size limit.
+    ///
+    /// If the replicas do not agree in time and `via` is set, the query is submitted through
+    /// consensus in that session. The response reflects at least the state at `min_sequence`. Pass
+    /// [`Pool::seen`] to read your own writes.
     pub fn query(
         &mut self,
         now: Instant,
@@ -32,8 +34,9 @@ impl Pool {
         Some(self.begin_query(query))
     }
 
-    /// The same for an answer that shows all that anybody was told before now (R10). A quorum has
-    /// to be reached for it, but nobody votes.
+    /// Like `query`, but linearizable: the response reflects every write that was confirmed to any
+    /// client before this call (R10). This needs a quorum of reachable replicas, but no round of
+    /// consensus.
     pub fn query_latest(
         &mut self,
         now: Instant,
@@ -89,12 +92,14 @@ impl Pool {
         self.outputs.extend(message.map(|message| Output::Send { to, message }));
     }
 
-    /// R10: once for all questions that need it, under the id of the last of them.
+    /// R10: asks each replica for its lock once on behalf of all queries that need it, using the
+    /// latest query's ID.
     pub(crate) fn ask_for_locks(&mut self) {
         for (to, id) in core::mem::take(&mut self.lock_wishes) {
             let (highest, owed) = self.locks_owed.entry(to).or_default();
             (*highest, *owed) = (id.max(*highest), *owed + 1);
-            // The link and the id show that a statement is new: it needs no challenge.
+            // No challenge is needed, because the authenticated connection and the ID already show
+            // that the statement is fresh.
             let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };
             self.outputs.push(Output::Send { to, message });
         }
@@ -105,20 +110,23 @@ impl Pool {
         self.outputs.extend(all.map(|to| Output::Send { to, message: message.clone() }));
     }
 
-    /// R10: a replica's word on its lock. Ids rise, so it was asked for after all questions up to
-    /// this id had begun. It counts for no later one.
+    /// R10: handles a status statement that reports a replica's lock. IDs increase, so the
+    /// statement was requested after all queries up to `id` had started. It must not be used for
+    /// later queries.
     pub(crate) fn on_statement(&mut self, now: Instant, from: ReplicaId, id: u64, json: &[u8]) {
         let Some((_, owed)) = self.locks_owed.get_mut(&from).filter(|(highest, _)| id <= *highest) else {
             return;
         };
-        // An older replica says that it has no such report.
+        // An older replica responds that it has no such report, which does not parse as a
+        // statement.
         let Ok(signed) = serde_json::from_slice::<SignedStatement>(json) else { return };
         let Some(statement) =
             decode(&signed.body.0).ok().filter(|body: &StatusStatement| body.replica == from)
         else {
             return self.distrust(from, "a statement that is not its own");
         };
-        // B3: each takes a look at all open questions, so no more are taken than were asked for.
+        // B3: each statement costs a scan of all pending queries, so accept no more statements than
+        // were requested.
         let Some(fewer) = owed.checked_sub(1) else { return };
         *owed = fewer;
         let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
@@ -130,7 +138,7 @@ impl Pool {
         if signed.verify_with(self.verifier.keyring(), self.verifier.verify()).is_err() {
             return self.distrust(from, "a statement without its own valid signature");
         }
-        // D17: it has forgotten what it voted for.
+        // D17: ignore the lock of a replica that has lost the record of its votes.
         if statement.may_vote {
             wanting.into_iter().for_each(|id| self.on_lock(now, from, id, statement.locked));
         }
@@ -142,7 +150,8 @@ impl Pool {
         let was_asked = query.floor(quorum).is_some();
         query.on_lock(from, locked);
         if was_asked {
-            // The floor may have come down to answers that are here.
+            // The lower bound may have dropped far enough for the responses that have already
+            // arrived.
             self.try_decide(now, id);
         } else if query.is_read {
             self.reads.fresh.extend(query.floor(quorum).map(|_| (now, id)));
@@ -164,7 +173,8 @@ impl Pool {
         });
     }
 
-    /// One replica's answer. `is_signed` is asked last, and only if it matters.
+    /// Handles one replica's response to a query. `is_signed` is expensive, so it is called last
+    /// and only if necessary.
     pub(crate) fn on_word(
         &mut self,
         now: Instant,
@@ -202,13 +212,13 @@ impl Pool {
         }
         self.timers.cancel(query.timer_at, Timer::Query(id));
         self.queries.remove(&id);
-        // R7: a client that has seen this state is shown none from before it. One of those who say
-        // so is honest, so it exists.
+        // R7: remember this sequence number, so that later queries never return older state. An
+        // honest replica has reached it, so it is real.
         self.note_seen(answer.sequence);
         self.outputs.push(Output::Answered { query: QueryId(id), answer: Some(answer) });
     }
 
-    /// R7: replicas did not agree in time, so the question takes its place in the order.
+    /// R7: submits a query through consensus because the replicas did not agree in time.
     fn order_query(&mut self, now: Instant, id: u64) {
         let Some((via, question)) =
             self.queries.get(&id).and_then(|query| query.via.map(|via| (via, query.question.clone())))
@@ -217,7 +227,7 @@ impl Pool {
         };
         let Some(payload) = Blob::new(question) else { return };
         let operation = Operation { author: None, query: true, payload };
-        // A full window is no failure: the query's timer tries again.
+        // Ignore failures such as a full session window, because the query's timer tries again.
         if let Ok(ticket) = self.submit(now, &via, vec![operation]) {
             self.ordered.insert(ticket, id);
             if let Some(query) = self.queries.get_mut(&id) {
@@ -228,7 +238,7 @@ impl Pool {
 
     pub(crate) fn on_query_timer(&mut self, now: Instant, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
-        // An ordered question ends with its request.
+        // A query that is going through consensus finishes when its request does.
         if query.ticket.is_some() {
             return;
         }
@@ -249,7 +259,8 @@ impl Pool {
         query.timer_at = after_ms(now, REPEAT_MS).min(query.deadline);
         self.timers.set(query.timer_at, Timer::Query(id));
         query.on_repeated();
-        // Also where its session has no room for it: replicas may agree by now.
+        // Repeat the query even if its session had no room to order it, because the replicas may
+        // agree by now.
         for to in self.links.reachable() {
             self.send_query(to, id);
         }

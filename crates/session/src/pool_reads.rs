@@ -1,4 +1,5 @@
-//! Reads: questions whose answers are not handed on, so that one signature covers many (R12).
+//! Reads: queries that need no transferable proof, so a replica can sign many responses at once
+//! (R12).
 
 use crate::output::{Output, QueryId};
 use crate::pending::Members;
@@ -8,31 +9,34 @@ use outvote_types::client::{SHARES_SIGNATURE, id_and_lead};
 use outvote_types::reply::Outcomes;
 use outvote_types::{Answer, Instant, PublicKey, ReplicaId, Signature, Signed};
 
-/// Questions under way from which on `f + 1` replicas are asked first. For fewer, the work saved is
-/// not worth the wait for a slow replica.
+/// The number of queries in flight at which reads start going to only `f + 1` replicas first. With
+/// fewer, the saved work is not worth the risk of waiting for a slow replica.
 const COMPANY: usize = 8;
-/// How long those may take until the others are asked, milliseconds: twice as long as it lately
-/// took to ask all, which no liar prolongs, within these bounds. With a fixed time, a cluster that
-/// is slow for its load would be asked twice as much.
+/// The lower and upper bound, in milliseconds, on how long to wait for the first `f + 1` replicas
+/// before asking the others. Within these bounds, the wait is twice the latency of a recent read
+/// sent to all replicas, which a liar cannot prolong. A fixed wait would double the queries to a
+/// cluster that is already slow under load.
 const LATE_MS: (u64, u64) = (50, 400);
-/// For how long that counts as lately.
+/// How many milliseconds a measured read latency remains valid.
 const LATELY_MS: u64 = 10_000;
-/// For how long all are asked at once after that, so that a mute replica holds up few reads.
+/// How many milliseconds reads go to all replicas after a timeout, so that an unresponsive replica
+/// delays only a few reads.
 const ALL_FOR_MS: u64 = 1_000;
 
-/// Who is asked what next.
+/// The state for choosing which replicas get the next reads.
 #[derive(Debug, Default)]
 pub(crate) struct Reads {
-    /// Those that leave with the next drain, each with the moment since which it may.
+    /// The reads to send in the next drain, each with the time at which it became ready.
     pub(crate) fresh: Vec<(Instant, u64)>,
     all_until: Instant,
-    /// How long the last read took that was asked of all, microseconds, and until when that counts.
+    /// The latency in microseconds of the last read sent to all replicas, and the time at which
+    /// this measurement expires.
     took: (u64, Instant),
     turn: usize,
 }
 
 impl Reads {
-    /// A read that was asked of all then is answered now.
+    /// Records the latency of a read that was sent to all replicas at `asked_at`.
     pub(crate) fn on_answered(&mut self, now: Instant, asked_at: Instant) {
         self.took = (now.since(asked_at), after_ms(now, LATELY_MS));
     }
@@ -45,8 +49,8 @@ impl Reads {
 }
 
 impl Pool {
-    /// As [`Pool::query`] at [`Pool::seen`], for a fraction of the work where many are under way.
-    /// The answer is checked alike, but has no proof to hand on.
+    /// Like [`Pool::query`] at [`Pool::seen`], but much cheaper when many reads are in flight. The
+    /// response is verified just as strictly, but comes without a proof for third parties.
     pub fn read(&mut self, now: Instant, via: Option<PublicKey>, question: Vec<u8>) -> Option<QueryId> {
         let mut query = self.new_query(now, via, question, self.seen())?;
         query.is_read = true;
@@ -55,7 +59,7 @@ impl Pool {
         Some(QueryId(id))
     }
 
-    /// The same for [`Pool::query_latest`].
+    /// Like [`Pool::query_latest`], but cheaper and without a proof for third parties.
     pub fn read_latest(
         &mut self,
         now: Instant,
@@ -63,12 +67,14 @@ impl Pool {
         question: Vec<u8>,
     ) -> Option<QueryId> {
         let id = self.query_latest(now, via, question)?;
-        // Nothing of it leaves before a quorum has stated its locks.
+        // It is not too late to set this, because the query is only sent once a quorum has reported
+        // its locks.
         self.queries.get_mut(&id.0)?.is_read = true;
         Some(id)
     }
 
-    /// R12: reads that leave together go to the same replicas, which take turns.
+    /// R12: sends the queued reads. They all go to the same replicas, and the choice of replicas
+    /// rotates with each call.
     pub(crate) fn send_reads(&mut self) {
         if self.reads.fresh.is_empty() {
             return;
@@ -97,7 +103,7 @@ impl Pool {
         }
     }
 
-    /// The few that were asked first have not all answered in time.
+    /// Falls back to all replicas because the first `f + 1` did not all respond in time.
     pub(crate) fn on_late_read(&mut self, now: Instant, id: u64) {
         self.reads.all_until = after_ms(now, ALL_FOR_MS);
         self.ask_the_others(id);
@@ -113,7 +119,8 @@ impl Pool {
         self.outputs.extend(others.filter_map(|to| Some(Output::Send { to, message: message.clone()? })));
     }
 
-    /// R12: one signature for all of them, looked at only when one still matters.
+    /// R12: handles a batch of responses under one signature. The signature is verified only if one
+    /// of them is still needed.
     pub(crate) fn on_answers(
         &mut self,
         now: Instant,
@@ -121,7 +128,8 @@ impl Pool {
         outcomes: Signed<Outcomes>,
         answers: Vec<Answer>,
     ) {
-        // A question that is to be handed on needs a signature of its own.
+        // Accept these only for reads, because a query that yields a transferable proof needs its
+        // own signature.
         let is_wanted = |pool: &Self, id: u64| {
             pool.queries.get(&id_and_lead(id & !SHARES_SIGNATURE).0).is_some_and(|query| query.is_read)
         };

@@ -1,4 +1,4 @@
-//! Asking for receipts.
+//! The pool's methods for requesting receipts.
 
 use crate::fetch_receipt::ReceiptWish;
 use crate::output::{Output, ReceiptId, Ticket};
@@ -8,13 +8,13 @@ use outvote_crypto::Lineage;
 use outvote_types::client::ToReplica;
 use outvote_types::{Instant, Sequence};
 
-/// How often a wish for a receipt is repeated, milliseconds: a replica may execute the block only
-/// after the client heard of it from others.
+/// The interval in milliseconds at which a request for a receipt is repeated. A replica may execute
+/// a block only after the client has already heard about it from others.
 const RECEIPT_REPEAT_MS: u64 = 200;
 
 impl Pool {
-    /// Says how the cluster came to this pool's committee. Without it a pool of a later committee
-    /// makes no receipt (H24).
+    /// Supplies the chain of committees that leads to this pool's committee. After the first epoch,
+    /// the pool cannot build receipts without it (H24).
     pub fn know_lineage(&mut self, lineage: Lineage) {
         if lineage.present() == self.verifier.keyring().committee() {
             self.lineage = Some(lineage);
@@ -22,22 +22,23 @@ impl Pool {
         }
     }
 
-    /// Asks for the receipt of the `index`-th operation of a committed request; [`Output::Receipt`]
-    /// follows.
+    /// Requests the receipt for operation `index` of a committed request. The result arrives as
+    /// [`Output::Receipt`].
     pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
         let id = self.fresh_id();
         self.wish(now, id, ToReplica::Receipt { id, session: ticket.session, nonce: ticket.nonce, index })
     }
 
-    /// Asks for the receipt of the `position`-th result of the block at `sequence`;
-    /// [`Output::Receipt`] follows.
+    /// Requests the receipt for result number `position` in the block at `sequence`. The result
+    /// arrives as [`Output::Receipt`].
     pub fn receipt_at(&mut self, now: Instant, sequence: Sequence, position: u32) -> ReceiptId {
         let id = self.fresh_id();
         self.wish(now, id, ToReplica::ReceiptAt { id, sequence, position })
     }
 
-    /// Says what an operation may say whose receipt was asked for. Replicas prove the place of all,
-    /// and keep the bytes of some from strangers.
+    /// Supplies candidate payloads for a requested receipt. Replicas prove the position of every
+    /// operation but conceal the payloads of some, and the receipt then needs the payload from the
+    /// caller.
     pub fn know(&mut self, receipt: ReceiptId, payloads: Vec<Vec<u8>>) {
         if let Some(wish) = self.wishes.get_mut(&receipt.0) {
             wish.know(payloads);

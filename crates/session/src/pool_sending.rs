@@ -1,4 +1,4 @@
-//! How a pool sends its requests, again and again, until they have their outcomes.
+//! Sending and retransmitting requests until they have an outcome.
 
 use crate::output::{Outcome, Output, Ticket};
 use crate::pool::Pool;
@@ -7,20 +7,21 @@ use crate::timers::{Timer, after_ms};
 use outvote_types::client::ToReplica;
 use outvote_types::{Instant, Nonce, PublicKey, ReplicaId};
 
-/// The doublings of a pause after "busy" at most.
+/// Maximum number of times that the backoff doubles after a "busy" response.
 const MAX_BUSY_DOUBLINGS: u32 = 6;
 
 impl Pool {
-    /// Sends a request, and those before it that were given up: without them it would only be held
-    /// (E3).
+    /// Sends a request, and resends any earlier parked requests of its session. Without those, the
+    /// replicas would only hold it (E3).
     pub(crate) fn launch(&mut self, now: Instant, ticket: Ticket) {
         self.take_up(now, ticket.session, ticket.nonce);
         self.start(now, ticket);
     }
 
-    /// For a caller that waits for room in a session's window: takes up again what was given up, if
-    /// that is all that the session has, and asks where it stands. What was executed holds up
-    /// nothing, also where too few replicas still know what came of it.
+    /// Tries to unblock a session for a caller that is waiting for room in its window. If all of
+    /// the session's requests are parked, they are resent. If the earliest one has timed out, the
+    /// pool also asks for the session's next nonce, because a request whose nonce has been used
+    /// blocks nothing, even if too few replicas still know its result.
     pub fn take_up_again(&mut self, now: Instant, session: &PublicKey) {
         if !self.is_at_work(session) {
             self.take_up(now, *session, Nonce(u64::MAX));
@@ -32,7 +33,7 @@ impl Pool {
         }
     }
 
-    /// Takes up again what was given up of a session before this request.
+    /// Resends the session's parked requests with nonces below `before`.
     pub(crate) fn take_up(&mut self, now: Instant, session: PublicKey, before: Nonce) {
         let given_up = self.sessions.get(&session).map(|state| state.given_up(before)).unwrap_or_default();
         for nonce in given_up {
@@ -40,8 +41,9 @@ impl Pool {
         }
     }
 
-    /// Sends a request no more, and forgets it without an outcome. It may be executed all the same.
-    /// Its nonce stays taken: later requests wait until one is signed under it again.
+    /// Stops sending a request and forgets it without reporting an outcome. The request may still
+    /// be executed. Its nonce stays reserved, so later requests wait until a request is signed with
+    /// that nonce again.
     pub fn withdraw(&mut self, ticket: Ticket) {
         let Ticket { session, nonce } = ticket;
         let Some(pending) = self.sessions.get_mut(&session).and_then(|state| state.pending.remove(&nonce))
@@ -55,7 +57,7 @@ impl Pool {
         }
     }
 
-    /// Starts, or starts again, the clocks of a request and sends it.
+    /// Starts or restarts a request's timers and sends it.
     pub(crate) fn start(&mut self, now: Instant, ticket: Ticket) {
         let tunables = self.tunables;
         let pause = self.jitter.around(tunables.retransmit_ms);
@@ -65,15 +67,16 @@ impl Pool {
         let Some(pending) = state.pending.get_mut(&ticket.nonce) else { return };
         pending.passed_at = if has_passed { now } else { Instant(u64::MAX) };
         self.inquiries.remove(&ticket);
-        // R4: to `f + 1` first; somebody who asks again for what was sent has run out of patience
-        // already.
+        // R4: a new request goes to `f + 1` replicas first. A retry of a request that has already
+        // timed out goes to all replicas at once.
         pending.spread = pending.is_sent && (pending.parked || pending.spread);
         pending.parked = false;
         pending.launched = now;
         pending.deadline = after_ms(now, deadline_ms);
         pending.start_clocks(now, patience_ms, pause);
         pending.pause_ms = tunables.retransmit_ms;
-        // Somebody who asks again asks for it to be sent like a new one.
+        // A retry by the caller counts as a first transmission, so it is not subject to the limit
+        // on retransmissions.
         pending.is_sent = false;
         self.send(ticket, false);
         self.rearm(ticket);
@@ -90,8 +93,8 @@ impl Pool {
         }
     }
 
-    /// Sends a request to the replicas whose turn it is, and asks for its result if it may have run
-    /// already.
+    /// Sends a request to its current target replicas. If `ask` is set, also asks for its result in
+    /// case it has already been executed.
     fn transmit(&mut self, ticket: Ticket, ask: bool) {
         let Some(pending) = self.sessions.get(&ticket.session).and_then(|l| l.pending.get(&ticket.nonce))
         else {
@@ -110,12 +113,12 @@ impl Pool {
         }
     }
 
-    /// Sends a request, or puts that off until those of the session before it have their outcomes.
+    /// Sends a request, or defers it until enough earlier requests of its session have finished.
     fn send(&mut self, ticket: Ticket, ask: bool) {
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
         if state.may_send(ticket.nonce) {
-            // What is repeated is answered if it was executed; so one question a session is enough
-            // to hear of the window (R4).
+            // Replicas answer a retransmitted request if they have executed it, so one `Ask` per
+            // session is enough to learn the view timeout (R4).
             let asks = ask && state.is_first(ticket.nonce);
             let has_passed = state.has_passed(ticket.nonce);
             self.transmit(ticket, asks);
@@ -125,7 +128,8 @@ impl Pool {
         }
     }
 
-    /// Earlier requests of the session have their outcomes: later ones need wait no longer.
+    /// Sends the session's deferred requests for which there is now room, after earlier ones have
+    /// finished.
     pub(crate) fn send_put_off(&mut self, now: Instant, session: PublicKey) {
         let due = self.sessions.get_mut(&session).map(SessionState::take_put_off).unwrap_or_default();
         for (nonce, is_first_time) in due {
@@ -137,8 +141,8 @@ impl Pool {
         }
     }
 
-    /// R4: patience with replicas begins when they have the request, not while it waits here for
-    /// its turn.
+    /// R4: restarts the retry timers, because they should run from the first transmission and
+    /// exclude the time spent queued in the client.
     fn start_clocks(&mut self, now: Instant, ticket: Ticket) {
         let patience_ms = self.tunables.patience_in(self.links.window_ms());
         let pause = self.jitter.around(self.tunables.retransmit_ms);
@@ -161,7 +165,8 @@ impl Pool {
         };
         let never = Instant(u64::MAX);
         if now >= pending.deadline {
-            // R4: the window may have grown since.
+            // R4: extend the deadline if the view timeout has grown since the request was
+            // submitted.
             pending.deadline = pending.deadline.max(after_ms(pending.launched, deadline_ms));
         }
         if now >= pending.deadline {
@@ -171,7 +176,7 @@ impl Pool {
         if now >= pending.spread_at && !pending.is_sent {
             pending.spread_at = after_ms(now, patience_ms / 2);
         } else if now >= pending.spread_at {
-            // R4: half the patience is gone, so every replica gets it.
+            // R4: half the retry timeout has passed, so broadcast the request to all replicas.
             (pending.spread, pending.spread_at, is_due) = (true, never, true);
         }
         let is_resend = now >= pending.resend_at;
@@ -186,15 +191,16 @@ impl Pool {
         self.rearm(ticket);
     }
 
-    /// R3: "pending" is not an error. The request stays known, so that asking again uses the same
-    /// nonce and bytes.
+    /// R3: reports the request as pending, which is not an error. The pool keeps the request, so
+    /// that a retry uses the same nonce and bytes.
     fn on_deadline(&mut self, now: Instant, ticket: Ticket, deadline_ms: u64) {
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
         let needed_until = state.needed_until(ticket.nonce, deadline_ms).filter(|until| *until > now);
         let Some(pending) = state.pending.get_mut(&ticket.nonce) else { return };
         let was_told = core::mem::replace(&mut pending.is_told, true);
         if let Some(until) = needed_until {
-            // Somebody waits for what comes after it, which would only be held without it (E3).
+            // Keep retransmitting, because a caller is waiting for a later request that cannot be
+            // executed without this one (E3).
             pending.deadline = until;
             self.rearm(ticket);
         } else {
@@ -216,13 +222,13 @@ impl Pool {
         let n = u32::try_from(n).unwrap_or(u32::MAX);
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
         let Some(pending) = state.pending.get_mut(&ticket.nonce) else { return };
-        // R4: "busy" is no outcome. It is sent again to this replica after a growing, jittered
-        // pause.
+        // R4: "busy" is not an outcome. Resend the request to this replica after an exponential
+        // backoff with jitter.
         if pending.parked || pending.waiting_for.contains_key(&from) {
             return;
         }
-        // No more often than this one was: a liar that is busy ever anew would make the others'
-        // pauses as long as can be.
+        // Cap the backoff by this replica's own count. Otherwise a liar that keeps responding
+        // "busy" could push the backoff for all other replicas to the maximum.
         let all = pending.busy.values().copied().fold(0, u32::saturating_add);
         let own = pending.busy.entry(from).or_default();
         let doublings = (all / n).min(*own).min(MAX_BUSY_DOUBLINGS);
@@ -230,21 +236,24 @@ impl Pool {
         let doubled = retry_after_ms.max(10).saturating_mul(1 << doublings);
         let again_at = after_ms(now, self.jitter.around(doubled.min(longest)));
         pending.waiting_for.insert(from, again_at);
-        // A liar alone makes nobody slow down.
+        // Shrink the window only if `f + 1` replicas are busy, so that liars alone cannot slow the
+        // client down.
         if pending.waiting_for.len() >= weak {
             state.on_full(now);
         }
         self.timers.set(again_at, Timer::Busy(ticket.session, ticket.nonce.0, from));
     }
 
-    /// The pause is over. What the replica was too busy for before goes along, in its order:
-    /// without it this one would only be refused, or held (P5).
+    /// Resends a request to `peer` after its "busy" backoff. Earlier requests that `peer` was too
+    /// busy for are resent first, because without them this one would only be rejected or held
+    /// (P5).
     pub(crate) fn on_busy_timer(&mut self, ticket: Ticket, peer: ReplicaId) {
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
         let mut due = Vec::new();
         for (nonce, pending) in state.pending.range_mut(..=ticket.nonce) {
             let Some(again_at) = pending.waiting_for.remove(&peer) else { continue };
-            // Its own timer would send all of them once more, ever sooner.
+            // Cancel this request's own timer, which would otherwise resend all of these requests
+            // again, at ever shorter intervals.
             self.timers.cancel(again_at, Timer::Busy(ticket.session, nonce.0, peer));
             due.extend((!pending.parked).then(|| (*nonce, pending.request.clone())));
         }
@@ -255,8 +264,8 @@ impl Pool {
         }
     }
 
-    /// Sends what is in flight to the replicas of first choice now: of each session the earliest
-    /// requests, the others as these end.
+    /// Resends all requests in flight. The earliest requests of each session go out now, and the
+    /// others follow as those finish.
     pub(crate) fn resend_all(&mut self) {
         let tickets: Vec<Ticket> = self
             .sessions

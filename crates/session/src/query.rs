@@ -1,4 +1,4 @@
-//! Questions that need no ordering, answered by `f + 1` replicas alike.
+//! Queries that bypass consensus and are accepted once `f + 1` replicas give the same response.
 
 use crate::output::{Answered, Ticket};
 use crate::pending::Members;
@@ -8,50 +8,54 @@ use outvote_types::reply::Outcome as SignedOutcome;
 use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
 use std::collections::BTreeMap;
 
-/// The first lead that is tried: each further one is at least twice as long.
+/// The first lead to try, in blocks. The lead is how far ahead the replicas are asked to respond,
+/// and it at least doubles in each round.
 const FIRST_LEAD: u16 = 2;
-/// Repetitions of the question that one round may outlast: longer than replicas wait for a block.
+/// The number of query repetitions after which a round is abandoned. This takes longer than
+/// replicas wait for a block.
 const REPEATS_PER_ROUND: u8 = 3;
 
-/// One replica's answer. A read's may have no signature here: it shared one, which was checked.
+/// One replica's response. For a read, the signature may be blank because a shared signature has
+/// already been verified.
 pub(crate) type Word = (Signed<SignedOutcome>, Answer);
 
-/// One question on its way.
+/// A query in flight.
 #[derive(Debug)]
 pub(crate) struct Query {
     pub(crate) question: Vec<u8>,
     digest: Digest,
     pub(crate) min_sequence: Sequence,
-    /// The session under which it is ordered if replicas do not agree in time.
+    /// The session through which the query is ordered if the replicas do not agree in time.
     pub(crate) via: Option<PublicKey>,
-    /// Set once it was ordered.
+    /// Set once the query has been submitted through consensus.
     pub(crate) ticket: Option<Ticket>,
     pub(crate) deadline: Instant,
     pub(crate) order_at: Instant,
     pub(crate) timer_at: Instant,
-    /// R10: for a question that is to see the latest, the lowest lock that each replica has stated
-    /// since it was asked.
+    /// R10: for a linearizable query, the lowest lock that each replica has reported since the
+    /// query started.
     pub(crate) locks: Option<BTreeMap<ReplicaId, Sequence>>,
-    /// R12: whether its answers may share signatures with others.
+    /// R12: whether replicas may sign the response together with others.
     pub(crate) is_read: bool,
-    /// Who was asked, as long as the others were not.
+    /// The replicas that got the query, as long as it has only gone to a subset.
     pub(crate) few: Option<Members>,
-    /// When it left, if it is a read that went to all at once.
+    /// The time of sending, if this is a read that went to all replicas at once.
     pub(crate) asked_of_all_at: Option<Instant>,
-    /// Each replica's last answer without a lead, and with one: a repetition must not take the
-    /// place of the answer at which the others are about to arrive.
+    /// Each replica's latest response without a lead and latest response with one. They are kept
+    /// apart so that the response to a repetition does not overwrite one that the other replicas
+    /// are about to match.
     answers: BTreeMap<(ReplicaId, bool), Word>,
     round: Round,
 }
 
-/// R11: one attempt to have replicas answer at the same block. The first has no lead.
+/// R11: one attempt to make the replicas respond at the same block. The first round has no lead.
 #[derive(Debug, Default)]
 struct Round {
-    /// The block from which the lead counts.
+    /// The sequence number to which the lead is added.
     base: Sequence,
     lead: u16,
     answered: Members,
-    /// How often the question was repeated meanwhile.
+    /// The number of times that the query has been repeated during this round.
     repeats: u8,
 }
 
@@ -90,13 +94,13 @@ impl Query {
         [false, true].iter().any(|has_lead| self.answers.contains_key(&(from, *has_lead)))
     }
 
-    /// Whether the few that were asked first have all answered.
+    /// Returns true if the query went to a subset of the replicas and all of them have responded.
     pub(crate) fn have_few_answered(&self, quorum: Quorum) -> bool {
         self.few.as_ref().is_some_and(|few| quorum.members().all(|id| !few.has(id) || self.has(id)))
     }
 
-    /// Whether the answer is to this question and new enough; asked before its signature is
-    /// checked.
+    /// Returns true if the response is for this query and is recent enough. Called before verifying
+    /// its signature.
     pub(crate) fn fits(&self, outcome: &SignedOutcome, answer: &Answer) -> bool {
         outcome.question == self.digest
             && outcome.sequence >= self.min_sequence
@@ -110,15 +114,16 @@ impl Query {
         self.answers.insert((outcome.body.replica, lead > 0), (outcome, answer));
     }
 
-    /// Whether this word on a lock would change anything; asked before its signature is checked.
+    /// Returns true if this reported lock could affect the query's lower bound. Called before
+    /// verifying the report's signature.
     pub(crate) fn wants_lock(&self, from: ReplicaId, locked: Sequence, quorum: Quorum) -> bool {
         let is_news =
             |locks: &BTreeMap<ReplicaId, Sequence>| locks.get(&from).is_none_or(|known| locked < *known);
         self.locks.as_ref().is_some_and(is_news) && self.floor(quorum).is_none_or(|floor| locked < floor)
     }
 
-    /// Takes a replica's word on its lock. Each one since the question is good, and a lock on a
-    /// block that was dropped with its view comes down again.
+    /// Records a replica's lock, keeping the lowest. Any report made since the query started is
+    /// valid, and a lock can decrease when a view change drops its block.
     pub(crate) fn on_lock(&mut self, from: ReplicaId, locked: Sequence) {
         if let Some(locks) = &mut self.locks {
             let lowest = locks.entry(from).or_insert(locked);
@@ -126,11 +131,13 @@ impl Query {
         }
     }
 
-    /// The block from which on answers count; `None` until a quorum has stated its locks.
+    /// Returns the lowest sequence number at which a response is acceptable. For a linearizable
+    /// query, returns `None` until a quorum has reported its locks.
     ///
-    /// R10: a quorum voted COMMIT for whatever anybody was told, and any other quorum has an honest
-    /// one of those: so liars cannot hold the `q`-th lowest lock below it. Nor can they push that
-    /// beyond the honest ones' locks, once these are all here.
+    /// R10: a quorum voted COMMIT for every confirmed write, and any other quorum includes an
+    /// honest one of those voters. Liars therefore cannot push the `q`-th lowest lock below a
+    /// confirmed write. Nor can they push it above the honest replicas' locks once all of those
+    /// have arrived.
     pub(crate) fn floor(&self, quorum: Quorum) -> Option<Sequence> {
         let Some(locks) = &self.locks else { return Some(self.min_sequence) };
         let mut locks: Vec<Sequence> = locks.values().copied().collect();
@@ -139,10 +146,11 @@ impl Query {
         Some(self.min_sequence.max(if planted::is_on(Bug::LowestLockIsLatest) { locks[0] } else { floor }))
     }
 
-    /// The question as it is sent, once its floor is known.
+    /// Returns the query message to send, or `None` while the lower bound is unknown.
     pub(crate) fn message(&self, id: u64, quorum: Quorum) -> Option<ToReplica> {
-        // The floor may be a liar's until the last honest replica has spoken, and a question for a
-        // block that never comes holds a place at each replica.
+        // Only ask for a block that an honest replica has reached. The lower bound may come from a
+        // liar until every honest replica has reported, and a query for a block that never arrives
+        // occupies a slot on each replica.
         let locks = self.locks.iter().flat_map(|locks| locks.values().copied());
         let min_sequence = reached(locks, quorum).min(self.floor(quorum)?).max(self.min_sequence);
         self.asked_as(id, min_sequence)
@@ -153,7 +161,8 @@ impl Query {
         Some(ToReplica::Query { id, min_sequence, question: Blob::new(self.question.clone())? })
     }
 
-    /// R7: the answer that `f + 1` replicas give alike, at the lowest of their sequences.
+    /// R7: returns the response on which `f + 1` replicas agree, if any, with the lowest of their
+    /// sequence numbers.
     pub(crate) fn decided(&self, quorum: Quorum) -> Option<Answered> {
         let floor = self.floor(quorum)?;
         let words = || self.answers.values().filter(|(outcome, _)| outcome.body.sequence >= floor);
@@ -171,7 +180,7 @@ impl Query {
         })
     }
 
-    /// The highest block at which each replica has answered.
+    /// Returns the highest sequence number at which each replica has responded.
     fn sequences(&self) -> BTreeMap<ReplicaId, Sequence> {
         let mut highest = BTreeMap::new();
         for (outcome, _) in self.answers.values() {
@@ -181,38 +190,40 @@ impl Query {
         highest
     }
 
-    /// Whether all who answered stand at one block that is new enough: then they differ for another
-    /// reason than their pace.
+    /// Returns true if all responses are from the same, sufficiently recent block. Differences
+    /// between them are then not caused by replicas lagging.
     fn is_level(&self, quorum: Quorum) -> bool {
         let sequences = self.sequences();
         let lowest = sequences.values().min().copied();
         lowest == sequences.values().max().copied() && lowest >= self.floor(quorum)
     }
 
-    /// Whether every replica answered at the same block, so that waiting longer brings no
-    /// agreement.
+    /// Returns true if every replica has responded at the same block, so waiting longer cannot
+    /// produce agreement.
     pub(crate) fn is_exhausted(&self, quorum: Quorum) -> bool {
         self.sequences().len() >= quorum.n() && self.is_level(quorum)
     }
 
-    /// R11: once a quorum has answered at different blocks, the question that asks all for a block
-    /// that is still ahead of them.
+    /// R11: starts a new round once a quorum has responded at different blocks. Returns a query
+    /// that asks all replicas to respond at one future block.
     pub(crate) fn next_round(&mut self, id: u64, quorum: Quorum) -> Option<ToReplica> {
         let last = &self.round;
         if last.answered.count() < quorum.quorum() || last.lead >= MAX_LEAD || self.is_level(quorum) {
             return None;
         }
         let base = reached(self.sequences().into_values(), quorum).max(self.min_sequence);
-        // So far the cluster moved in the last round trip. Between distant replicas that is dozens
-        // of blocks, and doubling alone would take as many seconds as a page waits.
+        // Base the lead on how far the cluster advanced during the last round trip. With distant
+        // replicas that is dozens of blocks, and doubling alone would use up the web app's whole
+        // timeout.
         let moved = if last.lead == 0 { 0 } else { base.0.saturating_sub(last.base.0) };
         let lead = u16::try_from(moved).unwrap_or(MAX_LEAD).max(last.lead).saturating_mul(2);
         self.round = Round { base, lead: lead.clamp(FIRST_LEAD, MAX_LEAD), ..Round::default() };
         self.asked_as(id_with_lead(id, self.round.lead), base)
     }
 
-    /// The question is repeated. Rounds begin anew when one has lasted too long: it was the last,
-    /// or an answer was lost with its link.
+    /// Records that the query is being repeated. If the current round has lasted too long, the
+    /// rounds start over, because it either had the maximum lead or lost a response to a broken
+    /// connection.
     pub(crate) fn on_repeated(&mut self) {
         self.round.repeats += 1;
         if self.round.repeats > REPEATS_PER_ROUND {
@@ -221,7 +232,8 @@ impl Query {
     }
 }
 
-/// The highest block that `f + 1` replicas name: an honest one is that far.
+/// Returns the highest sequence number that `f + 1` replicas have reached, which means that an
+/// honest replica has reached it.
 fn reached(sequences: impl Iterator<Item = Sequence>, quorum: Quorum) -> Sequence {
     let mut sequences: Vec<Sequence> = sequences.collect();
     sequences.sort_unstable_by(|a, b| b.cmp(a));

@@ -1,4 +1,4 @@
-//! One session by itself.
+//! A convenience wrapper for a single session.
 
 use crate::output::{Output, QueryId, ReceiptId, SubmitError, Ticket};
 use crate::pool::Pool;
@@ -10,17 +10,18 @@ use outvote_types::{
     Committee, Instant, Nonce, Operation, PublicKey, QuorumError, ReplicaId, Request, Sequence,
 };
 
-/// A pool with a single session, for the many programs that have one key.
+/// A `Pool` with a single session, for programs that use only one key.
 pub struct Session {
     key: PublicKey,
     pool: Pool,
 }
 
 impl Session {
-    /// The session of `signer`. Without `next`, the replicas are asked where it stands.
+    /// Creates a session for `signer`. `next` is the nonce of its next request. If it is `None`,
+    /// the session asks the replicas.
     ///
     /// # Errors
-    /// When the committee has a size that Byzantine agreement cannot serve.
+    /// Fails if the committee's size is not supported in its mode.
     pub fn new(
         committee: &Committee,
         verify: SharedVerify,
@@ -33,7 +34,7 @@ impl Session {
         Ok(Self { key, pool })
     }
 
-    /// The session's key.
+    /// Returns the session's public key.
     #[must_use]
     pub const fn key(&self) -> PublicKey {
         self.key
@@ -47,7 +48,7 @@ impl Session {
         self.pool.submit(now, &self.key, operations)
     }
 
-    /// Sends a request of this session that is signed already. See [`Pool::submit_signed`].
+    /// Sends an already signed request of this session. See [`Pool::submit_signed`].
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -55,8 +56,9 @@ impl Session {
         self.pool.submit_signed(now, request)
     }
 
-    /// Asks again for a request whose deadline passed, and where the session stands: were its
-    /// outcome gone, what comes behind it would wait for it. See [`Pool::ask_again`].
+    /// Retries a request whose deadline has passed. Also asks for the session's next nonce, because
+    /// later requests would otherwise keep waiting for a request whose outcome can no longer be
+    /// determined. See [`Pool::ask_again`].
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -66,73 +68,76 @@ impl Session {
         Ok(())
     }
 
-    /// Asks a question; it is ordered in this session if replicas do not agree in time. See
-    /// [`Pool::query`].
+    /// Sends a query. If the replicas do not agree in time, it is submitted through consensus in
+    /// this session. See [`Pool::query`].
     pub fn query(&mut self, now: Instant, question: Vec<u8>, min_sequence: Sequence) -> Option<QueryId> {
         self.pool.query(now, Some(self.key), question, min_sequence)
     }
 
-    /// The same for an answer that shows all that anybody was told before. See
+    /// Sends a linearizable query, whose response reflects every previously confirmed write. See
     /// [`Pool::query_latest`].
     pub fn query_latest(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
         self.pool.query_latest(now, Some(self.key), question)
     }
 
-    /// [`Session::query`] without a proof to hand on. See [`Pool::read`].
+    /// Like [`Session::query`], but cheaper and without a proof for third parties. See
+    /// [`Pool::read`].
     pub fn read(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
         self.pool.read(now, Some(self.key), question)
     }
 
-    /// [`Session::query_latest`] without a proof to hand on. See [`Pool::read_latest`].
+    /// Like [`Session::query_latest`], but cheaper and without a proof for third parties. See
+    /// [`Pool::read_latest`].
     pub fn read_latest(&mut self, now: Instant, question: Vec<u8>) -> Option<QueryId> {
         self.pool.read_latest(now, Some(self.key), question)
     }
 
-    /// Asks for a receipt. See [`Pool::receipt`].
+    /// Requests a receipt. See [`Pool::receipt`].
     pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
         self.pool.receipt(now, ticket, index)
     }
 
-    /// The nonce of the next request.
+    /// Returns the nonce of the next request, if it is known.
     #[must_use]
     pub fn next_nonce(&self) -> Option<Nonce> {
         self.pool.next_nonce(&self.key)
     }
 
-    /// Whether a request would be taken now.
+    /// Returns true if `submit` would currently accept a request.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.pool.has_room(&self.key)
     }
 
-    /// The highest sequence at which something of this session was seen committed.
+    /// Returns the highest sequence number at which this session has seen a request committed or a
+    /// query answered.
     #[must_use]
     pub const fn seen(&self) -> Sequence {
         self.pool.seen()
     }
 
-    /// Takes a message from a replica's authenticated link.
+    /// Handles a message from the authenticated connection to `from`.
     pub fn on_message(&mut self, now: Instant, from: ReplicaId, message: ToClient) {
         self.pool.on_message(now, from, message);
     }
 
-    /// A link came up or went down.
+    /// Reports that the connection to `peer` came up or went down.
     pub fn on_link(&mut self, peer: ReplicaId, up: bool) {
         self.pool.on_link(peer, up);
     }
 
-    /// Does what is due.
+    /// Handles expired timers. Call this at the time returned by `wake_at`.
     pub fn tick(&mut self, now: Instant) {
         self.pool.tick(now);
     }
 
-    /// When [`Session::tick`] has something to do next.
+    /// Returns the time at which [`Session::tick`] should next be called.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.pool.wake_at()
     }
 
-    /// All that is to be sent and reported, in order.
+    /// Takes the queued messages to send and events to report, in order.
     #[must_use]
     pub fn drain(&mut self) -> Vec<Output> {
         self.pool.drain()

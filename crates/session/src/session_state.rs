@@ -1,4 +1,4 @@
-//! One session: its key, its counter and its requests in flight.
+//! The state of one session: its key, its nonce counter and its requests in flight.
 
 use crate::congestion_window::CongestionWindow;
 use crate::output::{Outcome, SubmitError};
@@ -10,36 +10,40 @@ use outvote_types::{BoundedVec, Domain, Instant, Nonce, Operation, PublicKey, Re
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Outcomes that came after the deadline and wait for somebody to ask again, at most.
+/// Maximum number of outcomes that arrived after their deadline and are kept until the caller
+/// retries.
 const MAX_LATE_OUTCOMES: usize = 64;
 
-/// Requests of a session that are sent again at the same time at most. They are executed in their
-/// order, so those after them gain nothing by it; and were all of them sent again whenever replicas
-/// are slow, they would keep the replicas slow.
+/// Maximum number of a session's requests that are retransmitted at the same time. Requests are
+/// executed in order, so resending later ones gains nothing. Resending all of them whenever
+/// replicas are slow would also keep the replicas slow.
 const REPEATED_AT_ONCE: usize = 8;
 
-/// What signs for a session: a key pair, or another [`Sign`], such as a scheme of the simulator.
+/// The signer of a session: a key pair, or another implementation of [`Sign`] such as the
+/// simulator's.
 pub type SessionKey = Arc<dyn Sign + Send + Sync>;
 
 pub(crate) struct SessionState {
     key: PublicKey,
     signer: SessionKey,
-    /// The nonce of the next new request; unknown until the replicas have said where the session
-    /// stands.
+    /// The nonce of the next new request, or `None` until the replicas have reported it.
     next: Option<Nonce>,
-    /// Nonces below `next` that no request used up, because theirs was refused before it counted.
+    /// Nonces below `next` that are still unused, because their requests were invalid or the caller
+    /// skipped them.
     free: BTreeSet<Nonce>,
-    /// Replicas say that all nonces below this one are used up. A request there without an outcome
-    /// has run, or never will (E2): too few may know by now what came of it. Nothing has to wait
-    /// for it.
+    /// All nonces below this one have been used. An undecided request with such a nonce has either
+    /// been executed or never will be (E2), although too few replicas may still know its result.
+    /// Later requests need not wait for it.
     reached: Nonce,
-    /// The same as far as the replicas said so when they were asked, and not only our own caller.
+    /// Like `reached`, but based only on the replicas' responses and not on what the caller
+    /// claimed.
     stated: Nonce,
-    /// Requests without an outcome, those whose deadline passed included.
+    /// The requests without an outcome, including those whose deadline has passed.
     pub(crate) pending: BTreeMap<Nonce, Pending>,
     late: BTreeMap<Nonce, Outcome>,
     window: CongestionWindow,
-    /// Where one answer is enough: the replicas that were asked for its results.
+    /// In crash-tolerant mode, the replicas from which the pool has subscribed to this session's
+    /// results.
     pub(crate) watched_by: Members,
 }
 
@@ -64,14 +68,14 @@ impl SessionState {
         self.next.is_some()
     }
 
-    /// All nonces below this one are used up.
+    /// Records that all nonces below `next` have been used.
     pub(crate) fn stands_at(&mut self, next: Nonce) {
         self.next = self.next.max(Some(next));
         self.free = self.free.split_off(&next);
         self.reached = self.reached.max(next);
     }
 
-    /// The replicas say so themselves.
+    /// Like `stands_at`, for a nonce that the replicas themselves have reported.
     pub(crate) fn is_said_to_stand_at(&mut self, now: Instant, next: Nonce) {
         self.stands_at(next);
         self.stated = self.stated.max(next);
@@ -80,17 +84,18 @@ impl SessionState {
         }
     }
 
-    /// Whether the replicas said that this nonce is used up.
+    /// Returns true if the replicas have reported that this nonce has been used.
     pub(crate) fn has_passed(&self, nonce: Nonce) -> bool {
         nonce < self.stated
     }
 
-    /// Requests without an outcome that those after them have to wait for.
+    /// Returns the undecided requests that block later ones, because their nonces are not known to
+    /// be used.
     fn open(&self) -> impl Iterator<Item = (Nonce, &Pending)> {
         self.pending.range(self.reached..).map(|(nonce, pending)| (*nonce, pending))
     }
 
-    /// The nonce that the next new request will carry.
+    /// Returns the nonce for the next new request, reusing a free nonce if there is one.
     pub(crate) fn next_nonce(&self) -> Option<Nonce> {
         self.free.first().copied().or(self.next)
     }
@@ -99,7 +104,8 @@ impl SessionState {
         let nonce = self.next_nonce().ok_or(SubmitError::NotReady)?;
         let lowest = self.open().next().map_or(nonce, |(lowest, _)| lowest);
         let is_many = |count: usize| u64::try_from(count).unwrap_or(u64::MAX) >= in_flight;
-        // They are counted one by one only where that may matter.
+        // Check the cheap length first, so that the requests are only counted when the window might
+        // be full.
         let is_full = is_many(self.pending.len()) && is_many(self.open().count());
         if is_full || nonce.since(lowest) >= NONCE_WINDOW {
             return Err(SubmitError::WindowFull);
@@ -107,7 +113,7 @@ impl SessionState {
         Ok(nonce)
     }
 
-    /// Signs a request under the next nonce.
+    /// Signs `operations` as a request with the next nonce.
     pub(crate) fn sign(
         &mut self,
         domain: &Domain,
@@ -123,10 +129,10 @@ impl SessionState {
         Ok(sign_request(&*self.signer, domain, body))
     }
 
-    /// Takes a signed request of this session among those in flight.
+    /// Adds a signed request to the session's requests in flight.
     pub(crate) fn admit(&mut self, request: Request) -> Result<&mut Pending, SubmitError> {
-        // Also of what was signed elsewhere: a message that is longer than any would end the link,
-        // each time that it is sent.
+        // Check the size even of requests signed elsewhere, because an oversized message would
+        // break the connection every time that it is sent.
         if request.encoded_bytes() > MAX_REQUEST_BYTES {
             return Err(SubmitError::TooLarge);
         }
@@ -138,8 +144,8 @@ impl SessionState {
             if nonce.since(next) >= NONCE_WINDOW {
                 return Err(SubmitError::WindowFull);
             }
-            // Nonces that a caller jumped over can still be used, and must be before its own
-            // request can run.
+            // Nonces that the caller skipped remain available, and must be used before this request
+            // can be executed.
             self.free.extend((next.0..nonce.0).map(Nonce));
         }
         self.next = Some(self.next.unwrap_or(nonce).max(nonce.next()));
@@ -148,45 +154,48 @@ impl SessionState {
         Ok(self.pending.entry(nonce).or_insert_with(|| Pending::new(request, digest)))
     }
 
-    /// Whether anything is being done for a request of this session.
+    /// Returns true if the session has a request that is not parked.
     pub(crate) fn is_at_work(&self) -> bool {
         self.pending.values().any(|pending| !pending.parked)
     }
 
-    /// Requests before this one that were given up and that it has to wait for, the earliest first.
+    /// Returns the nonces of the parked requests that block the request `before`, earliest first.
     pub(crate) fn given_up(&self, before: Nonce) -> Vec<Nonce> {
         let earlier = self.open().take_while(|(nonce, _)| *nonce < before);
         earlier.filter(|(_, pending)| pending.parked).map(|(nonce, _)| nonce).collect()
     }
 
-    /// Whether the first one that others have to wait for was given up once.
+    /// Returns true if the earliest blocking request has already timed out and been reported as
+    /// pending.
     pub(crate) fn is_held_up(&self) -> bool {
         self.open().next().is_some_and(|(_, pending)| pending.is_told)
     }
 
-    /// Until when somebody waits for the outcome of a request that has to wait for this one, if
-    /// anybody does.
+    /// Returns the latest deadline among the later requests that depend on `nonce` and that a
+    /// caller is still waiting for, or `None` if there are none.
     pub(crate) fn needed_until(&self, nonce: Nonce, deadline_ms: u64) -> Option<Instant> {
         if nonce < self.reached {
             return None;
         }
         let later = self.open().filter(|(later, pending)| *later > nonce && !pending.is_told);
-        // R4: the window may have grown since.
+        // R4: the view timeout, and with it the deadline, may have grown since the request was
+        // submitted.
         later.map(|(_, pending)| pending.deadline.max(after_ms(pending.launched, deadline_ms))).max()
     }
 
-    /// Requests before this one that something is being done for: those that it has to wait for, or
-    /// all of them where the session has passed it.
+    /// Returns the earlier requests that are not parked and that `nonce` must wait for. If `nonce`
+    /// itself has already been used, returns all earlier requests that are not parked.
     fn waiting_before(&self, nonce: Nonce) -> impl Iterator<Item = &Pending> {
         let first = if nonce < self.reached { Nonce::default() } else { self.reached };
         self.pending.range(first..nonce).map(|(_, pending)| pending).filter(|pending| !pending.parked)
     }
 
-    /// Whether this request may be sent now: for the first time if it is within the session's room,
-    /// again if it is among the earliest. Otherwise it is noted that it is to be.
+    /// Returns true if the request may be sent now, and otherwise marks it as deferred. A first
+    /// transmission must fit in the congestion window, and a retransmission must also be among the
+    /// session's earliest requests.
     pub(crate) fn may_send(&mut self, nonce: Nonce) -> bool {
         let room = self.window.get();
-        // More than would fit need not be counted.
+        // Stop counting at the window size, because the exact number beyond that does not matter.
         let before = self.waiting_before(nonce).take(room).count();
         let Some(pending) = self.pending.get_mut(&nonce) else { return false };
         let may = before < if pending.is_sent { room.min(REPEATED_AT_ONCE) } else { room };
@@ -194,12 +203,13 @@ impl SessionState {
         may
     }
 
-    /// Whether the session waits for this request before all others.
+    /// Returns true if no earlier request of the session is ahead of this one.
     pub(crate) fn is_first(&self, nonce: Nonce) -> bool {
         self.waiting_before(nonce).next().is_none()
     }
 
-    /// Requests that were put off and may be sent now, and whether for the first time.
+    /// Returns the deferred requests that may be sent now, each with a flag that is true for a
+    /// first transmission.
     pub(crate) fn take_put_off(&mut self) -> Vec<(Nonce, bool)> {
         let room = self.window.get();
         let is_waiting = |(_, pending): &(&Nonce, &Pending)| !pending.parked;
@@ -210,36 +220,38 @@ impl SessionState {
         due.into_iter().filter(|(nonce, _)| self.may_send(*nonce)).collect()
     }
 
-    /// Requests that replicas have, or had.
+    /// Returns the number of undecided requests that have been sent.
     fn under_way(&self) -> usize {
         self.pending.values().filter(|pending| pending.is_sent).count()
     }
 
-    /// Replicas had no room for a request of this session, and one of them at least was honest.
+    /// Shrinks the congestion window because `f + 1` replicas were too busy for one of this
+    /// session's requests.
     pub(crate) fn on_full(&mut self, now: Instant) {
         self.window.refuse(now, self.under_way());
     }
 
-    /// A request that was sent then had its outcome, while much waits at the replicas or not.
+    /// Updates the congestion window for the outcome of a request sent at `sent_at`. `is_crowded`
+    /// is true if the replicas reported congestion.
     pub(crate) fn on_outcome(&mut self, now: Instant, sent_at: Instant, is_crowded: bool) {
         if is_crowded {
-            // The one that has just ended was under way, too.
+            // Add one for the request that has just finished.
             self.window.give_way(now, sent_at, self.under_way() + 1);
         } else {
             self.window.grow(now);
         }
     }
 
-    /// Gives a nonce back that its request did not use up.
+    /// Makes a nonce available again after its request failed without using it.
     pub(crate) fn release(&mut self, nonce: Nonce) {
-        // They begin with 1: a request with 0 would be refused for ever. And another program may
-        // have used it up since.
+        // Never reuse nonce 0, which is always rejected, or a nonce that another program has used
+        // in the meantime.
         if nonce >= self.reached.max(Nonce(1)) {
             self.free.insert(nonce);
         }
     }
 
-    /// Keeps an outcome that came when nobody was waiting.
+    /// Stores an outcome that arrived while no caller was waiting for it.
     pub(crate) fn keep_late(&mut self, nonce: Nonce, outcome: Outcome) {
         if self.late.len() >= MAX_LATE_OUTCOMES {
             self.late.pop_first();

@@ -1,5 +1,5 @@
-//! Answers and status statements as they are handed on: anybody who knows the committee can check
-//! them. `docs/reference/answers.md` specifies both byte by byte.
+//! Transferable proofs of query responses and status statements, which anyone who knows the
+//! committee can verify. `docs/reference/answers.md` specifies both formats byte by byte.
 
 use crate::output::Answered;
 use crate::receipt::{Hex, HexBytes};
@@ -10,74 +10,76 @@ use outvote_types::{
 };
 use serde::{Deserialize, Serialize};
 
-/// The format's name and version, the first field of every signed answer.
+/// The format name and version, which is the first field of every signed response.
 pub const ANSWER_FORMAT: &str = "outvote-answer/1";
 
-/// An answer with the signatures of `f + 1` replicas (R7).
+/// A query response with the signatures of `f + 1` replicas, which can be verified offline (R7).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SignedAnswer {
-    /// [`ANSWER_FORMAT`].
+    /// The format version, which must be [`ANSWER_FORMAT`].
     pub format: String,
-    /// SHA-256 of the question. The question itself may be a secret, and is not handed on.
+    /// The SHA-256 digest of the query. The query itself is omitted because it may contain a
+    /// secret.
     pub question: Hex<32>,
-    /// The canonical bytes of the [`Answer`].
+    /// The canonical encoding of the [`Answer`].
     pub answer: HexBytes,
-    /// Of different members, in ascending order.
+    /// Signatures from distinct members, in ascending order of replica ID.
     pub signatures: Vec<AnswerSignature>,
 }
 
-/// One replica's signature under an answer.
+/// One replica's signature on a query response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AnswerSignature {
-    /// The signer.
+    /// The signer's replica ID.
     pub replica: u16,
-    /// The last block that it had executed.
+    /// The last block that the signer had executed when it responded.
     pub sequence: u64,
-    /// Over its [`Outcome`].
+    /// The signature on the replica's [`Outcome`].
     pub signature: Hex<64>,
 }
 
-/// What one replica says of itself, with its signature (R9).
+/// A replica's signed report of its own state (R9).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SignedStatement {
-    /// The canonical bytes of the [`StatusStatement`].
+    /// The canonical encoding of the [`StatusStatement`].
     pub body: HexBytes,
-    /// Of the replica that the body names.
+    /// The signature of the replica that the body names.
     pub signature: Hex<64>,
 }
 
-/// Why a signed answer or statement proves nothing.
+/// The reason why a signed response or status statement is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AnswerError {
-    /// Not JSON, not these fields, or bytes that are not canonical.
+    /// The text is not JSON, has the wrong fields, or contains a non-canonical encoding.
     #[error("this is no signed answer or statement: {0}")]
     Malformed(String),
-    /// Another version.
+    /// The response has an unsupported format version.
     #[error("the answer has format {0:?} and this program reads {ANSWER_FORMAT:?}; use a newer program")]
     OtherFormat(String),
-    /// The committee itself is unsound.
+    /// The committee given for verification is invalid.
     #[error("the committee cannot be used: {0}")]
     Committee(String),
-    /// It answers something else.
+    /// The response is for a different query.
     #[error("this is the answer to another question: check it with the very bytes that were asked")]
     OtherQuestion,
-    /// The signatures do not hold.
+    /// The signatures are invalid, out of order, or wrong in number.
     #[error(
         "it is not proven: that takes valid signatures of exactly {needed} of this committee's members, in ascending order"
     )]
     NotSigned {
-        /// How many it takes.
+        /// The number of signatures required.
         needed: usize,
     },
 }
 
 impl Answered {
-    /// The answer as it can be handed on. `None` for a read, and if the question had to be ordered,
-    /// which a client without an identity never does.
+    /// Returns the response as a proof that third parties can verify. Returns `None` for a `read`,
+    /// and for a query that went through consensus, which never happens for a client without an
+    /// identity.
     #[must_use]
     pub fn signed(&self) -> Option<SignedAnswer> {
         let mut signatures: Vec<AnswerSignature> = self.proof.iter().map(AnswerSignature::from).collect();
@@ -98,26 +100,27 @@ impl From<&Signed<Outcome>> for AnswerSignature {
 }
 
 impl SignedAnswer {
-    /// As one line of JSON.
+    /// Serialises the response as one line of JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// Reads that JSON, and checks nothing but its form.
+    /// Parses a signed response from JSON without verifying it.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if `text` is not a signed response.
     pub fn from_json(text: &str) -> Result<Self, AnswerError> {
         serde_json::from_str(text).map_err(malformed)
     }
 
-    /// Checks against the committee's keys, with no network, that this answers `question`. The
-    /// result says from which block on: compare that with what you know of the cluster, for an old
-    /// answer holds for ever.
+    /// Verifies offline, against the committee's keys, that this is a response to `question`.
+    ///
+    /// A signed response stays valid forever, so it may be outdated. Compare the returned
+    /// `sequence` with what you know about the cluster's progress.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// Returns the first check that fails.
     pub fn verify(&self, committee: &Committee, question: &[u8]) -> Result<Answered, AnswerError> {
         if self.format != ANSWER_FORMAT {
             return Err(AnswerError::OtherFormat(self.format.chars().take(64).collect()));
@@ -142,7 +145,8 @@ impl SignedAnswer {
         if !proof.iter().all(|outcome| check_outcome(&verifier, &keyring, outcome)) {
             return Err(AnswerError::NotSigned { needed });
         }
-        // R7: the honest one among them may be the one that is furthest behind.
+        // R7: report the lowest sequence number, because the only honest signer may be the one that
+        // is furthest behind.
         let sequence = proof.iter().map(|outcome| outcome.body.sequence).min().unwrap_or_default();
         Ok(Answered { answer, sequence, ordered: false, proof })
     }
@@ -155,32 +159,33 @@ impl From<&Signed<StatusStatement>> for SignedStatement {
 }
 
 impl SignedStatement {
-    /// As one line of JSON.
+    /// Serialises the statement as one line of JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// Reads that JSON, and checks nothing but its form.
+    /// Parses a signed statement from JSON without verifying it.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if `text` is not a signed statement.
     pub fn from_json(text: &str) -> Result<Self, AnswerError> {
         serde_json::from_str(text).map_err(malformed)
     }
 
-    /// Checks that the member which it names signed it. It is that one member's word.
+    /// Verifies that the member named in the statement signed it, and returns the statement. Its
+    /// contents are only that one replica's claim.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// Returns the first check that fails.
     pub fn verify(&self, committee: &Committee) -> Result<StatusStatement, AnswerError> {
         self.verify_with(&keyring_of(committee)?, &Verifier::default())
     }
 
-    /// The same with a committee that was checked before and any scheme.
+    /// Like `verify`, but with an already validated committee and a custom signature verifier.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// Returns the first check that fails.
     pub fn verify_with<V: Verify + ?Sized>(
         &self,
         keyring: &Keyring,

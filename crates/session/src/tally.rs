@@ -1,10 +1,10 @@
-//! Weighs what replicas say came of one request.
+//! Compares the results that replicas report for one request.
 
 use outvote_types::client::OperationOutcome;
 use outvote_types::{Digest, ReplicaId, Reply, Sequence, Signed};
 use std::sync::Arc;
 
-/// What a block came to: a REPLY without its signer.
+/// The contents of a REPLY without its signer: a block and its result root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Word {
     pub(crate) sequence: Sequence,
@@ -18,13 +18,14 @@ impl Word {
     }
 }
 
-/// One replica's claim: a signed word whose root was seen to cover a leaf for each of the request's
-/// operations.
+/// One replica's claim about a request: a signed reply whose root is proven to cover the results of
+/// all the request's operations.
 #[derive(Clone, Debug)]
 struct Claim {
-    /// Shared by all requests that came under it.
+    /// The signed reply, shared by all requests that it covers.
     reply: Arc<Signed<Reply>>,
-    /// What came of the operations. Claims that say the same share it.
+    /// The operations' results. Claims with equal results share one allocation, so they can be
+    /// compared by pointer.
     results: Arc<Vec<OperationOutcome>>,
 }
 
@@ -37,31 +38,31 @@ impl Claim {
         Arc::ptr_eq(&self.results, &other.results)
     }
 
-    /// Whether both say the same: equal sequence, block, result root and leaves.
+    /// Returns true if both claims have the same sequence number, block, result root and results.
     fn is_like(&self, other: &Self) -> bool {
         self.word() == other.word() && self.has_results_of(other)
     }
 }
 
-/// What `f + 1` replicas say alike.
+/// A result on which `f + 1` replicas agree.
 #[derive(Debug)]
 pub(crate) struct Decision<'a> {
     pub(crate) word: Word,
-    /// One for each operation.
+    /// One result per operation.
     pub(crate) results: &'a [OperationOutcome],
-    /// The words on which it rests, as many as it takes.
+    /// Exactly as many matching replies as are needed to prove the result.
     pub(crate) proof: Vec<Signed<Reply>>,
 }
 
-/// The claims about one request: at most one per replica, its newest.
+/// The latest claim of each replica about one request.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     claims: Vec<Claim>,
 }
 
 impl Tally {
-    /// Takes a claim whose signature and proof were checked. A replica's later claim replaces its
-    /// earlier one: an honest replica has only one final word on a request.
+    /// Records a claim whose signature and Merkle proof have been verified. It replaces the
+    /// replica's earlier claim, because an honest replica only has one final result per request.
     pub(crate) fn add(&mut self, reply: &Arc<Signed<Reply>>, results: Vec<OperationOutcome>) {
         let known = self.claims.iter().find(|claim| *claim.results == results);
         let results = known.map_or_else(|| Arc::new(results), |claim| Arc::clone(&claim.results));
@@ -69,26 +70,26 @@ impl Tally {
         self.claims.push(Claim { reply: Arc::clone(reply), results });
     }
 
-    /// Whether this very claim is already held.
+    /// Returns true if this reply from `from` is already recorded.
     pub(crate) fn has(&self, from: ReplicaId, word: &Word) -> bool {
         self.claims.iter().any(|claim| claim.reply.body.replica == from && claim.word() == *word)
     }
 
-    /// Whether more than `liars` replicas contradict all others, whichever are right: honest ones
-    /// say the same.
+    /// Returns true if more than `liars` replicas disagree with the most common claim. That should
+    /// be impossible, because honest replicas all make the same claim.
     pub(crate) fn is_contradicted(&self, liars: usize) -> bool {
         let alike = |first: &Claim| self.claims.iter().filter(|claim| claim.is_like(first)).count();
         self.claims.len() > self.claims.iter().map(alike).max().unwrap_or(0) + liars
     }
 
-    /// The claims that say the same as this one.
+    /// Returns the claims that match `first`.
     fn agreeing(&self, first: &Claim) -> impl Iterator<Item = &Claim> {
         self.claims.iter().filter(move |claim| claim.is_like(first))
     }
 
-    /// R2: what `weak` different replicas say.
+    /// R2: returns the result on which `weak` distinct replicas agree, if there is one.
     pub(crate) fn decision(&self, weak: usize) -> Option<Decision<'_>> {
-        // Counted first: nothing is copied for words that do not suffice yet.
+        // Count first, so that nothing is cloned until enough claims agree.
         let first = self.claims.iter().find(|first| self.agreeing(first).count() >= weak)?;
         let mut proof: Vec<Signed<Reply>> =
             self.agreeing(first).map(|claim| (*claim.reply).clone()).collect();

@@ -1,24 +1,24 @@
-//! When to look at what again.
+//! The pool's timer queue.
 
 use outvote_types::{Instant, PublicKey, ReplicaId};
 use std::collections::BTreeSet;
 
-/// What waits for a moment.
+/// The subject of a timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// A request: deadline, retransmission, or the step from `f + 1` replicas to all.
+    /// A request's deadline, retransmission, or broadcast to all replicas.
     Request(PublicKey, u64),
-    /// A request that this replica was too busy for.
+    /// The end of a request's backoff after this replica responded "busy".
     Busy(PublicKey, u64, ReplicaId),
-    /// The question where a session stands.
+    /// A lookup of a session's next nonce.
     NextNonce(PublicKey),
     /// A query.
     Query(u64),
-    /// A wish for a receipt.
+    /// A request for a receipt.
     Receipt(u64),
 }
 
-/// All moments that something waits for, earliest first. At most a few per request in flight.
+/// All pending timers, earliest first. There are at most a few per request in flight.
 #[derive(Debug, Default)]
 pub(crate) struct Timers(BTreeSet<(Instant, Timer)>);
 
@@ -35,7 +35,7 @@ impl Timers {
         self.0.first().map(|(at, _)| *at)
     }
 
-    /// The earliest timer that is due.
+    /// Removes and returns the earliest expired timer.
     pub(crate) fn pop_due(&mut self, now: Instant) -> Option<Timer> {
         if self.next()? > now {
             return None;
@@ -44,7 +44,7 @@ impl Timers {
     }
 }
 
-/// `now` and so many milliseconds.
+/// Returns the time `milliseconds` after `now`.
 pub(crate) const fn after_ms(now: Instant, milliseconds: u64) -> Instant {
     now.plus(milliseconds.saturating_mul(1000))
 }

@@ -1,36 +1,36 @@
-//! The knobs of a client, each with a default and a reason.
+//! The client's configurable timeouts and limits.
 
 use outvote_types::PublicKey;
 use outvote_types::limits::NONCE_WINDOW;
 
-/// How patient a client is. All times are milliseconds.
+/// A client's timeouts and limits. All times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tunables {
-    /// When a submission without an outcome becomes "pending", or later: after four windows if the
-    /// replicas' window has grown so long (R4), because a view change must never look like an
-    /// error.
+    /// How long to wait for an outcome before reporting a request as pending. The actual deadline
+    /// is at least four view timeouts (R4), so that a view change never looks like an error.
     pub deadline_ms: u64,
-    /// When half of this is gone, a request goes to every replica and not only to `f + 1`; never
-    /// within one window (R4).
+    /// The retry timeout. After half of it, a request goes to all replicas instead of only `f + 1`,
+    /// but never sooner than one view timeout (R4).
     pub patience_ms: u64,
-    /// The first pause before a request is sent again; doubles up to
-    /// [`Tunables::retransmit_max_ms`].
+    /// The initial retransmission interval. It doubles up to [`Tunables::retransmit_max_ms`].
     pub retransmit_ms: u64,
-    /// The longest pause between two sendings of a request.
+    /// The maximum retransmission interval.
     pub retransmit_max_ms: u64,
-    /// The longest that a replica's "busy" is believed, so that no liar postpones a request for
-    /// good.
+    /// The maximum backoff after a "busy" response, so that a liar cannot postpone a request
+    /// forever.
     pub busy_max_ms: u64,
-    /// How long a query waits for `f + 1` equal answers before it is ordered like an operation.
+    /// How long a query waits for `f + 1` matching responses before it is submitted through
+    /// consensus.
     pub query_patience_ms: u64,
-    /// How long the question where a session stands waits for more than `n - f` answers.
+    /// How long a lookup of a session's next nonce waits for all replicas before it settles for a
+    /// quorum.
     pub standing_grace_ms: u64,
-    /// Requests of one session in flight at most; never above [`NONCE_WINDOW`], beyond which
-    /// replicas hold nothing.
+    /// Maximum number of requests in flight per session. It is capped at [`NONCE_WINDOW`], because
+    /// replicas do not hold requests that are further ahead.
     pub in_flight: u64,
-    /// Feeds the jitter of retries, so that clients refused together do not return together, and
-    /// says with which replica a client begins. Each needs its own: `Client` takes it from its key
-    /// where this is 0.
+    /// The seed for retry jitter, which keeps clients that were rejected together from retrying
+    /// together. It also selects the replica that the client starts with. Each client should have
+    /// its own seed. If this is 0, `Client` derives one from its key.
     pub seed: u64,
 }
 
@@ -50,17 +50,17 @@ impl Default for Tunables {
     }
 }
 
-/// The replicas' first window (`T0`).
+/// The replicas' initial view timeout (`T0`).
 pub(crate) const BASE_WINDOW_MS: u64 = 500;
-/// Their longest (`T_MAX`): more is not believed of anybody.
+/// The replicas' maximum view timeout (`T_MAX`). Larger reported values are capped at this.
 pub(crate) const WINDOW_MAX_MS: u64 = 10_000;
-/// A deadline is at least so many windows.
+/// The minimum deadline, in view timeouts.
 const DEADLINE_WINDOWS: u64 = 4;
-/// Patience is at least so many windows.
+/// The minimum retry timeout, in view timeouts.
 const PATIENCE_WINDOWS: u64 = 2;
 
 impl Tunables {
-    /// The same with a seed that this key gives, unless one was chosen.
+    /// Derives the seed from `key`, unless a non-zero seed is already set.
     #[must_use]
     pub fn seeded_by(mut self, key: &PublicKey) -> Self {
         if self.seed == 0 {
@@ -69,7 +69,7 @@ impl Tunables {
         self
     }
 
-    /// The same, with every value inside the limits that the protocol sets.
+    /// Clamps the values to the limits that the protocol requires.
     #[must_use]
     pub fn sane(mut self) -> Self {
         self.in_flight = self.in_flight.clamp(1, NONCE_WINDOW);
@@ -78,12 +78,12 @@ impl Tunables {
         self
     }
 
-    /// R4: the deadline while the replicas' window is this long.
+    /// R4: returns the deadline for a view timeout of `window_ms`.
     pub(crate) fn deadline_in(&self, window_ms: u64) -> u64 {
         self.deadline_ms.max(DEADLINE_WINDOWS * window_ms)
     }
 
-    /// R4: the patience while the replicas' window is this long.
+    /// R4: returns the retry timeout for a view timeout of `window_ms`.
     pub(crate) fn patience_in(&self, window_ms: u64) -> u64 {
         self.patience_ms.max(PATIENCE_WINDOWS * window_ms)
     }

@@ -1,4 +1,4 @@
-//! Checks the replicas' signed words on blocks, each of them once.
+//! Verifies the replicas' signed replies, with a cache so that each is verified only once.
 
 use outvote_bounds::Recent;
 use outvote_crypto::{Keyring, Verify, check_outcome, check_reply, check_request};
@@ -7,35 +7,36 @@ use outvote_types::reply::{Outcome, Outcomes};
 use outvote_types::{Digest, ReplicaId, Reply, Request, Signed};
 use std::sync::Arc;
 
-/// What judges signatures: a bare verifier, or a scheme of the simulator.
+/// A shared signature verifier: either the real one or the simulator's scheme.
 pub type SharedVerify = Arc<dyn Verify + Send + Sync>;
 
-/// So many checked words are remembered at least: some seconds of blocks of every replica.
+/// Minimum number of verified replies that stay cached. This covers a few seconds of blocks from
+/// every replica.
 const CHECKED_WORDS: usize = 4096;
 
-/// Checks signatures of replicas; shared by all sessions of a pool, so that one signature per block
-/// and replica is checked however many sessions have results in the block.
+/// Verifies replicas' signatures for all sessions of a pool. Each replica's signature on a block is
+/// verified only once, however many sessions have results in that block.
 pub struct ReplyVerifier {
     verify: SharedVerify,
     keyring: Arc<Keyring>,
     checked: Recent<Signed<Reply>>,
-    /// The results whose proof was good last, and the root to which it led.
+    /// The last result bundle whose Merkle proof was valid, and the root that it led to.
     proven: Option<(Digest, Bundle)>,
 }
 
 impl ReplyVerifier {
-    /// The same scheme for another committee.
+    /// Returns a verifier with the same signature scheme for a different committee.
     pub(crate) fn with_keyring(&self, keyring: Arc<Keyring>) -> Self {
         Self::new(keyring, Arc::clone(&self.verify))
     }
 
-    /// A verifier for the words of this committee's members.
+    /// Creates a verifier for the signatures of this committee's members.
     #[must_use]
     pub fn new(keyring: Arc<Keyring>, verify: SharedVerify) -> Self {
         Self { verify, keyring, checked: Recent::new(CHECKED_WORDS), proven: None }
     }
 
-    /// Whether `from` itself signed this word on a block.
+    /// Returns true if `reply` names `from` as its signer and has a valid signature.
     pub fn is_word_of(&mut self, from: ReplicaId, reply: &Signed<Reply>) -> bool {
         if reply.body.replica != from {
             return false;
@@ -50,10 +51,10 @@ impl ReplyVerifier {
         true
     }
 
-    /// Whether the proof of these results leads to this root.
+    /// Returns true if the bundle's Merkle proof leads to `root`.
     pub fn is_proven(&mut self, bundle: &Bundle, root: Digest) -> bool {
-        // R2: honest replicas send the same, proof and all. Byte for byte the same leads to the
-        // same root, and to compare it takes a fraction of hashing it.
+        // R2: honest replicas send identical bundles, including the proof. An identical bundle has
+        // the same root, and comparing is much cheaper than hashing.
         if self.proven.as_ref().is_some_and(|(known, same)| *known == root && same == bundle) {
             return true;
         }
@@ -64,30 +65,31 @@ impl ReplyVerifier {
         is_proven
     }
 
-    /// Whether `from` itself signed this answer to a question.
+    /// Returns true if the query response names `from` as its signer and has a valid signature.
     #[must_use]
     pub fn is_answer_of(&self, from: ReplicaId, outcome: &Signed<Outcome>) -> bool {
         outcome.body.replica == from && check_outcome(&*self.verify, &self.keyring, outcome)
     }
 
-    /// Whether `from` itself signed these answers.
+    /// Returns true if the batch of query responses names `from` as its signer and has a valid
+    /// signature.
     pub(crate) fn are_answers_of(&self, from: ReplicaId, outcomes: &Signed<Outcomes>) -> bool {
         let check = self.keyring.check_signed(outcomes).filter(|_| outcomes.body.replica == from);
         check.is_some_and(|check| self.verify.verify_one(&check))
     }
 
-    /// Whether every honest replica takes this request for one.
+    /// Returns true if every honest replica would accept this request as valid.
     pub(crate) fn is_valid_request(&self, request: &Request) -> bool {
         request.body.nonce.0 > 0 && check_request(&*self.verify, &self.keyring, request)
     }
 
-    /// The committee with its domains.
+    /// Returns the committee and its signing domains.
     #[must_use]
     pub const fn keyring(&self) -> &Arc<Keyring> {
         &self.keyring
     }
 
-    /// What judges signatures.
+    /// Returns the underlying signature verifier.
     #[must_use]
     pub fn verify(&self) -> &(dyn Verify + Send + Sync) {
         &*self.verify

@@ -1,5 +1,5 @@
-//! Which replicas send which sessions' results: all of them, or, where one answer is enough, those
-//! that are asked for something (R8).
+//! Subscriptions to sessions' results. In Byzantine mode the pool subscribes at every replica. In
+//! crash-tolerant mode it subscribes only at the replicas to which it sends requests (R8).
 
 use crate::output::Output;
 use crate::pool::Pool;
@@ -8,8 +8,8 @@ use outvote_types::client::{MAX_WATCHED_SESSIONS, ToReplica};
 use outvote_types::{BoundedVec, PublicKey, ReplicaId, Request};
 
 impl Pool {
-    /// Tells a replica anew whose results to send: it may not have got that. Nothing else would
-    /// tell it as long as its link stands.
+    /// Resends the subscriptions to `peer`, in case it missed them. Nothing else repeats them while
+    /// the connection stays up.
     pub fn watch_again(&mut self, peer: ReplicaId) {
         let is_one_enough = self.is_one_enough();
         let is_known = |(key, state): &(&PublicKey, &SessionState)| {
@@ -19,12 +19,13 @@ impl Pool {
         self.outputs.extend(watches(peer, &known));
     }
 
-    /// R8: whether one answer is enough.
+    /// R8: returns true if a single replica's response is enough, as in crash-tolerant mode.
     pub(crate) fn is_one_enough(&self) -> bool {
         self.keyring().quorum().one_answer_suffices()
     }
 
-    /// Has a replica that is about to get these requests send their results, where it does not yet.
+    /// In crash-tolerant mode, returns the messages that subscribe to the results of `requests` at
+    /// `peer`, for sessions that are not subscribed there yet.
     pub(crate) fn watch_what_is_asked(&mut self, peer: ReplicaId, requests: &[Request]) -> Vec<Output> {
         if !self.is_one_enough() {
             return Vec::new();
@@ -37,7 +38,7 @@ impl Pool {
         watches(peer, &fresh).collect()
     }
 
-    /// The link is gone, and what was said on it.
+    /// Forgets the subscriptions at `peer`, which ended with its connection.
     pub(crate) fn forget_watch(&mut self, peer: ReplicaId) {
         self.sessions.values_mut().for_each(|state| state.watched_by.remove(peer));
     }

@@ -92,8 +92,8 @@ impl Quorum {
     /// Returns the size of a weak quorum, `f + 1`, which always includes an honest replica.
     #[must_use]
     pub const fn weak(self) -> usize {
-        // Q2: any f + 1 replicas include an honest one. That suffices to trust a response or to
-        // follow other replicas, but never for a certificate.
+        // Q2: any f + 1 replicas include an honest one. That suffices to accept a reply or to fetch
+        // data, but never for a certificate.
         self.f() + 1
     }
 

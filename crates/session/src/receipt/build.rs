@@ -1,4 +1,4 @@
-//! A receipt from what `f + 1` replicas hand out.
+//! Builds a receipt from the parts that `f + 1` replicas supply.
 
 use super::format::{
     AnswerPart, BlockProof, HeaderPart, LineagePart, OperationPart, Receipt, ResultPart, SignaturePart, Step,
@@ -12,11 +12,13 @@ use outvote_types::{Certificate, ReplicaId, Signature, SignedHeader};
 use std::collections::BTreeMap;
 
 impl Receipt {
-    /// Builds and verifies a receipt from the parts of several replicas. Certificates and headers
-    /// of one part serve; the others add their signed words. Parts of liars are passed over.
+    /// Builds and verifies a receipt from several replicas' parts. One replica's part provides the
+    /// headers and certificates, and the others contribute their signed replies. Invalid parts are
+    /// skipped.
     ///
     /// # Errors
-    /// What is wrong with the last candidate, when no set of parts makes a sound receipt.
+    /// Fails if the parts cannot be combined into a valid receipt, and returns the last candidate's
+    /// error.
     pub fn build<V: Verify + ?Sized>(
         keyring: &Keyring,
         parts: &[&ReceiptParts],
@@ -25,10 +27,11 @@ impl Receipt {
         Self::build_in(&Lineage::new(keyring.committee().clone())?, parts, verify)
     }
 
-    /// The same from the members of a lineage's present committee, about a block of any epoch.
+    /// Like `build`, but for a block from any epoch. The parts must come from members of the
+    /// current committee of `lineage`.
     ///
     /// # Errors
-    /// As [`Receipt::build`].
+    /// Fails in the same cases as [`Receipt::build`].
     pub fn build_in<V: Verify + ?Sized>(
         lineage: &Lineage,
         parts: &[&ReceiptParts],
@@ -83,17 +86,17 @@ impl Receipt {
     }
 }
 
-/// Whether both say the same of the same operation. Words are on whole blocks, and where a path
-/// begins depends on how many leaves there are, which nobody signs: one replica alone could show
-/// another operation of the block in the place that was asked for.
+/// Returns true if both parts report the same result for the same operation. A reply signs a whole
+/// block, and a Merkle path's position depends on the leaf count, which is unsigned. A single liar
+/// could therefore present a different operation of the block as the one at the requested position.
 fn is_same(one: &ReceiptParts, other: &ReceiptParts) -> bool {
     one.payload_leaf == other.payload_leaf
         && one.result_leaf.kind == other.result_leaf.kind
         && one.answer == other.answer
 }
 
-/// The valid words that equal the base's own, of members who show the same, one per member,
-/// ascending, `f + 1` of them.
+/// Returns up to `f + 1` valid reply signatures from distinct replicas whose parts agree with
+/// `base`, in ascending order of replica ID.
 fn equal_replies<V: Verify + ?Sized>(
     keyring: &Keyring,
     base: &ReceiptParts,
@@ -112,7 +115,7 @@ fn equal_replies<V: Verify + ?Sized>(
     words.into_iter().take(keyring.quorum().weak()).map(SignaturePart::of).collect()
 }
 
-/// Headers and the first `q` signatures of their certificate.
+/// Builds a block proof from the headers and the first `q` signatures of their certificate.
 fn block_proof<V: Verify + ?Sized>(
     lineage: &Lineage,
     headers: &[SignedHeader],
@@ -128,7 +131,8 @@ fn block_proof<V: Verify + ?Sized>(
     }
 }
 
-/// A path as steps with sides: which siblings stand left follows from the leaf's position.
+/// Converts a Merkle path to explicit left and right steps. The leaf's position determines each
+/// sibling's side.
 fn steps(path: &Path) -> Vec<Step> {
     let (mut at, mut width, mut steps) = (path.index, path.count, Vec::new());
     let mut siblings = path.siblings.iter().map(|sibling| Hex(sibling.0));

@@ -1,23 +1,24 @@
-//! What a sound receipt proves, and what it leaves open.
+//! What a valid receipt proves about its request, and what it leaves undecided.
 //!
-//! The page says the same in the same words: `web/src/lib/verify/conclusion.ts`.
+//! The web app uses the same logic and wording in `web/src/lib/verify/conclusion.ts`.
 
 use super::ProvenOperation;
 use outvote_types::{Answer, ResultKind};
 
-/// Whether a receipt is the last word on its request.
+/// What a valid receipt proves about whether its request was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Conclusion {
     /// The request was applied.
     Applied,
-    /// The request was refused for good, and never changes anything.
+    /// The request was permanently rejected and will never take effect.
     NotApplied,
-    /// The request may have been applied in another block, which then has a receipt that says so.
+    /// This receipt does not decide the question. The request may have been applied in another
+    /// block, which then has its own receipt.
     Open,
 }
 
 impl Conclusion {
-    /// The word for programs.
+    /// Returns the conclusion's machine-readable name.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -29,20 +30,22 @@ impl Conclusion {
 }
 
 impl ProvenOperation {
-    /// What this receipt proves of its request.
+    /// Returns what the receipt proves about whether the request was applied.
     #[must_use]
     pub fn conclusion(&self) -> Conclusion {
         match self.kind {
             ResultKind::Applied => Conclusion::Applied,
-            // E3, E4
+            // E3, E4: the request may be applied in a later block, or may have been applied in an
+            // earlier one.
             ResultKind::Held | ResultKind::Duplicate => Conclusion::Open,
-            // E6, E9: the same request may be ordered again, and run then.
+            // E6, E9: the request was only deferred, and may be ordered again and executed later.
             kind if kind.is_put_off(&self.answer) => Conclusion::Open,
             ResultKind::TooFar | ResultKind::NonceReused | ResultKind::Refused => Conclusion::NotApplied,
         }
     }
 
-    /// The same as a sentence for people. It may repeat what the application said.
+    /// Returns the conclusion as a human-readable sentence. It may include text from the
+    /// application's rejection.
     #[must_use]
     pub fn explanation(&self) -> String {
         let (why, other) = match (self.conclusion(), self.kind, &self.answer) {

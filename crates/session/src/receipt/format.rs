@@ -1,4 +1,4 @@
-//! The JSON form, field by field.
+//! The JSON format of a receipt.
 
 use super::hex::{Hex, HexBytes};
 use super::verify::ReceiptError;
@@ -10,65 +10,70 @@ use outvote_types::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// A receipt, as it stands in its file. Says nothing until it is verified.
+/// An offline proof of an operation's position in the log and of its result.
+///
+/// This type mirrors the receipt's JSON file, and its fields must not be trusted until `verify` or
+/// `verify_in` has succeeded. Verification needs only the committee's public keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// [`FORMAT`], or [`LATER_FORMAT`] if it has a lineage.
+    /// The format version: [`FORMAT`], or [`LATER_FORMAT`] if `lineage` is present.
     pub format: String,
-    /// The cluster.
+    /// The cluster ID.
     pub cluster: Hex<32>,
-    /// How the cluster came to the committee that signed the replies.
+    /// The proof that the committee which signed the replies descends from genesis. Absent if the
+    /// membership has never changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lineage: Option<LineagePart>,
-    /// What was ordered.
+    /// The operation that the receipt is for.
     pub operation: OperationPart,
-    /// From the operation's leaf to the `payload_root` of its block's header.
+    /// The Merkle path from the operation's leaf to the `payload_root` in its block's header.
     pub payload_path: Vec<Step>,
-    /// Proof that the block which holds the operation is committed.
+    /// The proof that the block containing the operation is committed.
     pub ordered: BlockProof,
-    /// Proof of the block that executed it, if that is a later one, because an earlier nonce was
-    /// missing.
+    /// The proof that the block which executed the operation is committed. Present only if that is
+    /// a later block, because the request had to wait for an earlier nonce.
     pub released: Option<BlockProof>,
-    /// What came of it.
+    /// The operation's result.
     pub result: ResultPart,
-    /// From the result's leaf to the result root, which the replies sign.
+    /// The Merkle path from the result's leaf to the result root that the replies sign.
     pub result_path: Vec<Step>,
-    /// Exactly `f + 1` signed words on the block that executed it.
+    /// Exactly `f + 1` replicas' signatures on the results of the block that executed the
+    /// operation.
     pub replies: Vec<SignaturePart>,
 }
 
-/// A cluster's first committee, and the proof of each change of its members.
+/// A cluster's genesis committee and the proof of each membership change since.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LineagePart {
-    /// The bytes of the first committee.
+    /// The canonical encoding of the genesis committee.
     pub first: HexBytes,
-    /// For each epoch that has ended, the proof of its border.
+    /// For each ended epoch, the proof that its final block is committed.
     pub borders: Vec<BlockProof>,
 }
 
-/// The operation and its place in its envelope.
+/// An operation and its position within its request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OperationPart {
-    /// The session that ordered it.
+    /// The public key of the session that submitted the operation.
     pub session: Hex<32>,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: u64,
-    /// The index in the envelope.
+    /// The operation's index within its request.
     pub index: u32,
-    /// The envelope's identity.
+    /// The request's ID.
     pub request: Hex<32>,
-    /// Who wrote it.
+    /// The public key of the operation's author.
     pub author: Hex<32>,
-    /// Whether it only reads.
+    /// Whether the operation is a read-only query.
     pub query: bool,
-    /// The application's bytes.
+    /// The operation, in the application's encoding.
     pub payload: HexBytes,
 }
 
-/// One step of a Merkle path: the sibling, and on which side of the node it stands.
+/// One step of a Merkle path: the sibling's hash and its side.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Step {
@@ -78,11 +83,11 @@ pub enum Step {
     Right(Hex<32>),
 }
 
-/// A chain of headers whose last one has a commit certificate.
+/// The proof that a block is committed: a chain of headers whose last one has a commit certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BlockProof {
-    /// The block's header first, then its descendants without a gap up to the certified one.
+    /// The block's header, followed by each of its descendants up to the certified block.
     pub headers: Vec<HeaderPart>,
     /// Exactly `q` COMMIT signatures for the last header.
     pub commits: Vec<SignaturePart>,
@@ -92,7 +97,7 @@ pub struct BlockProof {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SignaturePart {
-    /// Whose.
+    /// The signer's replica ID.
     pub replica: u16,
     /// The signature.
     pub signature: Hex<64>,
@@ -108,29 +113,29 @@ impl SignaturePart {
     }
 }
 
-/// A header; the fields of [`Header`] in their order.
+/// A block header, with the same fields as [`Header`] in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HeaderPart {
-    /// The committee's term.
+    /// The epoch of the committee that ordered the block.
     pub epoch: u64,
-    /// The view.
+    /// The view in which the block was proposed.
     pub view: u64,
-    /// The place in the order.
+    /// The block's position in the log.
     pub sequence: u64,
-    /// The identity of the block before.
+    /// The ID of the previous block.
     pub parent: Hex<32>,
     /// The agreed time, microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The leader.
+    /// The replica ID of the leader that proposed the block.
     pub leader: u16,
-    /// The batches.
+    /// References to the block's batches.
     pub batches: Vec<BatchPart>,
     /// Merkle root over the payload leaves.
     pub payload_root: Hex<32>,
-    /// The digest of the NEWVIEW that opened the view, in its first block.
+    /// The digest of the NEWVIEW that started the view. Set only in the view's first block.
     pub new_view_digest: Option<Hex<32>>,
-    /// A change of the committee.
+    /// The encoded membership change, if the block carries one.
     pub control: Option<HexBytes>,
 }
 
@@ -138,29 +143,29 @@ pub struct HeaderPart {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BatchPart {
-    /// Who cut it.
+    /// The ID of the replica that created the batch.
     pub author: u16,
-    /// The author's counter.
+    /// The batch's number among its author's batches.
     pub lane_sequence: u64,
     /// The batch's digest.
     pub digest: Hex<32>,
-    /// Requests in it.
+    /// The number of requests in the batch.
     pub count: u32,
-    /// Its encoded bytes.
+    /// The encoded size of the batch in bytes.
     pub bytes: u32,
 }
 
-/// What came of the operation.
+/// The result of the operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResultPart {
-    /// What became of it.
+    /// Whether the operation was executed, and if not, why.
     pub kind: KindPart,
-    /// The answer.
+    /// The result that the application returned, or the reason for the rejection.
     pub answer: AnswerPart,
 }
 
-/// The kinds of [`ResultKind`], as words.
+/// The JSON form of [`ResultKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "the words of ResultKind, which has the documentation")]
@@ -173,27 +178,27 @@ pub enum KindPart {
     Refused,
 }
 
-/// An application's answer.
+/// The JSON form of an application's `Answer`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase", deny_unknown_fields)]
 pub enum AnswerPart {
-    /// Done; the application's own bytes.
+    /// Success, with the result in the application's own encoding.
     Done(HexBytes),
-    /// Refused.
+    /// The operation was rejected.
     Refused {
-        /// A word for programs.
+        /// A stable, machine-readable error code.
         code: String,
-        /// A sentence for people.
+        /// A human-readable explanation.
         message: String,
     },
 }
 
 impl Receipt {
-    /// Reads a receipt. Unknown, missing and repeated fields are errors, and so are upper-case
-    /// digits.
+    /// Parses a receipt without verifying it. Unknown, missing and repeated fields are errors, and
+    /// so are upper-case hexadecimal digits.
     ///
     /// # Errors
-    /// When the text is not a receipt of this format.
+    /// Fails if `text` is not a receipt in a supported format.
     pub fn from_json(text: &str) -> Result<Self, ReceiptError> {
         if text.len() > MAX_RECEIPT_CHARACTERS {
             return Err(ReceiptError::NotAReceipt("it is longer than any receipt".into()));
@@ -201,8 +206,8 @@ impl Receipt {
         let receipt: Self =
             serde_json::from_str(text).map_err(|error| ReceiptError::NotAReceipt(error.to_string()))?;
         receipt.check_format()?;
-        // serde also takes a list of values for an object, and nothing at all for `null`: one
-        // receipt has one spelling.
+        // serde also accepts an array in place of an object, and a missing field in place of
+        // `null`. Reject both, so that each receipt has only one JSON structure.
         let is_spelled_so = serde_json::from_str::<Value>(text)
             .is_ok_and(|found| serde_json::to_value(&receipt).is_ok_and(|own| own == found));
         if is_spelled_so {
@@ -224,7 +229,7 @@ impl Receipt {
         }
     }
 
-    /// The receipt as indented JSON with a newline at its end.
+    /// Serialises the receipt as indented JSON with a trailing newline.
     #[must_use]
     pub fn to_json(&self) -> String {
         match serde_json::to_string_pretty(self) {
@@ -250,7 +255,7 @@ impl HeaderPart {
         }
     }
 
-    /// The header, unless it breaks a bound that every header keeps.
+    /// Converts to a `Header`. Returns `None` if a field exceeds the size limits for headers.
     pub(super) fn header(&self) -> Option<Header> {
         let control = match &self.control {
             Some(bytes) => Some(Blob::new(bytes.0.clone())?),

@@ -1,10 +1,10 @@
-//! Bytes as lower-case hexadecimal, the one form that a receipt accepts.
+//! Serialises bytes as lower-case hexadecimal, the only form that receipts accept.
 
 use serde::de::{Deserialize, Deserializer, Error};
 use serde::ser::{Serialize, Serializer};
 use std::fmt;
 
-/// Exactly `N` bytes.
+/// Exactly `N` bytes, serialised as lower-case hexadecimal.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Hex<const N: usize>(pub [u8; N]);
 
@@ -30,7 +30,7 @@ impl<'de, const N: usize> Deserialize<'de> for Hex<N> {
     }
 }
 
-/// Any number of bytes.
+/// Any number of bytes, serialised as lower-case hexadecimal.
 #[derive(Clone, PartialEq, Eq)]
 pub struct HexBytes(pub Vec<u8>);
 
@@ -49,7 +49,7 @@ impl Serialize for HexBytes {
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        // One form only, or the same receipt could be spelled in many ways.
+        // Reject upper case, so that each receipt has only one spelling.
         if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return Err(D::Error::custom("hexadecimal digits are lower-case in a receipt"));
         }

@@ -1,4 +1,4 @@
-//! The changes of the members that a receipt brings along (H24).
+//! The proofs of membership changes that a receipt includes (H24).
 
 use super::format::{BlockProof, HeaderPart, LineagePart, SignaturePart};
 use super::hex::HexBytes;
@@ -7,7 +7,7 @@ use outvote_crypto::{Lineage, Verify, check_committee};
 use outvote_types::{BorderProof, BoundedVec, Certificate, Committee, Digest, Header, Phase, decode, encode};
 
 impl LineagePart {
-    /// `None` while the members have never changed.
+    /// Converts `lineage` to its receipt form. Returns `None` if the membership has never changed.
     pub(super) fn of(lineage: &Lineage) -> Option<Self> {
         let proof = |proof: &BorderProof| {
             let quorum = lineage.committee(proof.epoch()?)?.quorum().ok()?.quorum();
@@ -19,7 +19,8 @@ impl LineagePart {
         (!borders.is_empty()).then(|| Self { first: HexBytes(encode(lineage.first())), borders })
     }
 
-    /// The committees that it proves, from the one whose digest is `cluster` (H12).
+    /// Verifies the proofs, starting from the genesis committee whose digest is `cluster`, and
+    /// returns the chain of committees (H12).
     pub(super) fn check<V: Verify + ?Sized>(
         &self,
         cluster: Digest,
@@ -32,7 +33,8 @@ impl LineagePart {
         let proofs = proofs.filter(|proofs| !proofs.is_empty());
         let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or breaks a bound"))?;
         let lineage = Lineage::of(verify, first, proofs)?;
-        // Exactly `q` signatures in each: one more would be one that need not hold.
+        // Require exactly `q` signatures per proof, so that the receipt contains no signature that
+        // it does not depend on.
         let is_exact = Self::of(&lineage).as_ref() == Some(self);
         is_exact.then_some(lineage).ok_or(ReceiptError::Malformed("a border has too many COMMITs"))
     }

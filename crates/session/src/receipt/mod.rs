@@ -1,9 +1,9 @@
-//! Receipts: proof to anyone who knows the committee that an operation stands in the agreed order,
-//! and what came of it.
+//! Receipts. A receipt proves to anyone who knows the committee that an operation was committed,
+//! and what its result was.
 //!
-//! `docs/reference/receipt.md` specifies the format byte by byte. Nothing in a receipt is
-//! decoration: each digest and each signature in it is either hashed or checked, fields that could
-//! be derived are left out, and unknown fields are refused.
+//! `docs/reference/receipt.md` specifies the format byte by byte. A receipt has no redundant or
+//! unchecked data: every digest and signature in it is hashed or verified, derivable fields are
+//! omitted, and unknown fields are rejected.
 
 mod build;
 mod conclusion;
@@ -20,14 +20,14 @@ pub use format::{
 pub use hex::{Hex, HexBytes};
 pub use verify::{ProvenOperation, ReceiptError};
 
-/// The first field of a receipt of a cluster's first committee.
+/// The `format` value of a receipt signed by a cluster's first committee.
 pub const FORMAT: &str = "outvote-receipt/1";
-/// The first field of a receipt that a later committee has answered for.
+/// The `format` value of a receipt signed by a later committee, after a membership change.
 pub const LATER_FORMAT: &str = "outvote-receipt/2";
-/// Characters of a receipt's JSON at most: two bytes per hexadecimal digit of the longest answer,
-/// and room for the rest.
+/// Maximum length of a receipt's JSON. It allows for the longest result at two hexadecimal digits
+/// per byte, plus all other fields.
 pub const MAX_RECEIPT_CHARACTERS: usize = 16 * 1024 * 1024;
 
-// The name that released programs know.
+// The type's former name, kept for backward compatibility.
 #[doc(hidden)]
 pub use ProvenOperation as Verdict;

@@ -1,4 +1,4 @@
-//! What a receipt proves, from its bytes and the committee alone (R5, R6).
+//! Verifies a receipt using only its contents and the committee (R5, R6).
 
 use super::format::{BlockProof, HeaderPart, Receipt, SignaturePart, Step};
 use super::{FORMAT, LATER_FORMAT, hex::Hex};
@@ -12,57 +12,58 @@ use outvote_types::{
     PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime,
 };
 
-/// Why a receipt proves nothing.
+/// The reason why a receipt is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReceiptError {
-    /// Not JSON, or not these fields.
+    /// The text is not JSON or does not have a receipt's fields.
     #[error("this is no receipt: {0}")]
     NotAReceipt(String),
-    /// Another version.
+    /// The receipt has an unsupported format version.
     #[error(
         "the receipt has format {0:?} and this program reads {FORMAT:?} and {LATER_FORMAT:?}; use a newer program"
     )]
     OtherFormat(String),
-    /// The committee itself is unsound.
+    /// The committee given for verification is invalid.
     #[error("the committee cannot be used: {0}")]
     Committee(String),
-    /// Another cluster's receipt.
+    /// The receipt is from a different cluster.
     #[error(
         "the receipt is of cluster {receipt}, and this committee is that of {committee}: use the committee.toml whose line `cluster` \
          names the receipt's. A cluster that was set up anew has another one"
     )]
     OtherCluster {
-        /// The receipt's.
+        /// The cluster ID in the receipt.
         receipt: String,
-        /// The committee's.
+        /// The cluster ID of the committee given for verification.
         committee: String,
     },
-    /// The changes of the members are not proven, or are not those that the reader knows.
+    /// The receipt's proofs of membership changes are invalid, or conflict with those that the
+    /// verifier knows.
     #[error("the receipt's committees are not proven: {0}")]
     Border(#[from] BorderError),
-    /// A field breaks a bound of the protocol.
+    /// A field violates a limit or a structural rule of the protocol.
     #[error("{0}")]
     Malformed(&'static str),
-    /// The operation is not in its block.
+    /// The Merkle path does not prove that the operation is in the block.
     #[error("the operation is not the one in the block: its path does not lead to the header's payload root")]
     NotInBlock,
-    /// The headers are no chain.
+    /// The headers do not form a chain.
     #[error("the headers do not follow one another")]
     BrokenChain,
-    /// The certificate does not hold.
+    /// The commit certificate is invalid.
     #[error(
         "the block is not proven committed: it takes exactly {quorum} valid COMMIT signatures of different members, in ascending order"
     )]
     NotCommitted {
-        /// How many it takes.
+        /// The number of COMMIT signatures required.
         quorum: usize,
     },
-    /// The outcome is not proven.
+    /// The reply signatures do not prove the result.
     #[error(
         "the outcome is not proven: it takes exactly {weak} valid REPLY signatures of different members, in ascending order, for this result"
     )]
     NotAnswered {
-        /// How many it takes.
+        /// The number of REPLY signatures required.
         weak: usize,
     },
 }
@@ -73,71 +74,75 @@ impl From<CommitteeError> for ReceiptError {
     }
 }
 
-/// What a sound receipt says.
+/// The facts that a verified receipt proves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProvenOperation {
-    /// The block that executed the operation.
+    /// The sequence number of the block that executed the operation.
     pub sequence: Sequence,
-    /// That block's agreed time.
+    /// The agreed timestamp of the block that executed the operation.
     pub time: WallTime,
-    /// The block that ordered it: the same, unless it had to wait for an earlier nonce.
+    /// The sequence number of the block that contains the operation. It equals `sequence` unless
+    /// the request had to wait for an earlier nonce.
     pub ordered: Sequence,
-    /// Who wrote it.
+    /// The public key of the operation's author.
     pub author: PublicKey,
-    /// The session that ordered it.
+    /// The public key of the session that submitted the operation.
     pub session: PublicKey,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// The index in the envelope.
+    /// The operation's index within its request.
     pub index: u32,
-    /// Whether it only reads.
+    /// Whether the operation is a read-only query.
     pub query: bool,
-    /// The application's bytes.
+    /// The operation, in the application's encoding.
     pub payload: Vec<u8>,
-    /// What became of it; only [`ResultKind::Applied`] is success.
+    /// How the operation was handled. Only [`ResultKind::Applied`] means success.
     pub kind: ResultKind,
-    /// The answer.
+    /// The result that the application returned, or the reason for the rejection.
     pub answer: Answer,
 }
 
 impl Receipt {
-    /// Checks the receipt against the committee's keys, with no network. The receipt brings the
-    /// proofs of later committees along.
+    /// Verifies the receipt offline against the committee's keys, and returns what it proves. A
+    /// receipt from a later committee also verifies, because it includes the proofs of the
+    /// membership changes.
     ///
     /// # Errors
-    /// The first thing that does not hold. A receipt from before this committee needs
-    /// [`Receipt::verify_in`].
+    /// Returns the first check that fails. For a receipt issued before this committee's epoch, use
+    /// [`Receipt::verify_in`] instead.
     pub fn verify(&self, committee: &Committee) -> Result<ProvenOperation, ReceiptError> {
         check_committee(committee)?;
         self.verify_with(&Keyring::new(committee.clone()), &Verifier::default())
     }
 
-    /// The same for a reader that knows the cluster's committees up to some epoch. Former members
-    /// cannot show it another past.
+    /// Like `verify`, but against a known chain of committees. It accepts receipts from any epoch,
+    /// and former members cannot forge a history that conflicts with the known chain.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// Returns the first check that fails.
     pub fn verify_in(&self, known: &Lineage) -> Result<ProvenOperation, ReceiptError> {
         check_committee(known.first())?;
         let verify = Verifier::default();
         let own = self.own_lineage(known.first(), &verify)?;
-        // H20: where both know a border, it is the same one.
+        // H20: the receipt and the known chain must agree on every epoch change that both contain.
         let mut longest = known.clone();
         own.proofs().iter().try_for_each(|proof| longest.take(&verify, proof.clone()).map(drop))?;
         self.check(&own, &longest, &verify)
     }
 
-    /// As [`Receipt::verify`], with a committee that was checked before and any scheme.
+    /// Like [`Receipt::verify`], but with an already validated committee and a custom signature
+    /// verifier.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// Returns the first check that fails.
     pub fn verify_with<V: Verify + ?Sized>(
         &self,
         keyring: &Keyring,
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
         let own = self.own_lineage(keyring.committee(), verify)?;
-        // Former keys could make up a past that ends before this committee.
+        // The receipt's chain must include this committee. Otherwise former members could forge a
+        // history that ends before it.
         if own.committee(keyring.epoch()) != Some(keyring.committee()) {
             return Err(ReceiptError::Malformed(
                 "its changes of the members do not lead to this committee: check an earlier receipt against the whole lineage",
@@ -146,8 +151,8 @@ impl Receipt {
         self.check(&own, &own, verify)
     }
 
-    /// The weakest mode among the committees that have a say in it: those from its block's on. Call
-    /// it for a receipt that holds.
+    /// Returns the weakest fault tolerance mode among the committees on which the receipt relies,
+    /// which are those from its block's epoch onwards. Call this only on a verified receipt.
     #[must_use]
     pub fn mode(&self, first: &Committee) -> Mode {
         let from = self.ordered.headers.first().map_or(0, |header| header.epoch);
@@ -159,7 +164,8 @@ impl Receipt {
         if own.is_ok_and(is_byzantine) { Mode::Byzantine } else { Mode::Federated }
     }
 
-    /// The committees up to the one that signed the replies.
+    /// Verifies and returns the receipt's own chain of committees, which ends with the one that
+    /// signed the replies.
     fn own_lineage<V: Verify + ?Sized>(
         &self,
         known: &Committee,
@@ -177,7 +183,8 @@ impl Receipt {
         }
     }
 
-    /// `longest` begins like `own`, and may know that the last epoch of that has ended.
+    /// Verifies the receipt's proofs. `own` is the receipt's chain of committees. `longest` starts
+    /// with `own`, but may also show that the last epoch of `own` has ended.
     pub(super) fn check<V: Verify + ?Sized>(
         &self,
         own: &Lineage,
@@ -185,13 +192,13 @@ impl Receipt {
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
         let ordered = self.ordered.check((own, longest), verify)?;
-        // R5: the operation's path leads to the payload root of its own header.
+        // R5: the operation's Merkle path must lead to the payload root in its block's header.
         if walk(self.payload_leaf().digest(), &self.payload_path)? != ordered.payload_root {
             return Err(ReceiptError::NotInBlock);
         }
         let executed = match &self.released {
             None => ordered.clone(),
-            // R6: a held operation's result stands in the block that released it.
+            // R6: a held operation's result is in the block that released it.
             Some(released) => released.check((own, longest), verify)?,
         };
         let is_early = self.released.is_some() && executed.sequence <= ordered.sequence;
@@ -231,8 +238,8 @@ impl Receipt {
         }
     }
 
-    /// R6: `f + 1` members signed a result root that covers a leaf with this operation's own digest
-    /// and kind.
+    /// R6: checks that `f + 1` members signed a result root that covers this operation's result
+    /// leaf.
     fn check_replies<V: Verify + ?Sized>(
         &self,
         keyring: &Keyring,
@@ -248,7 +255,8 @@ impl Receipt {
         };
         let result_root = walk(leaf.digest(), &self.result_path)?;
         let (sequence, id, weak) = (executed.sequence, executed.id(), keyring.quorum().weak());
-        // Exactly `f + 1`: one signature more would be one that need not hold.
+        // Require exactly `f + 1` signatures, so that the receipt contains no signature that it
+        // does not depend on.
         let is_sound = self.replies.len() == weak
             && is_ascending(&self.replies)
             && self.replies.iter().map(SignaturePart::pair).all(|(replica, signature)| {
@@ -260,7 +268,8 @@ impl Receipt {
 }
 
 impl BlockProof {
-    /// The first header, once the chain and the certificate of its last one hold.
+    /// Verifies the header chain and the commit certificate of its last header, and returns the
+    /// first header.
     fn check<V: Verify + ?Sized>(
         &self,
         (own, longest): (&Lineage, &Lineage),
@@ -271,8 +280,8 @@ impl BlockProof {
         }
         let headers: Option<Vec<Header>> = self.headers.iter().map(HeaderPart::header).collect();
         let headers = headers.ok_or(ReceiptError::Malformed("a header breaks the bounds of headers"))?;
-        // H24: each block is judged by the committee of its place. Above its border a committee has
-        // no say, whatever its keys sign.
+        // H24: verify each block with the committee whose epoch contains its sequence number. A
+        // committee has no authority over blocks after its epoch, whatever its keys sign.
         let committee = longest.committee_of_block(headers[0].sequence);
         let keyring = &Keyring::new(committee.clone());
         if keyring.epoch() > own.epoch() || headers.iter().any(|header| header.epoch != keyring.epoch()) {
@@ -291,7 +300,8 @@ impl BlockProof {
         };
         let (phase, view, sequence, id) = (Phase::Commit, last.view, last.sequence, last.id());
         let certificate = Certificate { phase, view, sequence, id, votes };
-        // Exactly `q`: one signature more would be one that need not hold.
+        // Require exactly `q` signatures, so that the receipt contains no signature that it does
+        // not depend on.
         if self.commits.len() != quorum || !check_certificate(verify, keyring, &certificate) {
             return Err(ReceiptError::NotCommitted { quorum });
         }
@@ -303,7 +313,7 @@ fn is_ascending(signatures: &[SignaturePart]) -> bool {
     signatures.windows(2).all(|pair| pair[0].replica < pair[1].replica)
 }
 
-/// The root to which the steps lead.
+/// Returns the Merkle root that `steps` lead to from `leaf`.
 fn walk(leaf: Digest, steps: &[Step]) -> Result<Digest, ReceiptError> {
     if steps.len() > MAX_DEPTH {
         return Err(ReceiptError::Malformed("a path has at most 32 steps"));
