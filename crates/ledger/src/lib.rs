@@ -1,20 +1,22 @@
-//! What becomes of ordered blocks: execution, archive, checkpoints, state transfer, answers.
+//! Everything that happens to a block after consensus: execution, archiving, checkpoints, state
+//! transfer and queries. This crate is internal to Outvote; applications should depend on `outvote`
+//! instead.
 //!
-//! The [`Ledger`] takes blocks from ordering and says what came of them: that is the whole of it
-//! from outside. Inside, the [`Executor`] feeds one block at a time to the [`Application`], which
-//! keeps everything in an ordered key-value space ([`StateWriter`]). It sees to it that each
-//! client's operations run once and in order, and keeps a digest of the state. The [`Archive`]
-//! keeps the blocks with their results.
+//! The [`Ledger`] is the entry point. It receives committed blocks from consensus and outputs their
+//! results. Inside it, the [`Executor`] passes one block at a time to the [`Application`], which
+//! stores all its data in an ordered key-value store ([`StateWriter`]). The executor ensures that
+//! each client's operations run exactly once and in order, and maintains a digest of the state. The
+//! [`Archive`] stores the blocks with their results.
 //!
-//! | folder | it ... |
+//! | Module | Contents |
 //! | --- | --- |
-//! | [`steps`] | is the [`Ledger`] itself: inputs, outputs, and when what is done. Read it first |
-//! | [`execution`] | applies blocks: the application, sessions, flushes |
-//! | [`state`] | holds keys and values, their digest, and checkpoints |
-//! | [`transfer`] | fetches a checkpoint's state from peers, and installs it |
-//! | [`archive`] | keeps executed blocks with their results |
-//! | [`snapshot_file`] | writes a state into a file, and begins a new cluster from one |
-//! | [`memory`] | is a backend without a disk |
+//! | [`steps`] | The [`Ledger`] itself: its inputs, outputs and scheduling. Read this first |
+//! | [`execution`] | Block execution: the application, client sessions and flushing |
+//! | [`state`] | The key-value state, its digest and its checkpoints |
+//! | [`transfer`] | State transfer: fetching and installing a checkpoint from peers |
+//! | [`archive`] | Storage of executed blocks and their results |
+//! | [`snapshot_file`] | Exporting the state to a file, and starting a new cluster from one |
+//! | [`memory`] | An in-memory backend |
 
 pub mod archive;
 pub mod error;
@@ -40,7 +42,7 @@ pub use state::{
 pub use steps::{Found, Input, Ledger, LedgerConfig, Output};
 pub use transfer::{Transfer, TransferOutput};
 
-// The paths that released programs name.
+// Former module paths, kept for backward compatibility.
 #[doc(hidden)]
 pub use {
     execution::{application, executor, sandbox, session},

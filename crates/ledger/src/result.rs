@@ -1,84 +1,86 @@
-//! What came of a block.
+//! The results of executing a block.
 
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Answer, Blob, Digest, Nonce, PublicKey, ResultLeaf, Sequence, merkle};
 
-/// One operation's result; one for each leaf under the result root.
+/// The result of one operation. There is one for each leaf of the block's result Merkle tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExecutedOperation {
-    /// The session that ordered it.
+    /// The key of the session that submitted the operation.
     pub session: PublicKey,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// The leaf: request digest, index in its envelope, kind, digest of the answer.
+    /// The result leaf, which holds the request's digest, the operation's index, the result kind
+    /// and the result's digest.
     pub leaf: ResultLeaf,
-    /// The answer whose digest the leaf carries.
+    /// The operation's result, whose digest is in `leaf`.
     pub answer: Answer,
-    /// Who wrote it.
+    /// The public key of the operation's author.
     pub author: PublicKey,
-    /// Whether it only reads.
+    /// Whether the operation is a read-only query.
     pub query: bool,
-    /// The block in which its request stands: this one, or an earlier one if the request was held
-    /// until now.
+    /// The block that contains the request. This is an earlier block if the request was held.
     pub ordered_at: Sequence,
-    /// Its payload, if that is an earlier one, which may be gone by the time the payload is asked
-    /// for. Empty where the application keeps it from strangers
+    /// The payload of a held request, copied here because the earlier block that contains it may be
+    /// pruned first. Set to an empty payload if the application conceals the operation
     /// ([`StateWriter::conceal`](crate::StateWriter::conceal)).
     pub held_payload: Option<Blob<MAX_OPERATION_BYTES>>,
 }
 
-/// Something that people must hear about. Never part of the agreed results.
+/// A problem with the application that operators should know about. Alarms are never part of the
+/// replicated results.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Alarm {
-    /// The application panicked; the operation was refused and undone.
+    /// The application panicked. The operation was rejected and rolled back.
     Panicked {
-        /// The operation's place among the block's results.
+        /// The operation's position among the block's results.
         position: u32,
-        /// The panic's message.
+        /// The panic message.
         message: String,
     },
-    /// The application, given the same operation twice, did two different things. Replicas will
+    /// The application behaved differently in two runs of the same operation, so replicas will
     /// diverge.
     NotDeterministic {
-        /// The operation's place among the block's results.
+        /// The operation's position among the block's results.
         position: u32,
-        /// What differed.
+        /// A description of what differed between the runs.
         what: &'static str,
     },
 }
 
-/// What came of one block: all that is needed to answer clients and to build receipts.
+/// The result of executing one block, with everything needed to reply to clients and build
+/// receipts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockResult {
-    /// The block's place.
+    /// The block's sequence number.
     pub sequence: Sequence,
-    /// The block.
+    /// The block's ID.
     pub id: Digest,
-    /// Merkle root over the result leaves; goes into the REPLY.
+    /// The Merkle root of the result leaves, which the REPLY signs.
     pub result_root: Digest,
     /// The results, in the order of the leaves.
     pub results: Vec<ExecutedOperation>,
-    /// The tree over the result leaves, for their paths.
+    /// The Merkle tree of the result leaves, for building proofs.
     pub tree: merkle::Tree,
-    /// Where a checkpoint is due, the state's root. No other replica may hear of it before
-    /// [`Executor::new_checkpoints`](crate::Executor::new_checkpoints) names it (D5).
+    /// The state root, if a checkpoint is due. It must not be sent to other replicas until
+    /// [`Executor::new_checkpoints`](crate::Executor::new_checkpoints) reports the checkpoint (D5).
     pub state_root: Option<Digest>,
-    /// What people must hear about.
+    /// The problems to report to operators.
     pub alarms: Vec<Alarm>,
 }
 
 impl BlockResult {
-    /// Requests that the block ordered and that left their session as it was (E6, E9).
+    /// Returns the block's requests that were deferred without changing their session (E6, E9).
     #[must_use]
     pub fn put_off(&self) -> Vec<(PublicKey, Nonce)> {
         let put_off = self.results.iter().filter(|result| result.leaf.kind.is_put_off(&result.answer));
         let mut names: Vec<_> = put_off.map(|result| (result.session, result.nonce)).collect();
-        // The operations of a request stand together.
+        // A request's operations are adjacent, so `dedup` removes all repeats.
         names.dedup();
         names
     }
 
-    /// Result `position` with its way to the result root.
+    /// Returns the Merkle proof for the result at `position`.
     #[must_use]
     pub fn path(&self, position: usize) -> Option<merkle::Path> {
         self.tree.path(position)

@@ -1,4 +1,4 @@
-//! An executed block together with what came of it, as it is kept.
+//! An executed block and its results, as stored in the archive.
 
 use crate::result::{BlockResult, ExecutedOperation};
 use borsh::io::{Read, Result, Write};
@@ -10,26 +10,27 @@ use outvote_types::{
 };
 use std::sync::{Arc, OnceLock};
 
-/// What an operation takes besides its payload and its answer, roughly and never less.
+/// An upper estimate of the bytes that an archived operation takes in addition to its payload and
+/// result.
 const RESULT_OVERHEAD_BYTES: usize = 288;
 
-/// One executed operation, as it is kept.
+/// The archived result of one operation.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ArchivedResult {
-    /// The session that ordered it.
+    /// The key of the session that submitted the operation.
     pub session: PublicKey,
-    /// The session's nonce.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// Who wrote it.
+    /// The public key of the operation's author.
     pub author: PublicKey,
-    /// The leaf under the block's result root.
+    /// The operation's leaf in the block's result Merkle tree.
     pub leaf: ResultLeaf,
-    /// The application's answer.
+    /// The operation's result.
     pub answer: Answer,
-    /// The block in which the request stands: this one, or an earlier one if it was held.
+    /// The block that contains the request. This is an earlier block if the request was held.
     pub ordered_at: Sequence,
-    /// The payload of a request that stands in an earlier block, which may be gone by the time it
-    /// is asked for. Empty where the application keeps it from strangers.
+    /// The payload of a held request, copied here because the earlier block that contains it may be
+    /// pruned first. Set to an empty payload if the application conceals the operation.
     pub held_payload: Option<Blob<MAX_OPERATION_BYTES>>,
 }
 
@@ -40,20 +41,20 @@ impl ArchivedResult {
         Self { session, nonce, author, leaf, answer, ordered_at, held_payload }
     }
 
-    /// Whether this leaf is the one that a client waits for, and not a note on a copy of it, or on
-    /// one that may come again.
+    /// Returns true if this is the request's final result, rather than the record of a duplicate,
+    /// held or deferred request.
     #[must_use]
     pub fn is_final(&self) -> bool {
         self.leaf.kind.is_end(&self.answer)
     }
 
-    /// Whether it tells what became of this request.
+    /// Returns true if this is a final result of the request identified by `session` and `nonce`.
     #[must_use]
     pub fn is_result_of(&self, session: &PublicKey, nonce: Nonce) -> bool {
         self.session == *session && self.nonce == nonce && self.is_final()
     }
 
-    /// Whether the application keeps what the operation says from strangers.
+    /// Returns true if the application conceals the operation's payload from other clients.
     #[must_use]
     pub fn is_concealed(&self) -> bool {
         self.held_payload.as_ref().is_some_and(|payload| payload.is_empty())
@@ -66,32 +67,32 @@ impl ArchivedResult {
     }
 }
 
-/// An ordered and executed block. The block itself is shared with whoever ordered it: there is one
-/// copy in memory.
+/// A committed and executed block with its results. The block itself is shared with the consensus
+/// layer, so there is only one copy in memory.
 #[derive(Clone, Debug)]
 pub struct ArchivedBlock {
-    /// As it was ordered.
+    /// The block as delivered by consensus.
     pub ordered: Arc<Ordered>,
-    /// Merkle root over the leaves of the results; goes into the REPLY.
+    /// The Merkle root of the result leaves, which the REPLY signs.
     pub result_root: Digest,
-    /// What came of its operations, in the order of the leaves.
+    /// The operations' results, in the order of their leaves.
     pub results: Vec<ArchivedResult>,
-    /// What it takes in memory and on disk, roughly. Asked for long after the results were last
-    /// looked at, so it is counted once.
+    /// The approximate size in memory and on disk. It is computed once, because it is needed long
+    /// after the results have left the CPU cache.
     bytes: usize,
-    /// The tree over the results' leaves, known from the execution; not kept on disk.
+    /// The Merkle tree of the result leaves. Execution supplies it, and it is not stored on disk.
     tree: OnceLock<Tree>,
 }
 
 impl ArchivedBlock {
-    /// This block and what came of it.
+    /// Combines a committed block with the result of executing it.
     #[must_use]
     pub fn new(ordered: Arc<Ordered>, result: BlockResult) -> Self {
         let results = result.results.into_iter().map(ArchivedResult::new).collect();
         Self::of(ordered, result.result_root, results, result.tree.into())
     }
 
-    /// A block that nobody executes, for whoever plays or tests ordering alone.
+    /// Wraps a block without executing it, for simulations and tests of consensus alone.
     #[must_use]
     pub fn without_results(ordered: Arc<Ordered>) -> Self {
         Self::of(ordered, Digest::ZERO, Vec::new(), OnceLock::new())
@@ -108,37 +109,38 @@ impl ArchivedBlock {
         Self { ordered, result_root, results, bytes, tree }
     }
 
-    /// The block in an archived one's bytes, without what came of it.
+    /// Decodes only the block from an encoded `ArchivedBlock`, and skips the results.
     pub(super) fn ordered_in(mut bytes: &[u8]) -> Result<Block> {
         Digest::deserialize(&mut bytes)?;
         Block::deserialize(&mut bytes)
     }
 
-    /// Its identity.
+    /// Returns the block's ID.
     #[must_use]
     pub fn id(&self) -> Digest {
         self.ordered.id
     }
 
-    /// Header and batches.
+    /// Returns the block's header and batches.
     #[must_use]
     pub fn block(&self) -> &Block {
         &self.ordered.block
     }
 
-    /// Its header.
+    /// Returns the block's header.
     #[must_use]
     pub fn header(&self) -> &Header {
         &self.ordered.block.header.body
     }
 
-    /// Its place.
+    /// Returns the block's sequence number.
     #[must_use]
     pub fn sequence(&self) -> Sequence {
         self.header().sequence
     }
 
-    /// The requests that came to their end in it, each once: the operations of one stand together.
+    /// Returns each request that got its final result in this block. A request's operations are
+    /// adjacent, so dropping consecutive repeats lists it only once.
     pub fn ended_requests(&self) -> impl Iterator<Item = (PublicKey, Nonce)> {
         let mut last = None;
         let names = self.results.iter().filter(|result| result.is_final());
@@ -147,19 +149,19 @@ impl ArchivedBlock {
             .filter(move |name| last.replace(*name) != Some(*name))
     }
 
-    /// The tree over the result leaves.
+    /// Returns the Merkle tree of the result leaves, building it if necessary.
     #[must_use]
     pub fn tree(&self) -> &Tree {
         self.tree.get_or_init(|| Tree::new(self.results.iter().map(|result| result.leaf.digest()).collect()))
     }
 
-    /// Whether a word is on this block, and on what came of it here.
+    /// Returns true if `reply` refers to this block and its result root.
     #[must_use]
     pub fn is_meant_by(&self, reply: &Reply) -> bool {
         (reply.sequence, reply.id, reply.result_root) == (self.sequence(), self.id(), self.result_root)
     }
 
-    /// What it takes in memory and on disk, roughly.
+    /// Returns the block's approximate size in memory and on disk, in bytes.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
@@ -179,7 +181,7 @@ impl BorshDeserialize for ArchivedBlock {
     fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
         let id = Digest::deserialize_reader(reader)?;
         let block = Block::deserialize_reader(reader)?;
-        // The certificate has a table of its own: it may come later than its block.
+        // Certificates are stored in a separate table, because one may arrive after its block.
         let ordered = Arc::new(Ordered { id, block: block.into(), certificate: None });
         let result_root = Digest::deserialize_reader(reader)?;
         Ok(Self::of(ordered, result_root, Vec::deserialize_reader(reader)?, OnceLock::new()))

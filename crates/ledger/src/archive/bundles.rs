@@ -1,4 +1,4 @@
-//! Cuts long answers into messages that the wire carries.
+//! Splits a block's results into messages that fit the size limit.
 
 use super::{ArchivedBlock, ArchivedResult};
 use outvote_types::client::{
@@ -11,24 +11,25 @@ use outvote_types::merkle::Paths;
 use outvote_types::{Blob, BoundedVec, Nonce, PublicKey, Request};
 use std::collections::BTreeMap;
 
-/// Bytes of results in one message: with one more operation of the longest, or request (E12), and
-/// the header, it stays below what a message may be.
+/// The target size of the results in one message. Even with one more maximum-size operation or
+/// request (E12) and the header, the message stays within the size limit.
 const BUNDLE_BYTES: usize = MAX_MESSAGE_BYTES / 2;
-/// What a result takes besides its answer and its payload, its part of the proof included: with a
-/// dozen nodes of its own in the tree.
+/// The estimated size of a result without its answer and payload. It includes the result's share of
+/// the Merkle proof, assumed to be a dozen hashes.
 const FIXED_BYTES: usize = 512;
 
 const _: () =
     assert!(BUNDLE_BYTES + MAX_ANSWER_BYTES + MAX_OPERATION_BYTES + 1024 * 1024 <= MAX_MESSAGE_BYTES);
-// Bytes end a bundle sooner.
+// The byte limit always ends a bundle before the count limit does.
 const _: () = assert!(BUNDLE_BYTES / FIXED_BYTES + MAX_OPERATIONS_PER_REQUEST <= MAX_RESULTS_PER_BUNDLE);
 
-/// The results of a block at these positions, which rise and leave out no operation of a request,
-/// with their proofs, in as many bundles as it takes.
+/// Returns the block's results at `positions` with their Merkle proofs, split into as many bundles
+/// as necessary. The positions must be ascending and include all operations of each request.
 #[must_use]
 pub fn bundles(block: &ArchivedBlock, positions: &[usize]) -> Vec<Bundle> {
     let (mut done, mut first, mut end, mut bytes) = (Vec::new(), 0, 0, 0);
-    // A client weighs what came of a request as a whole, so none is cut.
+    // Never split a request between bundles, because a client evaluates a request's results
+    // together.
     for request in requests_at(block, positions) {
         if bytes >= BUNDLE_BYTES {
             done.extend(bundle(block, &positions[first..end]));
@@ -42,7 +43,7 @@ pub fn bundles(block: &ArchivedBlock, positions: &[usize]) -> Vec<Bundle> {
     done
 }
 
-/// These positions, those of one request's operations together.
+/// Groups `positions` by the request that they belong to.
 fn requests_at<'a>(block: &ArchivedBlock, positions: &'a [usize]) -> impl Iterator<Item = &'a [usize]> {
     positions.chunk_by(move |one, next| {
         let results = block.results.get(*one).zip(block.results.get(*next));
@@ -74,7 +75,8 @@ fn result(block: &ArchivedBlock, request: &[usize]) -> Option<ProvenResult> {
     })
 }
 
-/// All results together are their own proof, which no tree is needed for.
+/// Returns the Merkle proof for `positions`. If they cover all results, no sibling hashes are
+/// needed and the tree is not built.
 fn paths(block: &ArchivedBlock, positions: &[usize]) -> Option<Paths> {
     if positions.len() == block.results.len() {
         return Paths::of_all(positions.len());
@@ -82,7 +84,7 @@ fn paths(block: &ArchivedBlock, positions: &[usize]) -> Option<Paths> {
     block.tree().paths(positions)
 }
 
-/// A page of a block's operations from `first` on.
+/// Returns one message's worth of the block's operations, starting at position `first`.
 #[must_use]
 pub fn page(block: &ArchivedBlock, first: usize) -> Vec<StreamedOperation> {
     let requests = requests(block);
@@ -115,8 +117,8 @@ fn requests(block: &ArchivedBlock) -> Requests<'_> {
     requests
 }
 
-/// The payload of an operation that stands in this very block. Several requests may have claimed
-/// one nonce.
+/// Returns the payload of an operation that this block contains. Several requests may have the same
+/// nonce, in which case the digest selects the right one.
 fn payload_of(requests: &Requests<'_>, result: &ArchivedResult) -> Option<Blob<MAX_OPERATION_BYTES>> {
     let request = match requests.get(&(result.session, result.nonce))?.as_slice() {
         [only] => only,

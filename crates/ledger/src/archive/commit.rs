@@ -1,4 +1,4 @@
-//! What one commit of the state stores and deletes of the archive.
+//! The archive rows that one state database commit writes and deletes.
 
 use super::block::ArchivedBlock;
 use super::ended::EndedRequests;
@@ -9,7 +9,7 @@ use outvote_types::{Certificate, Sequence, encode};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The archive's part of a commit. Whoever makes it durable tells
+/// The archive's share of a database commit. Once it is durable, the committer must notify
 /// [`PendingBlocks`](super::PendingBlocks).
 #[derive(Debug, Default)]
 pub struct ArchiveCommit {
@@ -23,18 +23,18 @@ pub struct ArchiveCommit {
 }
 
 impl ArchiveCommit {
-    /// What its blocks take, roughly.
+    /// Returns the approximate size of the commit's blocks in bytes.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Shows each change: a table, a key, and its new value or `None` for a deletion. Of several
-    /// under one key the last one counts.
+    /// Calls `change` with the table, key and new value of each change, where `None` is a deletion.
+    /// If a key changes several times, the last change wins.
     ///
-    /// Blocks are encoded here, on the thread that commits, one after the other into the same room:
-    /// all of them would take tens of MiB, and each would have left the processor's reach before it
-    /// is copied to its pages.
+    /// Blocks are encoded here, on the committing thread, one at a time into a reused buffer.
+    /// Encoding them all in advance would take tens of MiB, and each would have left the CPU cache
+    /// before being copied to the database's pages.
     pub fn write(&self, mut change: impl FnMut(&'static str, &[u8], Option<&[u8]>)) {
         show(&self.deletions, &mut change);
         let mut room = Vec::new();

@@ -1,7 +1,7 @@
-//! Which block executed a request: the index by which what became of it is found again.
+//! The index from a request to the block that contains its final result.
 //!
-//! A session's nonces follow one another (E2), so those that a commit takes along share a row, or a
-//! few. With a row for each, half of what a commit inserts was this index.
+//! A session's nonces are consecutive (E2), so its requests within one commit share one or a few
+//! rows. One row per request would make this index half of everything that a commit inserts.
 
 use super::{ArchiveStore, PAGE_ROWS, REQUESTS, Row, decoded};
 use crate::error::ExecutionError;
@@ -12,14 +12,15 @@ use std::convert::Infallible;
 use std::fmt;
 use std::ops::Bound;
 
-/// Nonces that may share a row. A search looks through the rows of one such span, mostly a few.
+/// The size of a span: a range of nonces that may share a row. A lookup scans the rows of one span,
+/// which are usually few.
 const SPAN: u64 = 256;
 
-/// Where requests of one session and span came to their end. Where blocks were executed anew, the
-/// last time counts.
+/// Maps the nonces of one session and span to the blocks with their final results. If blocks were
+/// re-executed, the latest execution wins.
 type BlockByNonce = BTreeMap<Nonce, Sequence>;
 
-/// Requests that came to their end, by session and span.
+/// Finished requests, grouped by session and nonce span.
 #[derive(Default)]
 pub(super) struct EndedRequests(KeyMap<BlockByNonce>);
 
@@ -30,7 +31,7 @@ impl fmt::Debug for EndedRequests {
 }
 
 impl EndedRequests {
-    /// Adds one that ended in this block, which is the latest so far.
+    /// Records that a request finished in block `at`, which must be the latest block so far.
     pub(super) fn add(&mut self, session: PublicKey, nonce: Nonce, at: Sequence) {
         let make = || Ok::<_, Infallible>(BlockByNonce::new());
         let Ok(span) = self.0.find_or_make(&span_of(&session, nonce), make);
@@ -39,14 +40,14 @@ impl EndedRequests {
         }
     }
 
-    /// The block in which it ended.
+    /// Returns the block in which the request finished.
     pub(super) fn find(&self, session: &PublicKey, nonce: Nonce) -> Option<Sequence> {
         self.0.get(&span_of(session, nonce))?.get(&nonce).copied()
     }
 
-    /// The rows of all of them.
+    /// Appends the index rows for all recorded requests to `changes`.
     pub(super) fn write(&self, changes: &mut Vec<Row>) {
-        // Neighbours in the table one after another: the database finds the same page again.
+        // Write in key order, so that consecutive rows hit the same database page.
         for (span, places) in self.0.iter() {
             let last = places.values().max().copied().unwrap_or_default();
             changes.push((REQUESTS, row(span, last), Some(encode(places))));
@@ -54,23 +55,24 @@ impl EndedRequests {
     }
 }
 
-/// What the rows of one session and span begin with.
+/// Returns the key prefix shared by the rows of one session and span.
 fn span_of(session: &PublicKey, nonce: Nonce) -> Key {
     Key::of(&[&session.0, &(nonce.0 / SPAN).to_be_bytes()])
 }
 
-/// A row's key. Among those of one span the latest comes first.
+/// Returns a row's key. The sequence number is inverted so that the newest row of a span sorts
+/// first.
 fn row(span: &[u8], last: Sequence) -> Vec<u8> {
     [span, &(!last.0).to_be_bytes()].concat()
 }
 
-/// The row that goes with this block, if there is one: where this request ended in it, and no later
-/// one of the row did.
+/// Returns the key of the row in this request's span whose latest block is `last`. If such a row
+/// exists, it is deleted together with that block.
 pub(super) fn row_until(session: &PublicKey, nonce: Nonce, last: Sequence) -> Vec<u8> {
     row(&span_of(session, nonce), last)
 }
 
-/// The block in which a request ended, as the rows say.
+/// Looks up in the database the block in which a request finished.
 pub(super) fn find(
     store: &dyn ArchiveStore,
     session: &PublicKey,

@@ -1,7 +1,9 @@
-//! Ordered blocks with their results: for receipts, for late followers and for peers that catch up.
+//! The archive of committed blocks and their results. It serves receipts, block streams and peers
+//! that are catching up.
 //!
-//! New blocks wait in memory until the state's next commit takes them along; readers see both. Old
-//! ones are given up by [`Archive::give_up`] and deleted, a portion with each commit.
+//! New blocks are buffered in memory until the next state commit stores them, and readers see both
+//! buffered and stored blocks. [`Archive::give_up`] prunes old blocks, which are then deleted a
+//! portion at a time with each commit.
 
 mod block;
 mod bundles;
@@ -34,17 +36,18 @@ const REQUESTS: &str = "requests";
 const IDS: &str = "ids";
 const FLOOR: &str = "floor";
 const FLOOR_KEY: &[u8] = b"floor";
-/// Rows that are read at once where all of a range are wanted.
+/// The number of rows read per page when scanning a whole range.
 const PAGE_ROWS: usize = 4096;
 
-/// A change of one of the archive's tables: table, key, and the new value or `None` for a deletion.
+/// A change to one of the archive's tables: the table, the key, and the new value or `None` for a
+/// deletion.
 pub type Row = (&'static str, Vec<u8>, Option<Vec<u8>>);
 
 fn key(sequence: Sequence) -> [u8; 8] {
     sequence.0.to_be_bytes()
 }
 
-/// A block's place, as a key or a value of this table.
+/// Decodes a sequence number from a key or value of `table`.
 fn place(table: &'static str, bytes: &[u8]) -> Result<Sequence, ExecutionError> {
     let place = bytes.try_into().map(|bytes| Sequence(u64::from_be_bytes(bytes)));
     place.map_err(|_| ExecutionError::Archive {
@@ -65,15 +68,15 @@ fn read<T: BorshDeserialize>(
     store.snapshot()?.get(table, key)?.map(|bytes| decoded(table, &bytes)).transpose()
 }
 
-/// Where a block was found.
+/// The location in which a block was found.
 enum Kept {
-    /// No commit has stored it yet.
+    /// The block is buffered in memory and not yet stored.
     Waiting(Arc<ArchivedBlock>),
-    /// Its bytes in the database.
+    /// The block is in the database, with this encoding.
     Stored(Vec<u8>),
 }
 
-/// The archive: cloneable, for all threads that read.
+/// A handle to the archive. It can be cloned for each thread that reads blocks.
 #[derive(Clone)]
 pub struct Archive {
     pending: PendingBlocks,
@@ -81,11 +84,11 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// The archive of a database that was just opened, whose state came to `executed`. The state's
-    /// commits take `pending` along.
+    /// Opens the archive of a database whose state has been executed up to `executed`. The state's
+    /// commits must store the blocks in `pending`.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn open(
         pending: PendingBlocks,
         store: Arc<dyn ArchiveStore>,
@@ -94,21 +97,23 @@ impl Archive {
         let mut floor = read::<Floor>(&*store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
         let has_latest = executed == Sequence(0) || store.snapshot()?.get(BLOCKS, &key(executed))?.is_some();
         if !has_latest {
-            // The state was installed from peers, and the process died before the floor was
-            // written.
+            // The state came from a state transfer, and the process crashed before the archive's
+            // floor was written.
             floor.oldest = floor.oldest.max(executed.next());
         }
         pending.lock().floor = floor;
         Ok(Self { pending, store })
     }
 
-    /// Has the next commit delete the blocks above the durable state, and says whether there are
-    /// any: an earlier process archived them before what they led to was durable. They are executed
-    /// again, or a fetched state takes their place. What they say came of their operations may be
-    /// wrong, and must not be signed again (C4).
+    /// Schedules all blocks above `executed` for deletion in the next commit, and returns true if
+    /// there are any.
+    ///
+    /// An earlier process archived those blocks before their effect on the state was durable. They
+    /// will be re-executed or superseded by a state transfer. Their archived results may be wrong,
+    /// so they must not be signed again (C4).
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn drop_above(&self, executed: Sequence) -> Result<bool, ExecutionError> {
         let dropped = retention::above(&*self.store, executed)?;
         let is_any = !dropped.is_empty();
@@ -120,8 +125,8 @@ impl Archive {
     pub fn add(&self, block: Arc<ArchivedBlock>) {
         let mut pending = self.pending.lock();
         if block.sequence() < pending.floor.kept {
-            // Executed again after a wrong state was replaced: nobody reads it (C4), and what is
-            // deleted may be further already.
+            // This block is being re-executed after a state repair. Do not store it, because it
+            // will never be read (C4) and pruning may already have passed it.
             return;
         }
         if let Some(certificate) = &block.ordered.certificate {
@@ -130,25 +135,26 @@ impl Archive {
         pending.add(block);
     }
 
-    /// Adds a COMMIT certificate for a block that is archived or will be.
+    /// Adds the commit certificate of a block that is or will be archived.
     pub fn certify(&self, certificate: Certificate) {
         self.pending.lock().certificates.insert(certificate.sequence, certificate);
     }
 
-    /// Bytes that wait for the next commit, besides those that one under way takes along.
+    /// Returns the number of bytes waiting for the next commit, excluding those in a commit in
+    /// progress.
     #[must_use]
     pub fn pending_bytes(&self) -> usize {
         self.pending.lock().fresh_bytes()
     }
 
-    /// The lowest block from which on nothing is missing.
+    /// Returns the lowest sequence number from which the archive has no gaps.
     #[must_use]
     pub fn oldest(&self) -> Sequence {
         self.pending.lock().floor.oldest
     }
 
-    /// What lies below is not kept any longer. It is not read from now on, and deleted with the
-    /// next commits.
+    /// Prunes all blocks below `below`. They become unreadable immediately, and the next commits
+    /// delete them.
     pub fn give_up(&self, below: Sequence) {
         let mut pending = self.pending.lock();
         let floor = &mut pending.floor;
@@ -156,30 +162,32 @@ impl Archive {
         floor.oldest = floor.oldest.max(below);
     }
 
-    /// The state of `checkpoint` was installed over one that was old, or wrong and had come to
-    /// `outvoted`.
+    /// Updates the archive after a state transfer installed `checkpoint`. If the replaced state was
+    /// wrong rather than just outdated, `outvoted` is the block that it had reached.
     pub(crate) fn on_state_installed(&self, checkpoint: Sequence, outvoted: Option<Sequence>) {
         if let Some(outvoted) = outvoted {
-            // What it said of any block may be wrong, too, and must never be signed again.
+            // Any result that the wrong state produced may be wrong too, and must never be signed
+            // again.
             return self.give_up(checkpoint.max(outvoted).next());
         }
-        // We were behind: there is a hole now. What lies below it is right, but leads nowhere.
+        // The replica was only behind, so the archive now has a gap. The blocks below the gap are
+        // correct, but do not connect to the current state.
         let mut pending = self.pending.lock();
         pending.floor.oldest = pending.floor.oldest.max(checkpoint.next());
     }
 
-    /// The database went back to what it was: what was deleted since is there again, to be deleted
-    /// anew, and the floor is written again with the next commit.
+    /// Updates the archive after the database was rolled back to its savepoint. Rows deleted since
+    /// then have reappeared and must be deleted again, and the next commit rewrites the floor.
     pub(crate) fn on_state_kept(&self) -> Result<(), ExecutionError> {
         let stored = read::<Floor>(&*self.store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
         self.pending.lock().went_back(stored);
         Ok(())
     }
 
-    /// The block at `sequence`.
+    /// Returns the block at `sequence`, if the archive has it.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn block(&self, sequence: Sequence) -> Result<Option<Arc<ArchivedBlock>>, ExecutionError> {
         Ok(match self.find(sequence)? {
             Some(Kept::Waiting(block)) => Some(block),
@@ -188,7 +196,7 @@ impl Archive {
         })
     }
 
-    /// The same without what came of it: peers want no more.
+    /// Like `block`, but skips the results, which peers do not need.
     fn ordered_block(&self, sequence: Sequence) -> Result<Option<Block>, ExecutionError> {
         Ok(match self.find(sequence)? {
             Some(Kept::Waiting(block)) => Some(block.block().clone()),
@@ -213,11 +221,11 @@ impl Archive {
         Ok(rows::read(&*self.store.snapshot()?, sequence)?.map(Kept::Stored))
     }
 
-    /// The place of the block with this identity, if a block ever had it; another one may be there
-    /// since.
+    /// Returns the sequence number at which the block with this ID was archived. A different block
+    /// may have replaced it since.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn place_of(&self, id: &Digest) -> Result<Option<Sequence>, ExecutionError> {
         if let Some(at) = self.pending.lock().ids.get(id) {
             return Ok(Some(*at));
@@ -225,20 +233,20 @@ impl Archive {
         self.store.snapshot()?.get(IDS, &id.0)?.map(|at| place(IDS, &at)).transpose()
     }
 
-    /// The block with this identity.
+    /// Returns the block with this ID, if the archive has it.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn block_by_id(&self, id: &Digest) -> Result<Option<Arc<ArchivedBlock>>, ExecutionError> {
         let found = self.place_of(id)?.map(|at| self.block(at)).transpose()?.flatten();
-        // A repair may have put another block in its place.
+        // A state repair may have replaced the block at that sequence number.
         Ok(found.filter(|block| block.id() == *id))
     }
 
-    /// The COMMIT certificate of exactly this block, if one was ever held.
+    /// Returns the block's own commit certificate, if the archive has one.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn certificate(&self, sequence: Sequence) -> Result<Option<Certificate>, ExecutionError> {
         if let Some(certificate) = self.pending.lock().certificates.get(&sequence) {
             return Ok(Some(certificate.clone()));
@@ -246,10 +254,11 @@ impl Archive {
         read(&*self.store, CERTIFICATES, &key(sequence))
     }
 
-    /// The block that executed this request, if it is still kept.
+    /// Returns the sequence number of the block that executed this request, unless that block has
+    /// been pruned.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn executed_at(&self, session: &PublicKey, nonce: Nonce) -> Result<Option<Sequence>, ExecutionError> {
         let (waiting, kept) = {
             let pending = self.pending.lock();
@@ -259,7 +268,8 @@ impl Archive {
             Some(at) => Some(at),
             None => ended::find(&*self.store, session, nonce)?,
         };
-        // A row goes with the last of its blocks.
+        // An index row is only deleted with its last block, so it may still point to a pruned
+        // block.
         Ok(at.filter(|at| *at >= kept))
     }
 }

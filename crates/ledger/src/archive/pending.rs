@@ -1,4 +1,4 @@
-//! Executed blocks that no commit has stored yet.
+//! The buffer of executed blocks that have not been stored in the database yet.
 
 use super::block::ArchivedBlock;
 use super::commit::ArchiveCommit;
@@ -10,25 +10,25 @@ use outvote_types::{Certificate, Digest, Nonce, PublicKey, Sequence};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Blocks that wait for the state's next commit. Their readers and the state's
-/// [`Backend`](crate::Backend) share them.
+/// The blocks that are waiting for the next state commit. The archive's readers and the state's
+/// [`Backend`](crate::Backend) share this buffer.
 #[derive(Clone, Debug, Default)]
 pub struct PendingBlocks(Arc<Mutex<Pending>>);
 
-/// Behind the lock.
+/// The mutex-protected contents of `PendingBlocks`.
 #[derive(Debug, Default)]
 pub(super) struct Pending {
     pub(super) blocks: BTreeMap<Sequence, Arc<ArchivedBlock>>,
     pub(super) certificates: BTreeMap<Sequence, Certificate>,
     pub(super) ids: BTreeMap<Digest, Sequence>,
-    /// Requests that ended in blocks that no commit has taken along yet.
+    /// The requests that finished in blocks which are not part of any commit yet.
     ended: EndedRequests,
-    /// Those that the last commit took along, while it is under way.
+    /// The finished requests that are part of the commit in progress.
     ended_under_way: Arc<EndedRequests>,
     bytes: usize,
-    /// Of these the ones that a commit under way takes along.
+    /// The portion of `bytes` that belongs to the commit in progress.
     bytes_under_way: usize,
-    /// What the next commit deletes, whatever the floor.
+    /// Rows that the next commit deletes regardless of the floor.
     pub(super) dropped: Vec<Row>,
     pub(super) floor: Floor,
     stored_floor: Floor,
@@ -47,29 +47,31 @@ impl Pending {
         }
     }
 
-    /// The block in which a request ended, if it is not in the database yet.
+    /// Returns the block in which a request finished, if that block is still buffered.
     pub(super) fn executed_at(&self, session: &PublicKey, nonce: Nonce) -> Option<Sequence> {
         self.ended.find(session, nonce).or_else(|| self.ended_under_way.find(session, nonce))
     }
 
-    /// Bytes that no commit has taken along yet.
+    /// Returns the number of buffered bytes that are not part of any commit yet.
     pub(super) const fn fresh_bytes(&self) -> usize {
         self.bytes.saturating_sub(self.bytes_under_way)
     }
 
-    /// The database has this floor again, which is lower than ours or the same.
+    /// Records that a database rollback restored the floor `stored`, which is no higher than the
+    /// one in memory.
     pub(super) const fn went_back(&mut self, stored: Floor) {
         self.floor.swept = stored.swept;
         self.stored_floor = stored;
     }
 
-    /// All of it stays readable here until it is stored. `swept` is how far the deletions in the
-    /// same commit reach.
+    /// Builds a commit from everything buffered. The blocks stay readable here until the commit is
+    /// durable. `swept` is the sequence number below which the same commit deletes blocks.
     fn take(&mut self, swept: Sequence) -> ArchiveCommit {
         self.bytes_under_way = self.bytes;
-        // None was under way: a commit that fails is the last one (D20).
+        // No other commit can be in progress, because a failed commit stops the replica (D20).
         self.ended_under_way = Arc::new(std::mem::take(&mut self.ended));
-        // What this very commit brings in may be given up already: a later one deletes it.
+        // Blocks that this commit inserts may already be pruned. Keep `swept` from passing them, so
+        // that a later commit deletes them.
         let swept = self.blocks.keys().next().map_or(swept, |first| swept.min(*first));
         let floor = Floor { swept: self.floor.swept.max(swept), ..self.floor };
         ArchiveCommit {
@@ -85,7 +87,7 @@ impl Pending {
 
     fn remove(&mut self, stored: &Arc<ArchivedBlock>) {
         let sequence = stored.sequence();
-        // A repair may have replaced the block since the commit took it along.
+        // A state repair may have replaced the block since the commit started.
         if !self.blocks.get(&sequence).is_some_and(|block| Arc::ptr_eq(block, stored)) {
             return;
         }
@@ -98,15 +100,15 @@ impl Pending {
 
 impl PendingBlocks {
     pub(super) fn lock(&self) -> MutexGuard<'_, Pending> {
-        // What is behind the lock is only a buffer and its indexes, each change of which is
-        // repeated by the log's replay.
+        // Ignore poisoning: the lock only guards a buffer and its indexes, which replaying the log
+        // rebuilds.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What the state's next commit must take along.
+    /// Returns the archive changes that the next state commit must include.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn begin_commit(&self, store: &dyn ArchiveStore) -> Result<ArchiveCommit, ExecutionError> {
         let floor = self.lock().floor;
         let (given_up, swept) = sweep(store, floor)?;
@@ -115,16 +117,18 @@ impl PendingBlocks {
         Ok(commit)
     }
 
-    /// The commit is durable: readers find all of it in the database now.
+    /// Drops the buffered data of a commit that has become durable. Readers now find it in the
+    /// database.
     pub fn end_commit(&self, commit: &ArchiveCommit) {
         for block in &commit.blocks {
-            // One at a time: execution wants the lock for each block as well.
+            // Take the lock once per block, so that execution, which also needs it for each block,
+            // is not held up.
             self.lock().remove(block);
         }
         let mut pending = self.lock();
         pending.bytes_under_way = 0;
         pending.ended_under_way = Arc::default();
-        // Another one may have come since.
+        // Keep any certificate that has been added or replaced since the commit started.
         pending.certificates.retain(|sequence, held| commit.certificates.get(sequence) != Some(held));
         pending.floor.swept = pending.floor.swept.max(commit.floor.swept);
         pending.stored_floor = commit.floor;

@@ -1,11 +1,11 @@
-//! Doors for tests alone: the rows of blocks and of requests that ended.
+//! Test-only access to the archive's rows for blocks and finished requests.
 
 use super::ended::{self, EndedRequests};
 use super::{ArchiveStore, Row, rows};
 use crate::error::ExecutionError;
 use outvote_types::{Nonce, PublicKey, Sequence};
 
-/// The rows that an archived block's bytes take.
+/// Returns the rows in which an encoded block is stored.
 #[must_use]
 pub fn block_rows(sequence: Sequence, bytes: &[u8]) -> Vec<Row> {
     let mut changes = Vec::new();
@@ -18,25 +18,26 @@ pub fn block_rows(sequence: Sequence, bytes: &[u8]) -> Vec<Row> {
     changes
 }
 
-/// The deletions of an archived block's rows.
+/// Returns the changes that delete an archived block's rows.
 ///
 /// # Errors
-/// When the database cannot be read, or is damaged.
+/// Fails if the database cannot be read or is corrupt.
 pub fn deleted_rows(store: &dyn ArchiveStore, sequence: Sequence) -> Result<Vec<Row>, ExecutionError> {
     let mut changes = Vec::new();
     rows::take(&*store.snapshot()?, sequence, &mut changes)?;
     Ok(changes)
 }
 
-/// An archived block's bytes.
+/// Reads an archived block's encoding from its rows.
 ///
 /// # Errors
-/// When the database cannot be read, or is damaged.
+/// Fails if the database cannot be read or is corrupt.
 pub fn read_rows(store: &dyn ArchiveStore, sequence: Sequence) -> Result<Option<Vec<u8>>, ExecutionError> {
     rows::read(&*store.snapshot()?, sequence)
 }
 
-/// The rows by which a commit tells where these requests ended, given in the order of their blocks.
+/// Returns the index rows that a commit would write for these finished requests, which must be in
+/// block order.
 #[must_use]
 pub fn ended_rows(requests: impl IntoIterator<Item = (PublicKey, Nonce, Sequence)>) -> Vec<Row> {
     let (mut ended, mut changes) = (EndedRequests::default(), Vec::new());
@@ -47,10 +48,10 @@ pub fn ended_rows(requests: impl IntoIterator<Item = (PublicKey, Nonce, Sequence
     changes
 }
 
-/// Where a request ended, as such rows tell.
+/// Looks up in the index the block in which a request finished.
 ///
 /// # Errors
-/// When the database cannot be read, or is damaged.
+/// Fails if the database cannot be read or is corrupt.
 pub fn ended_at(
     store: &dyn ArchiveStore,
     session: &PublicKey,

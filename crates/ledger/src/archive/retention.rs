@@ -1,4 +1,4 @@
-//! Deletes what the archive gave up, a portion with each commit.
+//! Deletes pruned blocks from the database, a portion with each commit.
 
 use super::block::ArchivedBlock;
 use super::{
@@ -11,21 +11,22 @@ use outvote_types::{Sequence, decode};
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-/// Pages of blocks that one commit deletes at most: more than a commit brings in, so that it ends,
-/// and little enough that the commit stays short.
+/// Maximum number of pages of blocks that one commit deletes. This is more than a commit adds, so
+/// deletion catches up, but small enough to keep the commit short.
 const SWEEP_PAGES_MAX: usize = 4;
-/// Bytes of blocks after which a portion ends, for the same reasons: all are read, and no block is
-/// executed meanwhile.
+/// The number of bytes of blocks after which a commit stops deleting. Each block must be read to be
+/// deleted, and execution is paused meanwhile.
 const SWEEP_BYTES_MAX: usize = 64 << 20;
 
-/// How far back the archive reaches. Each only rises.
+/// The lower bounds of the archive. Each bound only increases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Floor {
-    /// From here up to the executed block nothing is missing: what peers and followers are told.
+    /// The archive has no gaps from this block up to the last executed one. This is the value
+    /// reported to peers and clients.
     pub(super) oldest: Sequence,
-    /// Below it nothing is read any more, because it was given up or may be wrong.
+    /// Blocks below this one are never read, because they are pruned or may be wrong.
     pub(super) kept: Sequence,
-    /// Below it everything is deleted.
+    /// Blocks below this one have been deleted from the database.
     pub(super) swept: Sequence,
 }
 
@@ -35,7 +36,8 @@ impl Default for Floor {
     }
 }
 
-/// The deletions of one portion, and how far they reach.
+/// Returns the deletions for one commit, and the sequence number below which everything is then
+/// deleted.
 pub(super) fn sweep(store: &dyn ArchiveStore, floor: Floor) -> Result<(Vec<Row>, Sequence), ExecutionError> {
     let (mut changes, mut swept, mut bytes) = (Vec::new(), floor.swept, 0);
     if swept >= floor.kept {
@@ -59,7 +61,7 @@ pub(super) fn sweep(store: &dyn ArchiveStore, floor: Floor) -> Result<(Vec<Row>,
     Ok((changes, swept))
 }
 
-/// The deletions of all blocks above this one.
+/// Returns the deletions for all blocks above `executed`.
 pub(super) fn above(store: &dyn ArchiveStore, executed: Sequence) -> Result<Vec<Row>, ExecutionError> {
     let (now, mut changes) = (store.snapshot()?, Vec::new());
     let mut next = Some(key(executed.next()).to_vec());
@@ -73,7 +75,8 @@ pub(super) fn above(store: &dyn ArchiveStore, executed: Sequence) -> Result<Vec<
     Ok(changes)
 }
 
-/// Deletes a block; says how many bytes it has.
+/// Appends the deletions for a block and its index entries to `changes`, and returns the block's
+/// size in bytes.
 fn forget(
     now: &dyn ArchiveSnapshot,
     sequence: Sequence,
@@ -81,15 +84,15 @@ fn forget(
 ) -> Result<usize, ExecutionError> {
     let bytes = rows::take(now, sequence, changes)?.unwrap_or_default();
     changes.push((CERTIFICATES, key(sequence).into(), None));
-    // A block that cannot be read is deleted all the same; what points at it finds nothing, as it
-    // should.
+    // Delete an undecodable block too. Its index entries stay behind, but lookups through them
+    // correctly find nothing.
     let Ok(block) = decode::<ArchivedBlock>(&bytes) else { return Ok(bytes.len()) };
-    // A row that is no place leads nowhere, and goes too.
+    // Also delete a malformed index entry, which points to no block.
     if now.get(IDS, &block.id().0)?.is_some_and(|at| at.len() != 8 || at == key(sequence)) {
         changes.push((IDS, block.id().0.into(), None));
     }
-    // Rows whose last block this is; what else they name lies in earlier blocks. Many requests may
-    // share one.
+    // Delete the index rows whose latest block is this one, since their other entries point to
+    // earlier blocks. Deduplicate them, because many requests may share a row.
     let ended = block.ended_requests().map(|(session, nonce)| ended::row_until(&session, nonce, sequence));
     for row in ended.collect::<BTreeSet<_>>() {
         if now.get(REQUESTS, &row)?.is_some() {

@@ -1,23 +1,23 @@
-//! A block's bytes as rows of the database: the first part beside the others' first parts, the rest
-//! in a table of its own.
+//! Splits an encoded block into database rows. The first row goes in the `blocks` table, and any
+//! others go in the `parts` table.
 
 use super::{ArchiveSnapshot, BLOCKS, PARTS, Row, key};
 use crate::error::ExecutionError;
 use outvote_types::Sequence;
 
-/// Bytes in a row at most. The database gives a large value pages of the next power of two: a block
-/// of 34 KB in one row would take, and be written as, 64 KiB. This much fits into 16 KiB with what
-/// belongs to a row.
+/// Maximum number of block bytes per row, chosen to fit in 16 KiB together with the row's overhead.
+/// The database rounds a large value up to a power of two, so a 34 KB block in a single row would
+/// occupy and write 64 KiB.
 const ROW_BYTES_MAX: usize = 16_000;
-/// The first row begins with the number of rows that follow it.
+/// The size of the first row's prefix, which holds the number of further rows.
 const COUNT_BYTES: usize = 4;
 
 fn part_key(sequence: Sequence, part: u32) -> Vec<u8> {
     [&key(sequence)[..], &part.to_be_bytes()].concat()
 }
 
-/// Shows the rows of a block, each with its table, key and value. They lie in `room`, into which
-/// `encode` puts the block's bytes: that is used again for the next block.
+/// Calls `show` with the table, key and value of each of a block's rows. `encode` writes the block
+/// into `room`, a buffer that the caller reuses for the next block.
 pub(super) fn write(
     sequence: Sequence,
     room: &mut Vec<u8>,
@@ -38,13 +38,13 @@ pub(super) fn write(
     }
 }
 
-/// Joins a block's rows; `None` if there is no such block. All are as they were at one moment: a
-/// commit may delete them meanwhile.
+/// Reassembles a block from its rows, or returns `None` if there is no such block. It reads from a
+/// snapshot, because a concurrent commit may delete the rows.
 pub(super) fn read(now: &dyn ArchiveSnapshot, sequence: Sequence) -> Result<Option<Vec<u8>>, ExecutionError> {
     Ok(joined(now, sequence)?.map(|(bytes, _)| bytes))
 }
 
-/// Deletes a block's rows, and gives what they held.
+/// Appends the deletions of a block's rows to `changes`, and returns the block's encoding.
 pub(super) fn take(
     now: &dyn ArchiveSnapshot,
     sequence: Sequence,
@@ -56,7 +56,7 @@ pub(super) fn take(
     Ok(Some(bytes))
 }
 
-/// What a block's rows hold, and how many follow the first.
+/// Returns a block's encoding and the number of its rows after the first.
 fn joined(now: &dyn ArchiveSnapshot, sequence: Sequence) -> Result<Option<(Vec<u8>, u32)>, ExecutionError> {
     let Some(mut bytes) = now.get(BLOCKS, &key(sequence))? else { return Ok(None) };
     let more = bytes.first_chunk::<COUNT_BYTES>().ok_or_else(|| damaged("a block without its head"))?;

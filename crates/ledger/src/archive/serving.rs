@@ -1,4 +1,4 @@
-//! What peers get that lack blocks (C5, C9).
+//! Serves archived blocks to peers that are missing them (C5, C9).
 
 use super::{Archive, CERTIFICATES, key, place};
 use crate::error::ExecutionError;
@@ -6,20 +6,21 @@ use outvote_types::limits::{MAX_BLOCKS_PER_FETCH, MAX_MESSAGE_BYTES};
 use outvote_types::{BoundedVec, Certificate, Data, Fetch, Sequence};
 use std::ops::Bound;
 
-/// Bytes of blocks in one answer to a range fetch at most: what a peer gets in a quarter of a
-/// second.
+/// Maximum bytes of blocks in one response to a range fetch. This is what a peer is sent in a
+/// quarter of a second.
 const RANGE_BYTES_MAX: usize = MAX_MESSAGE_BYTES / 4;
-/// The same while none of them has a certificate of its own, since an answer ends with one. Those
-/// that were in flight when a view ended have none: a later block's covers them. What is left of a
-/// message is for headers and the certificate.
+/// The higher limit that applies until the response includes a block with its own certificate,
+/// because a response must end with one. Blocks that were in flight when a view ended are only
+/// covered by a later block's certificate. The rest of the message is reserved for headers and the
+/// certificate.
 const UNCERTIFIED_BYTES_MAX: usize = MAX_MESSAGE_BYTES / 8 * 7;
 
 impl Archive {
-    /// The answer to a peer that asks for blocks; `None` if they are not here. `has_time` says
-    /// whether a range may go on beyond the least that is of use.
+    /// Returns the response to a peer's request for blocks, or `None` if the archive does not have
+    /// them. A range is extended beyond the useful minimum only while `has_time` returns true.
     ///
     /// # Errors
-    /// When the database cannot be read, or is damaged.
+    /// Fails if the database cannot be read or is corrupt.
     pub fn serve(
         &self,
         fetch: &Fetch,
@@ -35,9 +36,9 @@ impl Archive {
         }
     }
 
-    /// Blocks from `first` up to `last`, as many as fit, ending at one that has its own
-    /// certificate. Where no message has room for all up to the next such block, that one alone: it
-    /// names those below it, and each can be had by itself (C5).
+    /// Returns as many blocks from `first` to `last` as fit in a message, ending with a block that
+    /// has its own certificate. If the next such block is too far away to fit, returns only that
+    /// block. The peer can then follow its parent IDs and fetch the earlier blocks one by one (C5).
     fn range(
         &self,
         first: Sequence,
@@ -64,14 +65,15 @@ impl Archive {
             at = at.next();
         }
         let Some((count, certificate)) = end else {
-            // Below a hole, which an installed state leaves, none leads there.
+            // Blocks below a gap left by a state transfer do not connect to any later certificate,
+            // so do not serve one for them.
             return if is_all || at < self.oldest() { Ok(None) } else { self.certified_from(at) };
         };
         blocks.truncate(count);
         Ok(Some(Data::Range { blocks: BoundedVec::truncated(blocks), certificate }))
     }
 
-    /// The next block from here on that has its own certificate.
+    /// Returns the first block at or after `first` that has its own certificate.
     fn certified_from(&self, first: Sequence) -> Result<Option<Data>, ExecutionError> {
         let waiting = self.pending.lock().certificates.range(first..).next().map(|(at, _)| *at);
         let stored = self.store.snapshot()?;

@@ -1,39 +1,42 @@
-//! Where the archive's rows lie: in tables beside the state, which change in the same commits.
+//! The storage interface of the archive. Its tables are in the state database, and change in the
+//! same commits as the state.
 
 use crate::state::BackendError;
 use std::ops::Bound;
 
-/// Some rows of a table, in the order of their keys.
+/// One page of a table's rows, in key order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
-    /// Keys and values.
+    /// The rows, as key-value pairs.
     pub rows: Vec<(Vec<u8>, Vec<u8>)>,
-    /// Where the next page begins; `None` if this is the last one.
+    /// The first key of the next page, or `None` if this is the last page.
     pub next: Option<Vec<u8>>,
 }
 
-/// Reads the archive's tables, from any thread. Whoever writes them is the state's
-/// [`Backend`](crate::Backend), which takes a [`PendingBlocks`](super::PendingBlocks) along.
+/// Read access to the archive's tables from any thread. The state's [`Backend`](crate::Backend)
+/// writes them, by including the [`PendingBlocks`](super::PendingBlocks) in its commits.
 pub trait ArchiveStore: Send + Sync {
-    /// The tables as they are now, unchanged by later commits.
+    /// Returns a consistent view of the tables that later commits do not affect.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn snapshot(&self) -> Result<Box<dyn ArchiveSnapshot>, BackendError>;
 }
 
-/// The archive's tables at one moment. To be let go of soon: what is replaced meanwhile stays.
+/// A point-in-time view of the archive's tables. Drop it promptly, because the database cannot
+/// reclaim overwritten data while it exists.
 pub trait ArchiveSnapshot {
-    /// The value under a key; a table that was never written is empty.
+    /// Returns the value for `key`. A table that has never been written is treated as empty.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn get(&self, table: &'static str, key: &[u8]) -> Result<Option<Vec<u8>>, BackendError>;
 
-    /// The first rows of a range, `limit` at most and at least one if there is one.
+    /// Returns up to `limit` rows from the start of a range, and at least one if the range is not
+    /// empty.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn range(
         &self,
         table: &'static str,

@@ -1,60 +1,61 @@
-//! Answers are kept for as long as their block, on every replica: how much room they have in one.
+//! Limits the total size of results per request and per block, because every replica stores the
+//! results for as long as it keeps the block.
 
 use outvote_types::Answer;
 use outvote_types::limits::MAX_ANSWER_BYTES;
 
-/// An answer of so many bytes always has room. About as much is kept of an operation whatever it is
-/// answered.
+/// Results up to this size are always allowed and are not counted. Storing an operation takes about
+/// this much in any case.
 const SHORT_BYTES: usize = 256;
-/// Bytes of the longer answers to one request at most: as many as a single answer may have.
+/// Maximum total size of one request's long results, which equals the limit for a single result.
 const REQUEST_BYTES: usize = MAX_ANSWER_BYTES;
-/// Bytes of the longer answers of one block at most.
+/// Maximum total size of one block's long results.
 const BLOCK_BYTES: usize = 16 << 20;
 
-/// The room of one block, at one of its requests. A pure function of the block and its answers, so
-/// all replicas refuse the same.
+/// The result budget that remains while a block is executed. It depends only on the block and its
+/// results, so all replicas reject the same operations.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AnswerBudget {
-    /// Left for this request, as far as the block has it.
+    /// The bytes left for the current request, subject to the block's own limit.
     request: usize,
-    /// Left in the block.
+    /// The bytes left for the whole block.
     block: usize,
-    /// Of that, what is kept for later requests.
+    /// The portion of `block` that is reserved for later requests.
     kept: usize,
-    /// What is kept for each of them.
+    /// The number of bytes reserved for each request.
     share: usize,
-    /// What questions that were refused for their reading have read beyond it, in all requests of
-    /// the block so far.
+    /// The total amount by which rejected queries in this block have exceeded their read budgets.
     in_vain: usize,
-    /// Whether the present request's questions may read nothing more: that came to too much, by one
-    /// of theirs.
+    /// Whether the current request's queries may no longer read at all, because one of them left
+    /// `in_vain` over its limit.
     is_read_out: bool,
 }
 
 impl AnswerBudget {
-    /// For a block of so many requests.
+    /// Creates the budget for a block with `requests` requests.
     pub(crate) fn of_block(requests: usize) -> Self {
-        // Half of it is for whoever comes first. With the other half nobody can leave those after
-        // it without any.
+        // Half of the budget is first come, first served. The other half is reserved in equal
+        // shares, so that early requests cannot starve later ones.
         let half = BLOCK_BYTES / 2;
         let share = half / requests.max(1);
         let kept = share * requests;
         Self { request: REQUEST_BYTES, block: BLOCK_BYTES, kept, share, in_vain: 0, is_read_out: false }
     }
 
-    /// It is the turn of the block's next request: what was kept for it may be used, and what it
-    /// leaves is there for all.
+    /// Advances to the block's next request and releases its reserved share. Whatever it does not
+    /// use becomes available to later requests.
     pub(crate) const fn next(&mut self) {
         self.kept = self.kept.saturating_sub(self.share);
     }
 
-    /// A request begins: the one whose turn it is, or one that waited for it.
+    /// Resets the per-request limits. Called for the block's current request, and for each held
+    /// request that it releases.
     pub(crate) const fn begin(&mut self) {
         self.request = REQUEST_BYTES;
         self.is_read_out = false;
     }
 
-    /// The answer if there is room for it, and otherwise what takes its place.
+    /// Returns `answer` if it fits in the budget, and a rejection otherwise.
     pub(crate) fn fit(&self, answer: Answer) -> Answer {
         let bytes = long_bytes(&answer);
         if bytes == 0 {
@@ -75,23 +76,22 @@ impl AnswerBudget {
         answer
     }
 
-    /// What the present request may have of it.
+    /// Returns the number of bytes available to the current request.
     fn left(&self) -> usize {
         self.request.min(self.block.saturating_sub(self.kept))
     }
 
-    /// How much of it the next question's reading may take; `None` if that question may read
-    /// nothing at all.
+    /// Returns the read budget for the next ordered query, or `None` if it may not read at all.
     pub(crate) fn for_reading(&self) -> Option<usize> {
         (!self.is_read_out).then(|| self.left())
     }
 
-    /// Counts an answer that fitted, or what was read for it if that takes more.
+    /// Charges the budget with the size of a result or the cost of its reads, whichever is greater.
     pub(crate) fn take(&mut self, answer: &Answer, reading: usize) {
         let left = self.left();
         if reading > left {
-            // It was refused, but how long a value is shows only when it was read. A thousand
-            // questions of a few bytes could each have every replica read a megabyte.
+            // The query was rejected, but a value's size is only known once it has been read. Track
+            // the excess, or a thousand tiny queries could each make every replica read a megabyte.
             self.in_vain = self.in_vain.saturating_add(reading - left);
             self.is_read_out = self.in_vain > REQUEST_BYTES;
         }
@@ -101,7 +101,7 @@ impl AnswerBudget {
     }
 }
 
-/// What an answer takes of the room.
+/// Returns the number of bytes that a result counts against the budget.
 fn long_bytes(answer: &Answer) -> usize {
     let bytes = answer.length();
     if bytes > SHORT_BYTES { bytes } else { 0 }

@@ -1,49 +1,58 @@
-//! What a user writes: the application that all replicas run.
+//! The `Application` trait, which users implement to define their replicated state machine.
 
 use crate::state::{StateReader, StateWriter};
 use outvote_types::{Answer, Operation, PublicKey, Sequence, WallTime};
 
-/// Everything besides the operation's bytes and the state that an application may know. All correct
-/// replicas see the same values, so a decision made from them is the same everywhere.
+/// The inputs that an application may use besides the operation and the state. All honest replicas
+/// see the same values, so decisions based on them are deterministic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// The agreed time of the block, microseconds since the Unix epoch. It rises from block to
-    /// block and is the only clock an application may look at.
+    /// The block's agreed timestamp, in microseconds since the Unix epoch. It increases with every
+    /// block, and it is the only clock that an application may use.
     pub time: WallTime,
-    /// The block in which this operation is executed. Where a new committee went on from an earlier
-    /// one's state, its blocks are numbered on.
+    /// The number of the block in which this operation is executed. If the cluster was started from
+    /// another cluster's snapshot, the numbering continues from there.
     pub sequence: Sequence,
-    /// The operation's place among the results of that block, from 0. `(sequence, position)` names
-    /// it for ever.
+    /// The operation's zero-based position among the block's results. The pair `(sequence,
+    /// position)` identifies the operation permanently.
     pub position: u32,
-    /// The key of the session that ordered it.
+    /// The public key of the session that submitted the operation.
     pub session: PublicKey,
-    /// Who wrote it: the session's key, unless the operation carries an author's own signature. Use
-    /// this one to decide who may do what.
+    /// The public key of the operation's author. It equals `session` unless the operation carries a
+    /// separate author's signature. Use this key for authorisation decisions.
     pub author: PublicKey,
 }
 
-/// A replicated application: a deterministic function from operations to state and answers.
+/// A replicated state machine: your deterministic code that applies operations to the state and
+/// answers queries.
 ///
-/// Every replica calls [`apply`](Application::apply) with the same operations in the same order and
-/// must end up with the same state. So no clock, no randomness, no thread, no file, no `HashMap`
-/// iteration in here: only `context`, `operation` and `state`. Nothing is to be remembered in
-/// `self`, behind a `Mutex` or otherwise: it would not be there after a restart, nor on a replica
-/// that fetched its state. Sums that overflow panic in one build and wrap in another, and
-/// `f64::sin` and its like differ between machines: use `checked_add`, and whole numbers.
+/// Every replica calls [`apply`](Application::apply) with the same operations in the same order,
+/// and must arrive at the same state. Follow these rules to keep it deterministic:
 ///
-/// What breaks this is found by [`Sandbox`](crate::Sandbox) in your own tests, and by replicas that
-/// are built with debug assertions, which run each operation twice and say so in their log.
-/// Otherwise a replica that differs from the others repairs its state again and again; and where
-/// all differ, nothing in that block has an outcome any more, whoever submitted it.
+/// - Use only `context`, `operation` and `state`. Do not use clocks, randomness, threads or files,
+///   and do not depend on the iteration order of a `HashMap`.
+///
+/// - Do not keep mutable data in `self`, even behind a `Mutex`. It would be missing after a
+///   restart, and on a replica that got its state by state transfer.
+///
+/// - Use integers and checked arithmetic such as `checked_add`. Overflow panics in some builds and
+///   wraps in others, and functions such as `f64::sin` differ between machines.
+///
+/// To find non-determinism, use [`Sandbox`](crate::Sandbox) in your tests, or run replicas built
+/// with debug assertions, which execute each operation twice and log any difference. If
+/// non-determinism reaches production, a replica that diverges from the others repairs its state
+/// again and again. If all replicas diverge, no request in that block gets an outcome, no matter
+/// which client submitted it.
 ///
 /// # New versions
 ///
-/// A new version of your program must do with each operation what the old one did. Replicas execute
-/// their last blocks again when they start, also after all of them were stopped; and while two of
-/// four follow the old rules and two the new ones, clients are told one thing or the other, and
-/// soon nothing at all. So let the state say which rules hold, keep the old ones in the program,
-/// and switch with an operation, once all members run the new version:
+/// A new version of your program must handle each operation exactly as the old version did.
+/// Replicas re-execute their most recent blocks on startup, so this matters even if you stop all of
+/// them for the upgrade. If two of four replicas apply the old rules and two the new ones, clients
+/// may get either result, and soon get none at all.
+///
+/// To change the rules, store the rules version in the state and keep the old rules in the program.
+/// Once all replicas run the new program, switch versions with an operation:
 ///
 /// ```
 /// # use outvote_ledger::{Answer, StateWriter};
@@ -80,51 +89,57 @@ pub struct Context {
 /// }
 /// ```
 pub trait Application: Send + 'static {
-    /// Applies one operation. Must be deterministic: same state, same context, same bytes give the
-    /// same effect and the same answer.
+    /// Applies one operation to the state and returns its result. This must be deterministic: the
+    /// same state, context and operation must give the same writes and the same result.
     ///
-    /// An operation has its whole effect or none: when the answer is [`Answer::Refused`], when a
-    /// key or value is longer than allowed, when there is no room for the answer, or when this
-    /// function panics, everything it wrote is undone. A panic is answered as a refusal with the
-    /// code `application-panicked`, the same on every replica.
+    /// Operations are atomic. All of an operation's writes are rolled back if it returns
+    /// [`Answer::Refused`], if a key or value exceeds its size limit, if the result exceeds the
+    /// limits below, or if this function panics. A panic becomes a rejection with the code
+    /// `application-panicked`, identically on every replica.
     ///
-    /// Nothing undoes a loop without end, a stack that overflows or memory that is used up:
-    /// anybody's operation can then end all replicas at once, and again whenever they start. Bound
-    /// what you do by the operation's length.
+    /// There is no protection against infinite loops, stack overflows or memory exhaustion. Any
+    /// client's operation that triggers one would take down all replicas at once, and again at
+    /// every restart. Keep the work that you do proportional to the length of the operation.
     ///
-    /// That goes for what you read as well. Replicas count operations and not how long each takes:
-    /// a request may hold a thousand, and some hundred thousand may wait. Where a few bytes have a
-    /// value of 1 MiB read, that is a minute for which everybody else waits.
+    /// The same applies to reads. Replicas limit the number of operations, but not their running
+    /// time. A request may contain a thousand operations, and a few hundred thousand may be queued.
+    /// If a tiny operation can make you read a 1 MiB value, an attacker can stall all other clients
+    /// for a minute.
     ///
-    /// Answers are kept with their block. Up to 256 bytes always have room; the longer ones of a
-    /// request may have 1 MiB together (`answers-too-long`), and those of a block 16 MiB
-    /// (`no-room-for-answer`). Whoever reads much does it with a question that needs no order, or
-    /// in pages.
+    /// Results are stored with their block, so their size is limited. A result of up to 256 bytes
+    /// is always allowed. Longer results may total 1 MiB per request (error code
+    /// `answers-too-long`) and 16 MiB per block (`no-room-for-answer`). To read a lot of data, use
+    /// a query, which normally bypasses consensus, or paginate.
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer;
 
-    /// Answers a question without changing anything.
+    /// Answers a read-only query from the current state.
     fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer;
 
-    /// Whether you would keep what this operation says from strangers ([`StateWriter::conceal`]).
-    /// You are asked about questions in the order, and about operations that you are not given to
-    /// apply, since they came too early, or twice: they stand in a block all the same.
+    /// Returns true if this operation's payload should be hidden from other clients, as with
+    /// [`StateWriter::conceal`]. The default is false.
+    ///
+    /// This is called for operations that appear in a block without being passed to `apply`:
+    /// queries that went through consensus, and operations that arrived too early or twice.
     fn conceals(&self, _operation: &Operation, _state: &StateReader<'_>) -> bool {
         false
     }
 
-    /// A name of your choice, such as `"counter"`, that each replica's home keeps. From then on
-    /// that home refuses to serve any other application, which would take this one's state for its
-    /// own. It is to stay the same in all versions of your program.
+    /// Returns a name of your choice, such as `"counter"`, which is recorded in each replica's
+    /// directory. That directory then refuses to run any other application, which would
+    /// misinterpret the state. The name must stay the same in all versions of your program.
     ///
-    /// Without a name nothing is kept: a home goes on as it is, unless it belongs to an application
-    /// that has one.
+    /// The default, `None`, records no name. An application without a name can use any replica
+    /// directory that does not belong to a named application.
     fn application_name(&self) -> Option<&str> {
         None
     }
 
-    /// The newest generation of your rules that this program knows, if you count them from 1. A
-    /// `Cluster` in tests begins with it, and a replica refuses a committee that began with a newer
-    /// one. [`StateReader::members`] leads to the committee and its `initial_rules()`.
+    /// Returns the newest rules version that this program supports, counting from 1, or `None` if
+    /// you do not version your rules.
+    ///
+    /// A test `Cluster` starts with this version, and a replica rejects a committee that started
+    /// with a newer one. To find a cluster's initial version, get the committee from
+    /// [`StateReader::members`] and call its `initial_rules()`.
     fn newest_rules(&self) -> Option<u16> {
         None
     }

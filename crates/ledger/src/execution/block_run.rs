@@ -1,4 +1,4 @@
-//! Runs the requests of one block.
+//! Executes the requests of one block.
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
@@ -16,7 +16,7 @@ use std::any::Any;
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Bytes of a refusal's code and of its message at most, together.
+/// Maximum combined size in bytes of a rejection's code and message.
 const MAX_REFUSAL_BYTES: usize = 4096;
 
 impl From<SessionError> for ExecutionError {
@@ -25,17 +25,17 @@ impl From<SessionError> for ExecutionError {
     }
 }
 
-/// One block under execution.
+/// The state of one block's execution.
 pub(crate) struct BlockRun<'a> {
     pub(crate) store: &'a mut Store,
     pub(crate) application: &'a dyn Application,
     pub(crate) execute_twice: bool,
     pub(crate) origin: Origin,
     pub(crate) sequence: Sequence,
-    /// The application's.
+    /// The block's timestamp as the application sees it.
     pub(crate) time: WallTime,
     pub(crate) room: AnswerBudget,
-    /// Empty between two operations.
+    /// The current operation's undo log. It is empty between operations.
     pub(crate) undo: &'a mut Undo,
     pub(crate) results: Vec<ExecutedOperation>,
     /// The digest of each result's leaf.
@@ -44,7 +44,7 @@ pub(crate) struct BlockRun<'a> {
 }
 
 impl BlockRun<'_> {
-    /// Runs one request of this session, and those that waited for it.
+    /// Processes one request of the session `cached`, and any held requests that it releases.
     pub(crate) fn request(
         &mut self,
         cached: &mut CachedSession,
@@ -77,8 +77,8 @@ impl BlockRun<'_> {
         Ok(())
     }
 
-    /// E2, E3: the request, then every held one whose turn has come; their leaves follow in the
-    /// same block.
+    /// E2, E3: applies the request, and then every held request that has become next in line. Their
+    /// result leaves follow in the same block.
     fn apply_in_turn(
         &mut self,
         session: &mut Session,
@@ -87,7 +87,8 @@ impl BlockRun<'_> {
     ) -> Result<(), ExecutionError> {
         self.apply_all(session, body, request, self.sequence)?;
         while let Some(held) = Sessions(self.store).release(&body.session, session)? {
-            // One that an earlier committee ordered stands in no block of this one.
+            // A request that a previous cluster ordered is not in any of this cluster's blocks, so
+            // use sequence number 0.
             let ordered_at = self.origin.block(held.ordered_at).unwrap_or_default();
             self.apply_all(session, &held.body, held.request, ordered_at)?;
         }
@@ -106,7 +107,7 @@ impl BlockRun<'_> {
                 self.answer_all(body, request, ResultKind::Held, &waiting);
                 return Ok(());
             }
-            // E5: the first one ordered for its nonce keeps it.
+            // E5: the first request that was ordered with a nonce keeps that nonce.
             Some(_) => {
                 self.nonce_reused(body, request);
                 return Ok(());
@@ -116,7 +117,8 @@ impl BlockRun<'_> {
         let ordered_at = self.origin.number_of(self.sequence);
         let held = HeldRequest { ordered_at, request, body: body.clone() };
         let bytes = encode(&held).len();
-        // E3: within a bound of bytes. The client sends it again once the gap is closed.
+        // E3: the total size of held requests is limited. The client resends this request once the
+        // missing nonces have been executed.
         if bytes > MAX_VALUE_BYTES || !Sessions(self.store).has_room(&cached.session, held.cost(bytes))? {
             self.too_far(body, request);
             return Ok(());
@@ -145,7 +147,8 @@ impl BlockRun<'_> {
         self.answer_all(body, request, ResultKind::Refused, &Answer::too_many_new_sessions());
     }
 
-    /// E7: each operation has its leaf, also when nothing is executed.
+    /// E7: records the same result for every operation of a request that is not executed, because
+    /// each operation needs a result leaf.
     fn answer_all(&mut self, body: &RequestBody, request: Digest, kind: ResultKind, answer: &Answer) {
         let digest = answer.digest();
         for (operation, index) in body.operations.iter().zip(0u32..) {
@@ -185,7 +188,8 @@ impl BlockRun<'_> {
         Ok(())
     }
 
-    /// The digest of an answer. Many say what the one before them said, whose digest is known.
+    /// Returns the digest of `answer`. Consecutive operations often have the same result, in which
+    /// case the previous digest is reused.
     fn digest(&self, answer: &Answer) -> Digest {
         match self.results.last() {
             Some(last) if last.answer == *answer => last.leaf.answer,
@@ -193,7 +197,7 @@ impl BlockRun<'_> {
         }
     }
 
-    /// Takes note of what came of an operation: its leaf with the leaf's digest, and its answer.
+    /// Records an operation's result, its result leaf and the leaf's digest.
     fn note(
         &mut self,
         body: &RequestBody,
@@ -216,16 +220,16 @@ impl BlockRun<'_> {
         });
     }
 
-    /// Whether the application would keep an operation from strangers that it does not apply.
+    /// Asks the application whether to conceal an operation that is not passed to `apply`.
     fn is_concealed(&self, operation: &Operation) -> bool {
         let faults = FaultCell::default();
         let state = StateReader::new(&*self.store, &faults);
         let conceals = || self.application.conceals(operation, &state);
-        // Where it cannot say, nobody is told.
+        // If the application panics, conceal the operation to be safe.
         catch_unwind(AssertUnwindSafe(conceals)).unwrap_or(true)
     }
 
-    /// Keeps what the latest operation says from strangers, if that is wanted.
+    /// Marks the most recent operation's payload as concealed if `is_concealed` is true.
     fn conceal_last(&mut self, is_concealed: bool) {
         if let Some(last) = self.results.last_mut().filter(|_| is_concealed) {
             last.held_payload = Some(Blob::default());
@@ -242,7 +246,7 @@ impl BlockRun<'_> {
         }
     }
 
-    /// The answer, and whether the operation is kept from strangers.
+    /// Executes one operation. Returns its result and whether its payload is concealed.
     fn apply(&mut self, call: Call<'_>) -> Result<(Answer, bool), ExecutionError> {
         let (application, room, context) = (self.application, self.room, call.context);
         let done = if self.execute_twice {
@@ -266,7 +270,7 @@ fn author(body: &RequestBody, operation: &Operation) -> PublicKey {
     operation.author.as_ref().map_or(body.session, |author| author.key)
 }
 
-/// An operation, with all that the application is told of it.
+/// An operation and the context that is passed to the application with it.
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
     pub(crate) context: &'a Context,
@@ -274,19 +278,20 @@ pub(crate) struct Call<'a> {
     pub(crate) authorship: Option<Authorship>,
 }
 
-/// One run of one operation.
+/// The outcome of one run of an operation.
 pub(crate) struct Attempt {
     pub(crate) answer: Answer,
     pub(crate) panic: Option<String>,
-    /// What its reading takes of the room for answers.
+    /// The number of bytes that the operation's reads count against the result budget.
     pub(crate) reading: usize,
-    /// Whether what the operation says is kept from strangers.
+    /// Whether the application asked to conceal the operation's payload.
     pub(crate) is_concealed: bool,
-    /// What differed from an earlier run on the same state: the application is not deterministic.
+    /// Set if a second run on the same state behaved differently, which means that the application
+    /// is not deterministic. Describes what differed.
     pub(crate) differs: Option<&'static str>,
 }
 
-/// Runs one operation: its whole effect happens, or none of it.
+/// Runs one operation atomically. If it is rejected, its writes are rolled back.
 pub(crate) fn attempt(
     application: &dyn Application,
     store: &mut Store,
@@ -296,11 +301,12 @@ pub(crate) fn attempt(
 ) -> Result<Attempt, BackendError> {
     let Call { context, operation, authorship } = call;
     let (faults, entries, is_concealed) = (FaultCell::default(), Cell::new(0), Cell::new(false));
-    // A panic leaves the store whole: it is undone below like any other refusal.
+    // A panic leaves the store consistent, because the writes are rolled back below as for any
+    // other rejection.
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         if operation.query {
-            // E12: a thousand of them fit into a request, and every replica answers each before it
-            // goes on.
+            // E12: limit the reads of an ordered query, because a request can contain a thousand of
+            // them and every replica must answer each before continuing.
             let state = Reading::new(&*store, &faults, room.for_reading(), &entries);
             return application.query(&operation.payload, &StateReader::new(&state, &faults));
         }
@@ -313,7 +319,7 @@ pub(crate) fn attempt(
     let mut done = judge(outcome, faults)?;
     done.reading = Reading::room_of(entries.get());
     done.is_concealed = is_concealed.get();
-    // E12: without room for its answer it is refused, before anything of it counts.
+    // E12: reject the operation if its result exceeds the budget, before its writes take effect.
     done.answer = room.fit(done.answer);
     if matches!(done.answer, Answer::Refused { .. }) {
         store.roll_back(undo);
@@ -321,8 +327,8 @@ pub(crate) fn attempt(
     Ok(done)
 }
 
-/// Runs one operation, takes it back and runs it again: the second run counts, and both must be
-/// alike.
+/// Runs an operation, rolls it back and runs it again, to detect non-determinism. The second run
+/// takes effect.
 pub(crate) fn attempt_twice(
     application: &dyn Application,
     store: &mut Store,
@@ -342,7 +348,7 @@ pub(crate) fn attempt_twice(
     Ok(again)
 }
 
-/// Asks the application; a panic becomes a refusal, as for operations.
+/// Runs a query. A panic becomes a rejection, as it does for operations.
 pub(crate) fn ask(
     application: &dyn Application,
     store: &Store,
@@ -354,15 +360,15 @@ pub(crate) fn ask(
     judge(outcome, faults).map(|done| done.answer)
 }
 
-/// What clients are told of a panic.
+/// The rejection message that clients see when the application panics.
 const PANICKED: &str = "the application failed on this operation";
 
 fn judge(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, BackendError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
         (Some(fault), _) => (fault.into_answer()?, None),
         (None, Ok(answer)) => (bounded(answer), None),
-        // The message may differ between replicas (addresses, thread names), so it is no part of
-        // the answer.
+        // Keep the panic message out of the result, because it may differ between replicas (memory
+        // addresses, thread names).
         (None, Err(panic)) => (Answer::refused("application-panicked", PANICKED), Some(message_of(&*panic))),
     };
     Ok(Attempt { answer, panic, reading: 0, is_concealed: false, differs: None })
@@ -382,7 +388,7 @@ fn message_of(panic: &(dyn Any + Send)) -> String {
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".into())
 }
 
-/// A turn, unless a mistake is planted.
+/// Returns `turn` unchanged, unless an injected bug is enabled.
 fn planted_turn(turn: Turn) -> Turn {
     use outvote_types::planted::{Bug, is_on};
     match turn {

@@ -1,4 +1,4 @@
-//! Executes committed blocks, one after the other.
+//! Executes committed blocks in order.
 
 mod checkpoints;
 mod committees;
@@ -23,29 +23,31 @@ use outvote_types::{
 };
 use std::sync::Arc;
 
-/// How an [`Executor`] works. The first two must be the same on all replicas.
+/// The configuration of an [`Executor`]. `genesis`, `parameters` and `origin` must be the same on
+/// all replicas.
 #[derive(Clone, Copy, Debug)]
 pub struct ExecutorConfig {
-    /// The identity of the block before the first one.
+    /// The ID of the genesis block, which is the parent of the first block.
     pub genesis: Digest,
-    /// When checkpoints are due.
+    /// The committee's settings, which determine when checkpoints are due.
     pub parameters: Parameters,
-    /// Whether each operation runs twice, to find an application that is not deterministic. Costs
-    /// half the speed.
+    /// Whether to run each operation twice to detect a non-deterministic application. This halves
+    /// the execution speed.
     pub execute_twice: bool,
-    /// Whether a restart begins at one of the latest checkpoints, as a rule no later than the last
-    /// stable one, so that its snapshot is there for peers again (C6). Needed where blocks are
-    /// given up; each start executes some blocks again for it.
+    /// Whether a restart rolls back to a recent checkpoint, usually no later than the last stable
+    /// one, so that its snapshot can be served to peers again (C6). This is required if old blocks
+    /// are pruned. The cost is that each start re-executes some blocks.
     pub restarts_at_checkpoint: bool,
-    /// Whether nothing else in this home belongs to a cluster yet: then a state that has executed
-    /// nothing may change its own.
+    /// Whether nothing else in the replica directory is tied to a cluster yet. If so, a state that
+    /// has executed no blocks may be reassigned to a different cluster.
     pub is_home_blank: bool,
-    /// Where the application's own numbering of blocks begins. The same on all replicas, too.
+    /// The offset of the application's block numbers, which is non-zero if the cluster was started
+    /// from a snapshot.
     pub origin: Origin,
 }
 
 impl ExecutorConfig {
-    /// What this committee agreed on. Operations run twice in debug builds.
+    /// Returns the default configuration for `committee`. In debug builds, operations run twice.
     #[must_use]
     pub fn new(committee: &Committee) -> Self {
         Self {
@@ -59,30 +61,30 @@ impl ExecutorConfig {
     }
 }
 
-/// How far the state in the backend has come; written in the same commit as the state (E11).
+/// The execution progress. It is stored in the same commit as the state (E11).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Executed {
     pub(crate) sequence: Sequence,
     pub(crate) id: Digest,
-    /// `None` at genesis.
+    /// The last executed block's header, or `None` at genesis.
     pub(crate) header: Option<SignedHeader>,
-    /// Bytes of the blocks since the last checkpoint (C1): 0 at genesis and at a checkpoint, and
-    /// nowhere else.
+    /// The total size of the blocks since the last checkpoint (C1). It is 0 exactly at genesis and
+    /// at checkpoints.
     pub(crate) bytes: u64,
 }
 
 impl Executed {
-    /// A checkpoint that was fetched from peers.
+    /// Returns the progress for a checkpoint that was installed by state transfer.
     pub(crate) fn at_checkpoint(header: SignedHeader) -> Self {
-        // C1: the count begins anew there for everybody.
+        // C1: every replica resets its byte count at a checkpoint.
         Self { sequence: header.body.sequence, id: header.body.id(), header: Some(header), bytes: 0 }
     }
 
-    /// After the next block, and whether a checkpoint is due there.
+    /// Returns the progress after the next block, and whether a checkpoint is due at that block.
     fn next(&self, id: Digest, header: &SignedHeader, parameters: &Parameters) -> (Self, bool) {
         let sequence = header.body.sequence;
         let bytes = self.bytes.saturating_add(header.body.block_bytes());
-        // H17: one follows the border.
+        // H17: the final block of an epoch is always a checkpoint.
         let is_due = parameters.is_checkpoint(sequence, bytes) || header.body.is_change();
         let bytes = if is_due && !planted::is_on(Bug::BytesSinceCheckpointKept) { 0 } else { bytes };
         (Self { sequence, id, header: Some(header.clone()), bytes }, is_due)
@@ -93,79 +95,82 @@ impl Executed {
     }
 }
 
-/// The application, its state and the clients' sessions on one replica.
+/// Runs the application on one replica, and owns its state and the client sessions.
 ///
-/// Not a thread of its own: whoever owns it calls [`execute`](Self::execute) for each committed
-/// block in order, and [`begin_flush`](Self::begin_flush) when
-/// [`unflushed_bytes`](Self::unflushed_bytes) reaches some MiB. What is not durable is executed
-/// again after a restart, from the log, to the same state.
+/// The executor has no thread of its own. Its owner calls [`execute`](Self::execute) for each
+/// committed block in order, and calls [`begin_flush`](Self::begin_flush) when
+/// [`unflushed_bytes`](Self::unflushed_bytes) reaches a few MiB. After a restart, blocks whose
+/// effects were not durable are re-executed from the log, which gives the same state.
 pub struct Executor {
     pub(crate) store: Store,
     pub(crate) sessions: SessionCache,
     application: Box<dyn Application>,
     pub(crate) config: ExecutorConfig,
     pub(crate) executed: Executed,
-    /// Whether a checkpoint is due after it whose flush has not begun.
+    /// Whether a checkpoint is due at the last executed block and its flush has not started yet.
     is_checkpoint_due: bool,
     /// The last block whose effects are durable.
     pub(crate) flushed: Sequence,
-    /// What the flush under way will have made durable: the last block in it, and whether that is a
-    /// checkpoint.
+    /// The last block included in the flush in progress, and whether that block is a checkpoint.
     pub(crate) flushing: Option<(Sequence, bool)>,
-    /// The checkpoint in that flush of which no snapshot was taken yet.
+    /// The checkpoint that is being flushed, whose snapshot has not been taken yet.
     pub(crate) due: Option<Due>,
-    /// Checkpoints that nobody was told of since their snapshots are durable: as many of the latest
-    /// as snapshots are kept.
+    /// Checkpoints whose snapshots are durable but that `new_checkpoints` has not reported yet.
+    /// Only the latest `MAX_SNAPSHOTS` are kept.
     pub(crate) untold: Vec<(Sequence, Digest)>,
     pub(crate) checkpoints: Checkpoints,
-    /// The checkpoint of a state transfer that began and did not end.
+    /// The target checkpoint of an unfinished state transfer.
     pub(crate) installing: Option<CheckpointCertificate>,
-    /// Whether the buckets' sums are of what was really there when this process went on with that
-    /// transfer.
+    /// Whether this process has recomputed the bucket hashes from the database's actual contents
+    /// for that state transfer.
     pub(crate) is_counted: bool,
-    /// Whether the backend has a mark: what was here before that transfer, so that it can be put
-    /// back, or without one the last stable checkpoint.
+    /// Whether the backend has a savepoint (a "mark"). During a state transfer it holds the
+    /// previous state, so that the transfer can be undone. Otherwise it holds the last stable
+    /// checkpoint.
     pub(crate) is_marked: bool,
-    /// The checkpoint that is marked, while no transfer is under way.
+    /// The checkpoint that the savepoint holds, when no state transfer is in progress.
     pub(crate) marked_at: Option<Sequence>,
-    /// Checkpoints that were flushed since.
+    /// The number of checkpoints flushed since the savepoint was set.
     pub(crate) marked_age: u32,
-    /// Whether what is durable is a checkpoint.
+    /// Whether the durable state is exactly at a checkpoint.
     pub(crate) is_flushed_checkpoint: bool,
-    /// A transfer ended, and the next commit forgets that.
+    /// Whether a state transfer has just finished. The next commit removes the record of it.
     pub(crate) is_installed: bool,
-    /// How far the state had come that it replaced, if that one was wrong; forgotten with it.
+    /// If that transfer replaced a wrong state, the block that the wrong state had reached. Cleared
+    /// together with `is_installed`.
     pub(crate) outvoted: Option<Sequence>,
-    /// Each with the sequence above which it orders; none if the application is shown none.
+    /// The known committees, each with the sequence number after which it starts ordering. Empty if
+    /// the application is not given a committee.
     committees: Vec<(Sequence, Committee)>,
     is_stopped: bool,
-    /// What an operation writes is noted here; kept for its room.
+    /// The undo log for operations, kept here so that its allocation is reused.
     undo: Undo,
 }
 
 impl Executor {
-    /// Executes the next block. Its batches and their signatures were checked before it was voted
-    /// for.
+    /// Executes the next block. The block's batches and signatures must already have been verified.
     ///
-    /// Where a checkpoint is due (C1) its root is in the result, and a flush of the state begins.
-    /// Later blocks need not wait for that; once it is durable, a snapshot is kept for peers that
-    /// catch up, and [`new_checkpoints`](Self::new_checkpoints) names it.
+    /// If a checkpoint is due (C1), the result includes the state root and a flush starts. Later
+    /// blocks need not wait for that flush. Once it is durable, a snapshot is kept for peers that
+    /// are catching up, and [`new_checkpoints`](Self::new_checkpoints) reports the checkpoint.
     ///
     /// # Errors
-    /// When the block is not the next one, a state transfer is under way, or the database fails.
-    /// Nothing in the block's operations is an error.
+    /// Fails if the block is not the next one, if a state transfer is in progress, or if the
+    /// database fails. The block's operations never cause an error.
     pub fn execute(&mut self, block: &Block) -> Result<BlockResult, ExecutionError> {
         let mut result = self.execute_block(block.header.body.id(), block)?;
         result.state_root = self.begin_checkpoint()?;
         Ok(result)
     }
 
-    /// As [`execute`](Self::execute), for whoever knows the block's identity and has something to
-    /// do before a checkpoint's flush: [`begin_checkpoint`](Self::begin_checkpoint) comes next.
+    /// Like [`execute`](Self::execute), but takes the block's precomputed ID and does not start a
+    /// checkpoint's flush. The caller can do other work first, and must then call
+    /// [`begin_checkpoint`](Self::begin_checkpoint).
     pub(crate) fn execute_block(&mut self, id: Digest, block: &Block) -> Result<BlockResult, ExecutionError> {
         self.check_next(block)?;
         self.is_settled()?;
-        // Until the block is through, the overlay holds a part of it.
+        // Mark the executor as stopped until the block completes, because an early return would
+        // leave a partial block in the overlay.
         self.is_stopped = true;
         let header = &block.header.body;
         let requests = block.batches.iter().flat_map(|batch| batch.requests.iter());
@@ -183,12 +188,12 @@ impl Executor {
             leaves: Vec::with_capacity(operations),
             alarms: Vec::new(),
         };
-        // E1: in the order of the block.
+        // E1: execute the requests in the order in which the block lists them.
         for request in requests {
             let session = self.sessions.open(run.store, &request.body.session)?;
             run.request(session, &request.body, request.digest())?;
         }
-        // The whole tree: each operation's client gets its path.
+        // Build the full Merkle tree, because each operation's client needs a proof.
         let (results, tree, alarms) = (run.results, Tree::new(run.leaves), run.alarms);
         debug_assert_eq!(id, header.id(), "the identity is that of this block");
         let (executed, is_checkpoint) = self.executed.next(id, &block.header, &self.config.parameters);
@@ -215,7 +220,8 @@ impl Executor {
         if self.is_stopped { Err(ExecutionError::Stopped) } else { Ok(()) }
     }
 
-    /// D20: after a failure nobody knows what memory and disk hold, so nothing more is done here.
+    /// D20: stops the executor permanently if `result` is an error, because the contents of memory
+    /// and disk are unknown after a failure.
     pub(crate) fn stop_on_error<T, E>(&mut self, result: Result<T, E>) -> Result<T, E> {
         self.is_stopped |= result.is_err();
         result
@@ -246,88 +252,91 @@ impl Executor {
         self.show_members();
     }
 
-    /// The last executed block's place; 0 at genesis.
+    /// Returns the sequence number of the last executed block, or 0 at genesis.
     #[must_use]
     pub fn executed(&self) -> Sequence {
         self.executed.sequence
     }
 
-    /// The last executed block.
+    /// Returns the ID of the last executed block.
     #[must_use]
     pub fn executed_id(&self) -> Digest {
         self.executed.id
     }
 
-    /// The last executed block's header; `None` at genesis.
+    /// Returns the header of the last executed block, or `None` at genesis.
     #[must_use]
     pub fn executed_header(&self) -> Option<&SignedHeader> {
         self.executed.header.as_ref()
     }
 
-    /// How far a state had come that was wrong and is being replaced, or was since the last flush:
-    /// what is archived up to there may be wrong, too. `None` also where the state that was
-    /// replaced was only old.
+    /// Returns the block that a wrong state had reached, if that state is being replaced or has
+    /// been replaced since the last flush. Archived results up to that block may be wrong too.
+    /// Returns `None` if the replaced state was merely outdated.
     #[must_use]
     pub fn outvoted(&self) -> Option<Sequence> {
-        // C11: what is only old is marked, to be put back if need be.
+        // C11: a state that is merely outdated gets a savepoint so that it can be restored. No
+        // savepoint therefore means that the state is wrong.
         let is_wrong = self.installing.is_some() && !self.is_marked;
         if is_wrong { Some(self.executed.sequence) } else { self.outvoted }
     }
 
-    /// Answers a question from the executed state.
+    /// Answers a query from the executed state.
     ///
     /// # Errors
-    /// When a state transfer is under way or the database fails, now or before.
+    /// Fails if a state transfer is in progress, or if the database fails or has failed before.
     pub fn query(&self, question: &[u8]) -> Result<Answer, ExecutionError> {
         self.refuse_if_unreadable()?;
         Ok(ask(&*self.application, &self.store, question)?)
     }
 
-    /// Where a session stands.
+    /// Returns the state of the session `key`, including its next nonce.
     ///
     /// # Errors
-    /// When a state transfer is under way or the database fails, now or before.
+    /// Fails if a state transfer is in progress, or if the database fails or has failed before.
     pub fn session(&self, key: &PublicKey) -> Result<SessionStanding, ExecutionError> {
         self.refuse_if_unreadable()?;
         Ok(self.sessions.look(&self.store, key)?.standing())
     }
 
-    /// The state's root as of now, for status pages: costs as much as there was written since it
-    /// was last asked for.
+    /// Returns the current state root, for status reports. The cost is proportional to the amount
+    /// written since the root was last computed.
     #[must_use]
     pub fn state_digest(&mut self) -> Digest {
         self.sessions.write_back(&mut self.store);
         self.store.root()
     }
 
-    /// A checkpoint became stable: its snapshot may be served from now on.
+    /// Records that a checkpoint has become stable, so that its snapshot may be served to peers.
     pub fn on_stable(&mut self, certificate: &CheckpointCertificate) {
         self.checkpoints.on_stable(certificate);
     }
 
-    /// Answers a peer that asks for a manifest or a bucket. `oldest` is the lowest block that the
-    /// archive still serves.
+    /// Responds to a peer's request for a manifest or a bucket. `oldest` is the lowest block that
+    /// the archive still serves, which is reported if the data is unavailable.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Fails if the database cannot be read.
     pub fn serve(&self, fetch: &Fetch, oldest: Sequence) -> Result<Data, ExecutionError> {
         Ok(self.checkpoints.serve(fetch)?.unwrap_or(Data::Gone { oldest }))
     }
 
-    /// The snapshots kept for peers, oldest first; they may be read from any thread.
+    /// Returns the snapshots that are kept for peers, oldest first. They may be read from any
+    /// thread.
     #[must_use]
     pub fn snapshots(&self) -> &[Arc<CheckpointState>] {
         self.checkpoints.all()
     }
 
-    /// The checkpoint whose transfer was interrupted by a crash: no block can be executed before
-    /// it, or a later one, is installed with a new [`Transfer`](crate::Transfer).
+    /// Returns the target checkpoint of an unfinished state transfer, such as one interrupted by a
+    /// crash. No block can be executed until a [`Transfer`](crate::Transfer) has installed that
+    /// checkpoint or a later one.
     #[must_use]
     pub fn interrupted_transfer(&self) -> Option<&CheckpointCertificate> {
         self.installing.as_ref()
     }
 
-    /// Gives the backend back. What was not flushed is lost, as in a crash.
+    /// Consumes the executor and returns its backend. Unflushed changes are lost, as in a crash.
     #[must_use]
     pub fn into_backend(self) -> Box<dyn Backend> {
         self.store.into_backend()

@@ -1,5 +1,5 @@
-//! How far the state is durable: flushes that take their time, and the checkpoint that a restart
-//! goes back to.
+//! Flushing the state to disk in the background, and maintaining the savepoint (the "mark") to
+//! which a restart rolls back.
 
 use crate::error::ExecutionError;
 use crate::execution::executor::Executor;
@@ -7,22 +7,25 @@ use crate::state::{BackendError, Key, Row, layout};
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Sequence, encode};
 
-/// Checkpoints after which a mark gives way to one that is not stable, while it is not stable
-/// either.
+/// The number of checkpoints after which the savepoint moves to a checkpoint that is not stable, if
+/// the savepoint's own checkpoint is not stable either.
 const MARK_AGE_MAX: u32 = 2;
-/// The same while it is, or one above it: from the mark that checkpoint can be taken again for
-/// peers, from a later one it cannot, and perhaps nothing more becomes stable without them.
+/// The same limit if the savepoint is at or below the stable checkpoint. It is higher because only
+/// such a savepoint can recreate the stable checkpoint's snapshot for lagging peers, and without
+/// those peers no later checkpoint may become stable.
 const MARK_AGE_MAX_BELOW_STABLE: u32 = 8;
 
 impl Executor {
-    /// Makes the state durable together with how far it has come, in one commit, and waits for it.
+    /// Writes the state and the execution progress in one atomic commit, and waits until it is
+    /// durable.
     ///
-    /// There is no need to flush by the clock or before a clean stop: checkpoints flush by
-    /// themselves, and a replica that starts exactly at a checkpoint can serve it to peers. So
-    /// [`begin_flush`](Self::begin_flush) when much is unflushed, and else leave it.
+    /// There is no need to flush periodically or before a clean shutdown. Checkpoints flush
+    /// automatically, and a replica that restarts exactly at a checkpoint can serve that checkpoint
+    /// to peers. Just call [`begin_flush`](Self::begin_flush) when a lot of data is unflushed.
     ///
     /// # Errors
-    /// When the database fails, now or in a flush that was begun; the node must then stop.
+    /// Fails if the database fails, either now or in an earlier background flush. The node must
+    /// then stop.
     pub fn flush(&mut self) -> Result<(), ExecutionError> {
         let Some(facts) = self.prepare_flush()? else { return Ok(()) };
         let flushed = self.store.flush(facts);
@@ -32,12 +35,13 @@ impl Executor {
         Ok(())
     }
 
-    /// As [`flush`](Self::flush), but goes on while the database writes: [`flushed`](Self::flushed)
-    /// moves once it is done, as [`is_settled`](Self::is_settled) and the next block find out.
-    /// Waits for an earlier flush, so no more than one is under way.
+    /// Like [`flush`](Self::flush), but returns while the database is still writing.
+    /// [`flushed`](Self::flushed) advances once [`is_settled`](Self::is_settled) or the next block
+    /// detects that the write is complete. This first waits for any earlier flush, so at most one
+    /// is in progress.
     ///
     /// # Errors
-    /// As [`flush`](Self::flush).
+    /// Fails in the same cases as [`flush`](Self::flush).
     pub fn begin_flush(&mut self) -> Result<(), ExecutionError> {
         let Some(facts) = self.prepare_flush()? else { return Ok(()) };
         let is_checkpoint = self.executed.is_checkpoint();
@@ -48,17 +52,17 @@ impl Executor {
         Ok(())
     }
 
-    /// Sums up some of what the next flush would have to, with execution standing still for all of
-    /// it. Says whether little is left.
+    /// Does part of the hashing for the next flush in advance, so that the flush pauses execution
+    /// for less time. Returns true if little hashing remains.
     pub fn sum_up_some(&mut self) -> bool {
         self.store.fold_some()
     }
 
-    /// Has the database commit nothing of the state, for what it takes along beside it: the blocks
-    /// that were executed, say. It goes on like a flush that was begun, and moves nothing here.
+    /// Starts a background commit without state changes, in order to store the data that
+    /// accompanies commits, such as archived blocks. It does not advance `flushed`.
     ///
     /// # Errors
-    /// As [`flush`](Self::flush).
+    /// Fails in the same cases as [`flush`](Self::flush).
     pub fn begin_side_commit(&mut self) -> Result<(), ExecutionError> {
         self.refuse_if_stopped()?;
         self.settle()?;
@@ -69,10 +73,10 @@ impl Executor {
         Ok(())
     }
 
-    /// Whether every flush that was begun is durable.
+    /// Returns true if every flush that has been started is durable.
     ///
     /// # Errors
-    /// When one of them failed; the node must then stop.
+    /// Fails if a flush has failed. The node must then stop.
     pub fn is_settled(&mut self) -> Result<bool, ExecutionError> {
         self.refuse_if_stopped()?;
         let settled = self.store.is_settled();
@@ -83,18 +87,18 @@ impl Executor {
         Ok(true)
     }
 
-    /// Waits until every flush that was begun is durable.
+    /// Waits until every flush that has been started is durable.
     ///
     /// # Errors
-    /// When one of them failed; the node must then stop.
+    /// Fails if a flush has failed. The node must then stop.
     pub fn settle(&mut self) -> Result<(), ExecutionError> {
         let settled = self.store.settle();
         self.stop_on_error(settled)?;
         self.on_settled()
     }
 
-    /// D5, C3: only now does it count, for whoever asks what the log may forget, and for whoever
-    /// would vote for a checkpoint.
+    /// D5, C3: records a completed flush. Only now may the log be truncated or the checkpoint be
+    /// voted for.
     fn on_settled(&mut self) -> Result<(), ExecutionError> {
         let Some((sequence, is_checkpoint)) = self.flushing.take() else { return Ok(()) };
         self.on_flushed(sequence, is_checkpoint);
@@ -107,14 +111,16 @@ impl Executor {
         self.marked_age = self.marked_age.saturating_add(u32::from(is_checkpoint));
     }
 
-    /// What a flush writes besides the state; nothing if there is nothing to flush.
+    /// Prepares a flush and returns the metadata rows to write with the state, or `None` if there
+    /// is nothing to flush.
     fn prepare_flush(&mut self) -> Result<Option<Vec<Row>>, ExecutionError> {
         self.refuse_if_stopped()?;
         self.settle()?;
         if self.installing.is_some() || self.flushed == self.executed.sequence {
             return Ok(None);
         }
-        // H13: no restart goes back before a border, since the next log holds nothing up to it.
+        // H13: a restart must not roll back past the end of an epoch, because the next epoch's log
+        // does not contain the earlier blocks.
         let marked = if self.is_at_border() { self.forget_mark() } else { self.mark_checkpoint() };
         self.stop_on_error(marked)?;
         self.sessions.write_back(&mut self.store);
@@ -129,12 +135,12 @@ impl Executor {
         Ok(Some(facts))
     }
 
-    /// Whether what is durable is a checkpoint that a restart may have to begin at, and that is not
-    /// marked. A flush leaves it behind.
+    /// Returns true if the durable state is a checkpoint that a restart may need and that has no
+    /// savepoint yet. The next flush would overwrite it.
     fn is_to_be_marked(&self) -> bool {
         let is_wanted = self.config.restarts_at_checkpoint && !planted::is_on(Bug::SnapshotDiesWithProcess);
-        // What peers sent is marked no sooner than at the next checkpoint: the archive's floor goes
-        // with the next commit.
+        // After a state transfer, wait for the next checkpoint before setting a savepoint, because
+        // the archive's floor is only written with the next commit.
         is_wanted
             && self.is_flushed_checkpoint
             && !self.is_installed
@@ -142,16 +148,17 @@ impl Executor {
             && self.marked_at != Some(self.flushed)
     }
 
-    /// Whether a flush had better wait: the checkpoint that it would leave behind may become stable
-    /// yet, and is marked then.
+    /// Returns true if a flush should be delayed, because it would overwrite a checkpoint that may
+    /// soon become stable and then get the savepoint.
     #[must_use]
     pub fn awaits_stability(&self) -> bool {
         self.is_to_be_marked() && !self.checkpoints.is_stable(self.flushed)
     }
 
-    /// Marks what is durable now, if it is a checkpoint and is about to be replaced. One that is
-    /// not stable yet takes the place of a mark only if that is two checkpoints old: log and
-    /// database must not grow while nothing becomes stable here.
+    /// Moves the savepoint to the durable state if that is a checkpoint and is about to be
+    /// overwritten. A checkpoint that is not yet stable only replaces a savepoint that has reached
+    /// its maximum age. That limit keeps the log and the database from growing while no checkpoint
+    /// becomes stable.
     fn mark_checkpoint(&mut self) -> Result<(), BackendError> {
         if !self.is_to_be_marked() {
             return Ok(());
@@ -161,7 +168,7 @@ impl Executor {
         let is_due = self.marked_at.is_none()
             || self.marked_age >= age_max
             || self.checkpoints.is_stable(self.flushed);
-        // C4: what a quorum contradicts is not worth going back to.
+        // C4: never set a savepoint at a state that a quorum has contradicted.
         if is_due && !self.checkpoints.is_contradicted(self.flushed) {
             self.store.backend_mut().mark()?;
             self.is_marked = true;
@@ -171,19 +178,19 @@ impl Executor {
         Ok(())
     }
 
-    /// The last block whose effects are durable.
+    /// Returns the last block whose effects are durable.
     #[must_use]
     pub fn flushed(&self) -> Sequence {
         self.flushed
     }
 
-    /// The block at which a restart would begin; the log must keep all that follow it.
+    /// Returns the block from which a restart would resume. The log must keep all later blocks.
     #[must_use]
     pub fn restarts_at(&self) -> Sequence {
         self.marked_at.unwrap_or(self.flushed)
     }
 
-    /// Bytes that wait for a flush, roughly.
+    /// Returns the approximate number of bytes waiting to be flushed.
     #[must_use]
     pub fn unflushed_bytes(&self) -> usize {
         self.store.overlay_bytes() + self.sessions.bytes()

@@ -1,7 +1,9 @@
-//! Applies ordered blocks to the state, each client's operations once and in order.
+//! Applies committed blocks to the state, executing each client's operations exactly once and in
+//! order.
 //!
-//! The [`Executor`] takes a block, `block_run` runs its requests by the rules of [`session`], and
-//! the [`Application`] applies each operation. `flush` makes the result durable.
+//! The [`Executor`] receives a block, `block_run` processes its requests according to the rules in
+//! [`session`], and the [`Application`] applies each operation. `flush` makes the new state
+//! durable.
 
 mod answer_budget;
 pub mod application;

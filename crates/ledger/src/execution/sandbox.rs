@@ -1,4 +1,4 @@
-//! An application and a state without a cluster, for applications' own tests.
+//! A test harness that runs an application without a cluster.
 
 use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::application::{Application, Context};
@@ -7,8 +7,8 @@ use crate::memory::MemoryBackend;
 use crate::state::{Authorship, HashMemo, Members, Store, Undo};
 use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTime};
 
-/// Applies operations of one application one by one, as the executor would, each in a block of its
-/// own; and each of them twice, to find out where the application is not deterministic.
+/// Runs an application against an in-memory state, for unit tests. Each operation is applied in its
+/// own block, as on a real replica. Each is also run twice, to detect non-determinism.
 ///
 /// ```
 /// # mod outvote {
@@ -36,15 +36,15 @@ use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTim
 pub struct Sandbox<A> {
     application: A,
     store: Store,
-    /// The context of the next operation; its sequence rises with each.
+    /// The context for the next operation. Its `sequence` and `time` advance after each operation.
     pub context: Context,
 }
 
 impl<A: Application> Sandbox<A> {
-    /// An empty state.
+    /// Creates a sandbox with an empty state.
     ///
     /// # Panics
-    /// Never: a backend in memory does not fail.
+    /// Never panics in practice, because the in-memory backend cannot fail.
     #[must_use]
     pub fn new(application: A) -> Self {
         let Ok(Some(store)) = Store::open(Box::new(MemoryBackend::new()), HashMemo::default()) else {
@@ -61,27 +61,27 @@ impl<A: Application> Sandbox<A> {
         Self { application, store, context }
     }
 
-    /// The same with these members, for an application that asks who they are.
+    /// Sets the committee that the application sees through `StateReader::members`.
     #[must_use]
     pub fn with_members(mut self, members: Members) -> Self {
         self.store.set_members(members);
         self
     }
 
-    /// Applies an operation by this author; microsecond and block rise by one each time. A panic of
-    /// the application is passed on, so that a test sees it.
+    /// Applies an operation from `author` and returns its result. Each call advances the time by
+    /// one microsecond and the block number by one.
     ///
     /// # Panics
-    /// When the application does or is not deterministic, or when the operation is longer than the
-    /// protocol allows.
+    /// Panics if the application panics or is not deterministic, so that the test fails. Also
+    /// panics if the operation exceeds the protocol's size limit.
     pub fn apply(&mut self, author: PublicKey, operation: &[u8]) -> Answer {
         self.apply_in(author, author, operation)
     }
 
-    /// The same for an operation that its author signed for the session of somebody else.
+    /// Like `apply`, for an operation that `author` submitted through another client's `session`.
     ///
     /// # Panics
-    /// As [`Sandbox::apply`].
+    /// Panics in the same cases as [`Sandbox::apply`].
     pub fn apply_in(&mut self, session: PublicKey, author: PublicKey, operation: &[u8]) -> Answer {
         let Some(payload) = Blob::new(operation.to_vec()) else {
             panic!("the operation is longer than the protocol allows");
@@ -89,11 +89,12 @@ impl<A: Application> Sandbox<A> {
         self.run(session, author, &Operation { author: None, query: false, payload }, None)
     }
 
-    /// The same for the first operation of a request, with its author's own signature if it has
-    /// one: see [`StateWriter::authorship`](crate::StateWriter::authorship). It is not checked.
+    /// Like `apply`, for the first operation of the request identified by `session` and `nonce`. If
+    /// the operation has an author's signature, the application sees it through
+    /// [`StateWriter::authorship`](crate::StateWriter::authorship). The signature is not verified.
     ///
     /// # Panics
-    /// As [`Sandbox::apply`].
+    /// Panics in the same cases as [`Sandbox::apply`].
     pub fn apply_signed(&mut self, session: PublicKey, nonce: Nonce, operation: &Operation) -> Answer {
         let author = operation.author.as_ref().map_or(session, |author| author.key);
         self.run(session, author, operation, Authorship::of(operation, nonce, 0))
@@ -125,10 +126,10 @@ impl<A: Application> Sandbox<A> {
         }
     }
 
-    /// Asks a question.
+    /// Runs a query against the current state and returns the response.
     ///
     /// # Panics
-    /// Never: a backend in memory does not fail.
+    /// Never panics in practice, because the in-memory backend cannot fail.
     #[must_use]
     pub fn query(&self, question: &[u8]) -> Answer {
         let Ok(answer) = ask(&self.application, &self.store, question) else {

@@ -1,5 +1,5 @@
-//! Exactly once and in order, per session. Sessions are part of the agreed state and are never
-//! evicted.
+//! Client sessions, which ensure that each client's requests are executed exactly once and in
+//! order. Sessions are part of the replicated state and are never evicted.
 
 use crate::state::{BackendError, Key, StateSource, Store, layout};
 use borsh::io::{ErrorKind, Read, Result as IoResult, Write};
@@ -9,22 +9,22 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Digest, Nonce, PublicKey, RequestBody, Sequence, WallTime, decode, encode, merkle};
 use std::collections::VecDeque;
 
-/// Bytes of held requests per session at most.
+/// Maximum total size in bytes of one session's held requests.
 pub const MAX_HELD_BYTES_PER_SESSION: u64 = 4 * 1024 * 1024;
-/// Bytes of held requests of all sessions at most. One block may release all of them, and each
-/// replica then keeps their payloads and results with that block.
+/// Maximum total size in bytes of the held requests of all sessions. A single block may release all
+/// of them, and every replica then stores their payloads and results with that block.
 pub const MAX_HELD_BYTES: u64 = 32 * 1024 * 1024;
-/// What each operation of a held request counts besides its bytes: about what is kept of its
-/// result.
+/// The extra bytes charged for each operation of a held request, which approximate the storage for
+/// its result.
 const RESULT_BYTES: u64 = 256;
-/// New sessions per second of agreed time.
+/// The rate limit for new sessions, per second of agreed time.
 pub const NEW_SESSIONS_PER_SECOND: u64 = 10_000;
-/// New sessions at once, after a quiet time.
+/// The burst size of the rate limit for new sessions.
 pub const NEW_SESSIONS_BURST: u64 = 20_000;
 
 const MICROSECONDS_PER_NEW_SESSION: u64 = 1_000_000 / NEW_SESSIONS_PER_SECOND;
-/// Half a digest tells a client's own requests apart well enough: a collision takes 2^64 work and
-/// fools only itself.
+/// A truncated digest, which suffices to tell one client's requests apart. Finding a collision
+/// takes 2^64 work and would only deceive that client itself.
 type ShortDigest = [u8; 16];
 
 fn shorten(digest: &Digest) -> ShortDigest {
@@ -33,24 +33,26 @@ fn shorten(digest: &Digest) -> ShortDigest {
     short
 }
 
-/// Where a session stands.
+/// The state of a client session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionStanding {
     /// The next nonce that will be executed; 1 for a new session.
     pub next: Nonce,
-    /// The last executed request; zero for a new session.
+    /// The digest of the last executed request, or zero for a new session.
     pub last_request: Digest,
     /// Merkle root over the result leaves of the last executed request.
     pub last_result: Digest,
-    /// Requests held because an earlier nonce is missing.
+    /// The number of requests that are held because an earlier nonce is missing.
     pub held: u32,
 }
 
-/// Leaves that a session keeps at most instead of their root, so that it stays small.
+/// Maximum number of result leaves that a session stores in place of their Merkle root, so that the
+/// session stays small.
 const LATE_LEAVES_MAX: usize = 64;
 
-/// The Merkle root over the result leaves of a session's last request. As a rule the next request
-/// follows before anybody asks for it: then it is never hashed. Encoded it is the root.
+/// The lazily computed Merkle root of the results of a session's last request. The next request
+/// usually replaces it before anything reads it, so the root is often never computed. It is always
+/// encoded as the root.
 #[derive(Clone, Debug)]
 enum LastResult {
     Root(Digest),
@@ -86,7 +88,7 @@ impl BorshDeserialize for LastResult {
     }
 }
 
-/// A session as stored.
+/// A session as stored in the state.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Session {
     pub(crate) next: Nonce,
@@ -94,12 +96,13 @@ pub(crate) struct Session {
     last_result: LastResult,
     held: u32,
     held_bytes: u64,
-    /// The last executed requests, oldest first; at most [`NONCE_WINDOW`].
+    /// The digests of the most recently executed requests, oldest first. Holds at most
+    /// [`NONCE_WINDOW`] entries.
     #[borsh(serialize_with = "write_at_once")]
     executed: VecDeque<ShortDigest>,
 }
 
-/// The same bytes as one by one.
+/// Serialises the digests with bulk writes. The output is the same as when writing them one by one.
 fn write_at_once<W: Write>(digests: &VecDeque<ShortDigest>, writer: &mut W) -> IoResult<()> {
     let count = u32::try_from(digests.len()).map_err(|_| ErrorKind::InvalidData)?;
     let (first, last) = digests.as_slices();
@@ -108,24 +111,25 @@ fn write_at_once<W: Write>(digests: &VecDeque<ShortDigest>, writer: &mut W) -> I
     writer.write_all(last.as_flattened())
 }
 
-/// A request that waits for an earlier nonce.
+/// A request that is waiting for an earlier nonce of its session.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct HeldRequest {
-    /// As the application numbers blocks.
+    /// The block that contains the request, in the application's numbering.
     pub(crate) ordered_at: Sequence,
     pub(crate) request: Digest,
     pub(crate) body: RequestBody,
 }
 
 impl HeldRequest {
-    /// What it counts of the bytes that may be held, if it is encoded in so many.
+    /// Returns the number of bytes that this request counts against the limits on held requests,
+    /// given its encoded size.
     pub(crate) fn cost(&self, encoded: usize) -> u64 {
         let each = RESULT_BYTES;
         encoded as u64 + each * self.body.operations.len() as u64
     }
 }
 
-/// What is to be done with a request.
+/// How a request must be handled, given the state of its session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Turn {
     Apply,
@@ -148,30 +152,32 @@ impl Session {
         }
     }
 
-    /// Whose turn it is, by nonce and digest alone.
+    /// Classifies a request using only its nonce and digest.
     pub(crate) fn turn(&self, nonce: Nonce, request: &Digest) -> Turn {
-        // The largest nonce has no successor, so it could be executed twice; nonces start at 1.
+        // Nonces start at 1. The maximum nonce is also invalid, because it has no successor and so
+        // could be executed twice.
         if nonce.0 == 0 || nonce.0 == u64::MAX {
             return Turn::BadNonce;
         }
         if nonce == self.next {
-            // E2: strictly in the order of nonces.
+            // E2: requests are applied strictly in nonce order.
             return Turn::Apply;
         }
         if nonce > self.next {
-            // E3, E6: hold it if it lies within the window.
+            // E3, E6: hold an early request if its nonce is within the window.
             return if nonce.since(self.next) <= NONCE_WINDOW { Turn::Ahead } else { Turn::TooFar };
         }
         let age = usize::try_from(self.next.since(nonce)).unwrap_or(usize::MAX);
         match self.executed.len().checked_sub(age).and_then(|at| self.executed.get(at)) {
-            // E5: never given the first one's answer.
+            // E5: a different request with a used nonce must never get the first request's result.
             Some(executed) if *executed != shorten(request) => Turn::NonceReused,
-            // E4: executed before, or too old to tell, and then a no-op all the same.
+            // E4: the request is a duplicate, or too old to compare. Either way it has no effect.
             _ => Turn::Duplicate,
         }
     }
 
-    /// Notes that the next request was executed, with these leaves of its results.
+    /// Records that the session's next request was executed. `results` holds the digests of its
+    /// result leaves.
     pub(crate) fn advance(&mut self, request: Digest, results: &[Digest]) {
         self.next = self.next.next();
         self.last_request = request;
@@ -192,30 +198,33 @@ impl Session {
     }
 }
 
-/// Bounds that all sessions share.
+/// The counters for limits that apply across all sessions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct Shared {
-    /// When the admission of new sessions will have caught up with those admitted, microseconds of
-    /// agreed time.
+    /// The state of the rate limiter for new sessions: the agreed time, in microseconds, at which
+    /// its token bucket is full again.
     busy_until_us: u64,
-    /// Bytes of all held requests.
+    /// The total size of all held requests in bytes.
     held_bytes: u64,
 }
 
-/// The sessions in a store. Bytes that do not decode count as damage and come back as `Err(None)`.
+/// Access to the session data in a store. Data that fails to decode is treated as corruption and
+/// reported as `Err(None)`.
 pub(crate) struct Sessions<'a>(pub(crate) &'a mut Store);
 
-/// The database failed, or (`None`) holds what we never wrote.
+/// An error while accessing a session: `Some` if the database failed, and `None` if its contents
+/// are corrupt.
 pub(crate) type SessionError = Option<BackendError>;
 
 fn read<T: BorshDeserialize>(store: &Store, key: &Key) -> Result<Option<T>, SessionError> {
     store.get(key).map_err(Some)?.map(|bytes| decode(&bytes).map_err(|_| None)).transpose()
 }
 
-/// A session from the bytes of the state.
+/// Decodes a stored session.
 pub(crate) fn decode_session(bytes: &[u8]) -> Result<Session, SessionError> {
     let session: Session = decode(bytes).map_err(|_| None)?;
-    // Counts that no program writes would not be damage but an overflow later.
+    // Treat out-of-range counts as corruption now, because they would otherwise cause an overflow
+    // later.
     let is_ours = u64::from(session.held) <= NONCE_WINDOW && session.executed.len() as u64 <= NONCE_WINDOW;
     if is_ours { Ok(session) } else { Err(None) }
 }
@@ -229,9 +238,10 @@ impl Sessions<'_> {
         self.0.write(&layout::admission(), Some(encode(shared).into()), None).map_err(Some)
     }
 
-    /// Whether one more session may begin at this agreed time.
+    /// Applies the rate limit for new sessions. Returns true, and consumes a token, if a session
+    /// may start at the agreed time `time`.
     pub(crate) fn admit(&mut self, time: WallTime) -> Result<bool, SessionError> {
-        // E9: a bucket of tokens, written as the time at which it would be full again.
+        // E9: a token bucket, represented by the time at which it is full again.
         let mut shared = self.shared()?;
         let busy_until_us = shared.busy_until_us.max(time.0).saturating_add(MICROSECONDS_PER_NEW_SESSION);
         let is_over =
@@ -244,18 +254,19 @@ impl Sessions<'_> {
         Ok(true)
     }
 
-    /// The request that is held under a nonce.
+    /// Returns the session's held request with this nonce, if there is one.
     pub(crate) fn held(&self, key: &PublicKey, nonce: Nonce) -> Result<Option<HeldRequest>, SessionError> {
         read(self.0, &layout::held(key, nonce))
     }
 
-    /// Whether a request of this cost may be held.
+    /// Returns true if a request that costs `bytes` can be held within the per-session and global
+    /// limits.
     pub(crate) fn has_room(&self, session: &Session, bytes: u64) -> Result<bool, SessionError> {
         Ok(session.held_bytes.saturating_add(bytes) <= MAX_HELD_BYTES_PER_SESSION
             && self.shared()?.held_bytes.saturating_add(bytes) <= MAX_HELD_BYTES)
     }
 
-    /// Holds a request.
+    /// Stores a request until its turn comes.
     pub(crate) fn hold(
         &mut self,
         key: &PublicKey,
@@ -272,7 +283,7 @@ impl Sessions<'_> {
         self.0.write(&layout::held(key, held.body.nonce), Some(encoded.into()), None).map_err(Some)
     }
 
-    /// Takes the held request whose turn it is, if there is one.
+    /// Removes and returns the held request with the session's next nonce, if there is one.
     pub(crate) fn release(
         &mut self,
         key: &PublicKey,

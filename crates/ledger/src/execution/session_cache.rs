@@ -1,5 +1,6 @@
-//! Sessions as they are worked on: decoded once, encoded once per digest or flush, however many
-//! requests they had between. Where they are few they stay decoded after a flush.
+//! A write-back cache of decoded sessions. A session is decoded once, and encoded once per state
+//! digest or flush, however many requests it has in between. If the cache is small, it survives a
+//! flush.
 
 use crate::execution::session::{Session, SessionError, decode_session};
 use crate::state::{Key, StateSource as _, Store, Value, layout};
@@ -9,45 +10,47 @@ use outvote_types::planted::{self, Bug};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
 
-/// What a session takes in memory, roughly; counted with what waits for a flush.
+/// The approximate memory used by a cached session, which counts towards the unflushed bytes.
 const SESSION_BYTES: usize = 1536;
-/// If there are more after a flush, all of them go.
+/// The cache is cleared after a flush if it has more than this many sessions.
 const KEPT_MAX: usize = 256;
 
-/// A session, and what the store has of it.
+/// A decoded session and its last stored encoding.
 #[derive(Clone)]
 pub(crate) struct CachedSession {
     pub(crate) session: Session,
-    /// Where the store has it.
+    /// The session's key in the store.
     place: Key,
     stored: Option<Value>,
     is_changed: bool,
 }
 
 impl CachedSession {
-    /// Whether the agreed state does not know it yet.
+    /// Returns true if the session does not exist in the replicated state yet.
     pub(crate) fn is_new(&self) -> bool {
         self.stored.is_none() && !self.is_changed
     }
 
-    /// E8: it belongs into the agreed state, from which nothing ever removes a session.
+    /// E8: marks the session for writing to the replicated state, from which sessions are never
+    /// removed.
     pub(crate) fn mark_changed(&mut self) {
         self.is_changed = true;
     }
 }
 
-/// The sessions since the last flush, and a few from before it.
+/// The sessions used since the last flush, and a few from before it.
 #[derive(Default)]
 pub(crate) struct SessionCache {
     sessions: BTreeMap<PublicKey, CachedSession>,
-    /// How many were there after the last flush. They are few, and wait for nothing.
+    /// The number of sessions kept at the last flush. They do not count as unflushed.
     kept: usize,
-    /// Where sessions are encoded.
+    /// A reusable buffer for encoding sessions.
     room: Vec<u8>,
 }
 
 impl SessionCache {
-    /// A session to work on, which may not exist yet.
+    /// Returns the session for modification, loading it if necessary. An unknown key gets a new
+    /// session.
     pub(crate) fn open(
         &mut self,
         store: &Store,
@@ -59,7 +62,7 @@ impl SessionCache {
         }
     }
 
-    /// Where a session stands that may not exist yet.
+    /// Returns a copy of the session without caching it. An unknown key gets a new session.
     pub(crate) fn look(&self, store: &Store, key: &PublicKey) -> Result<Session, SessionError> {
         match self.sessions.get(key) {
             Some(found) => Ok(found.session.clone()),
@@ -67,7 +70,7 @@ impl SessionCache {
         }
     }
 
-    /// Brings the store up to date.
+    /// Writes all changed sessions to the store.
     pub(crate) fn write_back(&mut self, store: &mut Store) {
         let is_due =
             |cached: &&mut CachedSession| cached.is_changed && !planted::is_on(Bug::SessionsNotFlushed);
@@ -81,7 +84,8 @@ impl SessionCache {
         }
     }
 
-    /// All of them are written back, and in a flush.
+    /// Evicts the sessions if there are many. Called once all of them are written back and included
+    /// in a flush.
     pub(crate) fn on_flush(&mut self) {
         if self.sessions.len() > KEPT_MAX || planted::is_on(Bug::SessionsNotFlushed) {
             self.sessions.clear();
@@ -89,13 +93,13 @@ impl SessionCache {
         self.kept = self.sessions.len();
     }
 
-    /// Forgets all of them: the store has others now.
+    /// Discards all cached sessions, because the store's contents have been replaced.
     pub(crate) fn clear(&mut self) {
         self.sessions.clear();
         self.kept = 0;
     }
 
-    /// Bytes in memory that wait for a flush, roughly.
+    /// Returns the approximate memory used by sessions loaded since the last flush.
     pub(crate) fn bytes(&self) -> usize {
         (self.sessions.len() - self.kept) * SESSION_BYTES
     }

@@ -1,4 +1,5 @@
-//! The archive's tables in memory: one key space, each table behind its name.
+//! The archive's tables in memory. They share one key space, in which each key is prefixed with its
+//! table's name.
 
 use super::{Database, lock};
 use crate::archive::{ArchiveCommit, ArchiveSnapshot, ArchiveStore, Page};
@@ -6,15 +7,15 @@ use crate::state::{BackendError, Key, Row};
 use std::ops::Bound;
 use std::sync::{Arc, Mutex};
 
-/// Reads the tables. Its snapshots show what was committed last, so whoever has one commits
-/// nothing.
+/// Reads the in-memory archive tables. Its snapshots are not isolated and always show the latest
+/// commit, so do not commit while holding one.
 pub(super) struct MemoryArchive(pub(super) Arc<Mutex<Database>>);
 
 fn key_of(table: &str, key: &[u8]) -> Key {
     Key::of(&[table.as_bytes(), &[0], key])
 }
 
-/// What a commit changes.
+/// Returns the rows that `commit` changes.
 pub(super) fn rows_of(commit: &ArchiveCommit) -> Vec<Row> {
     let mut rows = Vec::new();
     commit.write(|table, key, value| rows.push((key_of(table, key), value.map(Into::into))));
@@ -40,7 +41,7 @@ impl ArchiveSnapshot for MemoryArchive {
         limit: usize,
     ) -> Result<Page, BackendError> {
         let name = table.len() + 1;
-        // The first key behind this one has a zero more.
+        // Appending a zero byte gives the smallest key that is greater than `key`.
         let above = |key: &[u8]| Key::of(&[table.as_bytes(), &[0], key, &[0]]);
         let from = match from {
             Bound::Included(from) => key_of(table, from),

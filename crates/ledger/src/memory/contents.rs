@@ -1,24 +1,24 @@
-//! What a backend in memory holds: the newest values, and of older ones those that somebody may
-//! still ask for.
+//! The multi-version storage of the in-memory backend: the latest values, plus the older values
+//! that a snapshot or savepoint still needs.
 
 use crate::state::{Key, KeyMap, Row, Value};
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 
-/// How many commits there were until then.
+/// A version number: the number of commits so far.
 pub(super) type Moment = u64;
 
 /// Pairs in ascending order of their keys.
 pub(super) type Pairs = Vec<(Vec<u8>, Value)>;
 
-/// What a commit left under a key.
+/// A key's value, or its deletion, and the version that wrote it.
 #[derive(Clone)]
 struct Written {
     value: Option<Value>,
     since: Moment,
 }
 
-/// What a later commit took the place of.
+/// An old value, and the version that overwrote it.
 #[derive(Clone)]
 struct Former {
     key: Key,
@@ -26,16 +26,16 @@ struct Former {
     until: Moment,
 }
 
-/// All pairs, now and at the moments that are held. A snapshot is taken at every few blocks and
-/// hardly ever read, so it costs nothing but the values that are overwritten after it.
+/// All key-value pairs, at the latest version and at each pinned version. Snapshots are taken every
+/// few blocks and rarely read, so a snapshot costs only the values that are overwritten after it.
 #[derive(Clone, Default)]
 pub(super) struct Contents {
-    /// What was deleted leaves its key.
+    /// The latest value of each key. A deleted key stays as a tombstone.
     newest: KeyMap<Written>,
     now: Moment,
-    /// Moments of which everything stays known, and for how many.
+    /// The pinned versions, each with its reference count.
     held: BTreeMap<Moment, usize>,
-    /// In the order in which it was overwritten.
+    /// The old values, in the order in which they were overwritten.
     former: VecDeque<Former>,
     marked: Option<Moment>,
 }
@@ -63,14 +63,16 @@ impl Contents {
             let Ok(at) = self.newest.find_or_make(&key, make);
             let Some((_, newest)) = self.newest.at(at) else { continue };
             let written = std::mem::replace(newest, Written { value, since });
-            // What came after the last of the moments is asked for by nobody.
+            // Keep the old value only if a pinned version might see it. One that was written after
+            // the last pinned version is never needed.
             if last_held.is_some_and(|held| written.since <= held) {
                 self.former.push_back(Former { key, written, until: since });
             }
         }
     }
 
-    /// Each key with what was under it at a moment that is held, and whether that is still there.
+    /// Returns each key, its value at the pinned version `moment`, and whether that value is still
+    /// the latest.
     fn then(&self, moment: Moment) -> impl Iterator<Item = (&Key, Option<&Value>, bool)> {
         let was_there = move |former: &&Former| former.written.since <= moment && moment < former.until;
         let former = self.former.iter().filter(was_there);
@@ -82,13 +84,12 @@ impl Contents {
         })
     }
 
-    /// All pairs as they were at a moment that is held.
+    /// Returns all pairs as they were at the pinned version `moment`.
     pub(super) fn pairs_at(&self, moment: Moment) -> Pairs {
         self.then(moment).filter_map(|(key, value, _)| Some((key.to_vec(), value?.clone()))).collect()
     }
 
-    /// From now on everything stays known as it is at this moment, until somebody [lets
-    /// go](Self::let_go) of it.
+    /// Pins the current version, so that it stays readable until it is [released](Self::let_go).
     pub(super) fn hold(&mut self) -> Moment {
         *self.held.entry(self.now).or_default() += 1;
         self.now
@@ -104,13 +105,13 @@ impl Contents {
         self.forget();
     }
 
-    /// Forgets what went before the first of the moments.
+    /// Drops the values that were overwritten before the oldest pinned version.
     fn forget(&mut self) {
         let first_held = self.held.first_key_value().map_or(Moment::MAX, |(moment, _)| *moment);
         while self.former.pop_front_if(|former| former.until <= first_held).is_some() {}
     }
 
-    /// The same for somebody else, who has a mark in common with these and no other moment.
+    /// Returns an independent copy that keeps the savepoint but no other pinned version.
     pub(super) fn copy(&self) -> Self {
         let held = self.marked.into_iter().map(|moment| (moment, 1)).collect();
         let mut copy = Self { held, ..self.clone() };
@@ -133,7 +134,7 @@ impl Contents {
         self.marked.is_some()
     }
 
-    /// Restores what was marked, if anything was.
+    /// Rolls back to the savepoint. Returns false if there is none.
     pub(super) fn go_back(&mut self) -> bool {
         let Some(moment) = self.marked else { return false };
         let changed = self.then(moment).filter(|(.., is_still)| !is_still);

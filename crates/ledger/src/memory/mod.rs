@@ -1,4 +1,4 @@
-//! A backend in memory, for tests, the simulator and trying things out.
+//! An in-memory backend for tests, the simulator and experiments.
 
 mod archive;
 mod contents;
@@ -9,27 +9,29 @@ use archive::MemoryArchive;
 use contents::{Contents, Moment, Pairs};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-/// Keeps everything in memory. Clones share their contents, as two openings of one file would: keep
-/// a clone, drop the executor, open another one on the clone, and a crash has been played. What was
-/// begun and not settled is lost in it, unless it [landed](Self::land). As strict as the
-/// [`Backend`] says: whoever asks for what must wait for a commit gets an error.
+/// A backend that keeps everything in memory.
+///
+/// Clones share their contents, like two handles to one file. To simulate a crash, keep a clone,
+/// drop the executor, and open a new executor on the clone. An unfinished commit is lost in the
+/// crash unless you [complete it](Self::land). This backend enforces the [`Backend`] contract
+/// strictly: during a commit, calls that must wait for it return an error.
 #[derive(Default)]
 pub struct MemoryBackend {
     inner: Arc<Mutex<Database>>,
-    /// What each commit takes along.
+    /// The archived blocks that each commit includes.
     pending: PendingBlocks,
-    /// How often somebody must ask whether a commit is done before it is.
+    /// The number of times that `is_settled` returns false before a background commit completes.
     settles_after: u32,
-    /// How often the commit under way will still be asked for in vain, if there is one.
+    /// The remaining number of times that `is_settled` returns false, if a commit is in progress.
     asks_left: Option<u32>,
 }
 
-/// The state, and the archive's tables beside it.
+/// The state and the archive's tables.
 #[derive(Default)]
 struct Database {
     state: Contents,
     tables: Contents,
-    /// What an opening has begun.
+    /// The commit in progress, started through one of the handles.
     begun: Option<Begun>,
 }
 
@@ -37,7 +39,7 @@ struct Database {
 struct Begun {
     writes: Arc<Writes>,
     archive: ArchiveCommit,
-    /// Whoever has to hear of its end.
+    /// The block buffer to notify when the commit completes.
     pending: PendingBlocks,
 }
 
@@ -50,27 +52,28 @@ impl Database {
 }
 
 impl Clone for MemoryBackend {
-    /// Another opening of the same contents: it knows nothing of what this one has begun.
+    /// Returns another handle to the same contents. It does not know about this handle's commit in
+    /// progress.
     fn clone(&self) -> Self {
         Self { inner: Arc::clone(&self.inner), settles_after: self.settles_after, ..Self::default() }
     }
 }
 
 impl MemoryBackend {
-    /// An empty one.
+    /// Creates an empty backend.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// One whose commits take a while: whoever begins one must ask so often in vain before it is
-    /// done.
+    /// Creates an empty backend that simulates slow commits: `is_settled` returns false `asks`
+    /// times before each one completes.
     #[must_use]
     pub fn that_settles_after(asks: u32) -> Self {
         Self { settles_after: asks, ..Self::default() }
     }
 
-    /// A copy that shares nothing with this one: a backup of what is durable now.
+    /// Returns an independent copy of the durable contents, like a backup.
     #[must_use]
     pub fn copy(&self) -> Self {
         let database = self.lock();
@@ -79,13 +82,13 @@ impl MemoryBackend {
         Self { inner, settles_after: self.settles_after, ..Self::default() }
     }
 
-    /// The blocks that its commits take along.
+    /// Returns the buffer of archived blocks that this backend's commits include.
     #[must_use]
     pub fn pending_blocks(&self) -> PendingBlocks {
         self.pending.clone()
     }
 
-    /// Reads the archive's tables.
+    /// Returns read access to the archive's tables.
     #[must_use]
     pub fn archive_store(&self) -> Arc<dyn ArchiveStore> {
         Arc::new(MemoryArchive(Arc::clone(&self.inner)))
@@ -95,7 +98,7 @@ impl MemoryBackend {
         lock(&self.inner)
     }
 
-    /// What a commit of these writes is made of.
+    /// Assembles a commit from `writes` and the pending archive changes.
     fn begin(&self, writes: Arc<Writes>) -> Result<Begun, BackendError> {
         self.refuse_during_commit()?;
         let archive = self.pending.begin_commit(&MemoryArchive(Arc::clone(&self.inner)));
@@ -103,8 +106,8 @@ impl MemoryBackend {
         Ok(Begun { writes, archive, pending: self.pending.clone() })
     }
 
-    /// The power failed when what was begun had just become durable, and before whoever began it
-    /// heard of that. For a clone of an opening that is gone.
+    /// Simulates a power failure just after the commit in progress became durable, but before its
+    /// caller was notified. Call this on a clone after dropping the handle that started the commit.
     pub fn land(&self) {
         let mut database = self.lock();
         if let Some(begun) = database.begun.take() {
@@ -112,19 +115,21 @@ impl MemoryBackend {
         }
     }
 
-    /// The power failed before what was begun became durable: it never does.
+    /// Simulates a power failure before the commit in progress became durable, by discarding that
+    /// commit.
     pub fn lose(&self) {
         self.lock().begun = None;
     }
 
-    /// Ends what was begun.
+    /// Completes this handle's commit in progress, if there is one.
     fn end_commit(&mut self) {
         if self.asks_left.take().is_some() {
             self.land();
         }
     }
 
-    /// What must be settled before.
+    /// Fails if a commit is in progress. Guards the operations that require `settle` to be called
+    /// first.
     fn refuse_during_commit(&self) -> Result<(), BackendError> {
         if self.asks_left.is_some() {
             return Err(BackendError("it was asked for more than reading during a commit".into()));
@@ -223,7 +228,7 @@ impl Backend for MemoryBackend {
 struct MemorySnapshot {
     inner: Arc<Mutex<Database>>,
     moment: Moment,
-    /// Most snapshots are never read.
+    /// Loaded lazily, because most snapshots are never read.
     pairs: OnceLock<Pairs>,
 }
 

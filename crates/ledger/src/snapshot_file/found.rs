@@ -1,4 +1,4 @@
-//! Fills an empty database with the state that a new cluster goes on from.
+//! Imports a snapshot into an empty database, as the initial state of a new cluster.
 
 use super::{SnapshotError, SnapshotReader};
 use crate::execution::FORMAT;
@@ -7,15 +7,18 @@ use crate::transfer::rows_of;
 use outvote_types::{Digest, Origin, encode};
 use std::io::Read;
 
-/// Bytes of pairs in one commit, roughly.
+/// The approximate number of bytes imported per commit.
 const COMMIT_BYTES: usize = 8 << 20;
 
-/// Puts the rest of a snapshot into a backend that holds nothing, for the cluster with this genesis
-/// and this numbering, and tells after each commit how many bytes of pairs there are so far. What
-/// fails leaves a part behind, and no sign that it is a state: throw the backend away.
+/// Imports the rest of `snapshot` into an empty backend, for the cluster with the given genesis ID
+/// and block numbering offset. After each intermediate commit, calls `progress` with the number of
+/// bytes imported so far.
+///
+/// A failure leaves partial data that is not marked as a valid state, so discard the backend in
+/// that case.
 ///
 /// # Errors
-/// When the snapshot is not whole, or the database fails.
+/// Fails if the snapshot is truncated or corrupt, or if the database fails.
 pub fn found_state(
     mut snapshot: SnapshotReader<impl Read>,
     backend: &mut dyn Backend,
@@ -38,7 +41,8 @@ pub fn found_state(
         *buckets.sum_mut(bucket) = sum;
         changed.insert(bucket);
     }
-    // Last, and in one commit: with them it is the state of that cluster at its genesis.
+    // Write the metadata last and in one commit, because it is what turns the data into this
+    // cluster's genesis state.
     let facts = vec![
         (Key::of(&[layout::FORMAT]), Some(encode(&FORMAT).into())),
         (Key::of(&[layout::GENESIS]), Some(encode(&genesis).into())),

@@ -1,7 +1,8 @@
-//! A state in a file, with what its committee signed of it, for another committee to go on from.
+//! Snapshot files. A snapshot contains a cluster's state and its committee's signatures, so that a
+//! new cluster can continue from it.
 //!
-//! `docs/reference/snapshot.md` has the format. A file is written by one function and read by one
-//! reader, both a part at a time: neither holds the state in memory.
+//! `docs/reference/snapshot.md` specifies the format. Both the writer and the reader stream the
+//! file in parts, so neither holds the whole state in memory.
 
 mod found;
 mod reader;
@@ -18,54 +19,56 @@ use outvote_types::limits::{MAX_KEY_BYTES, MAX_PAIRS_PER_CHUNK, MAX_VALUE_BYTES}
 use outvote_types::{BoundedVec, DecodeError};
 use std::io::{self, ErrorKind};
 
-/// How each file begins; the format's number and a line feed follow.
+/// The magic string at the start of every snapshot file. The format version and a line feed follow
+/// it.
 const START: &str = "outvote snapshot ";
-/// The format that is written, and the latest that is read.
+/// The format version that this program writes, and the newest that it reads.
 pub const SNAPSHOT_FORMAT: u32 = 1;
-/// Digits of a format's number at most.
+/// Maximum number of digits in the format version.
 const FORMAT_DIGITS_MAX: usize = 9;
-/// Bytes of the head at most: the largest committee, its signatures, and as many handovers as are
-/// kept, each as large.
+/// Maximum size of the file's header in bytes. It allows for the largest committee and its
+/// signatures, plus the maximum number of equally large handovers.
 const HEAD_BYTES_MAX: u32 = 2 << 20;
-/// Bytes of a part at most: those of a chunk, or of a single pair that is larger.
+/// Maximum size of a part in bytes. A part holds one chunk, or a single pair that is larger than a
+/// chunk.
 const PART_BYTES_MAX: u32 = 2 << 20;
 
 const _: () = assert!(MAX_CHUNK_BYTES + MAX_KEY_BYTES + MAX_VALUE_BYTES <= PART_BYTES_MAX as usize + 1024);
 
-/// Some pairs of one bucket, in ascending order of their keys.
+/// Consecutive key-value pairs from one bucket, in ascending key order.
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Part {
     bucket: u8,
     pairs: BoundedVec<Pair, MAX_PAIRS_PER_CHUNK>,
 }
 
-/// Why a snapshot cannot be read, or written.
+/// An error while reading or writing a snapshot.
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
-    /// Something else is in the file.
+    /// The file is not a snapshot.
     #[error("it is no snapshot: `outvote snapshot save` makes them")]
     Foreign,
-    /// A later program wrote it.
+    /// The file was written by a newer version of the program.
     #[error(
         "it has format {found}, and this program reads format {SNAPSHOT_FORMAT}: use the newer program that wrote it"
     )]
     Newer {
-        /// The format found.
+        /// The file's format version.
         found: u32,
     },
-    /// The file ends too soon.
+    /// The file is truncated.
     #[error("it is cut short: copy it again from where it was saved")]
     Cut,
-    /// Something in it is not what was written.
+    /// The file has been modified or corrupted.
     #[error("it was changed or damaged ({what}): copy it again from where it was saved")]
     Damaged {
-        /// What was found.
+        /// A description of the problem.
         what: String,
     },
     /// The file cannot be read or written.
     #[error(transparent)]
     File(io::Error),
-    /// The state's database failed.
+    /// The state database failed.
     #[error(transparent)]
     State(#[from] crate::BackendError),
 }

@@ -1,4 +1,4 @@
-//! Reads a state from a file, and believes nothing in it that the signed root does not cover.
+//! Reads a snapshot file and verifies its contents against the signed state root.
 
 use super::{
     FORMAT_DIGITS_MAX, HEAD_BYTES_MAX, PART_BYTES_MAX, Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged,
@@ -9,25 +9,28 @@ use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{SnapshotHead, decode};
 use std::io::Read;
 
-/// Bytes that are read at a time: a length that lies costs no more memory than what is there.
+/// The number of bytes read per step, so that a forged length cannot allocate much more memory than
+/// the file contains.
 const STEP_BYTES: usize = 64 * 1024;
 
-/// A file under its reader. What it has given is the signed state only once it has come to its end.
+/// A streaming reader for a snapshot file. The pairs that it returns are only known to be the
+/// signed state once it has reached the end without an error.
 pub struct SnapshotReader<R> {
     from: R,
     head: SnapshotHead,
-    /// The bucket that is being read, or all of them at the end.
+    /// The index of the current bucket, or the number of buckets once all have been read.
     bucket: usize,
-    /// The last key of it that came.
+    /// The last key read from the current bucket.
     last: Vec<u8>,
     sums: Vec<LtHash>,
 }
 
 impl<R: Read> SnapshotReader<R> {
-    /// Reads the head. The signatures in it are for `outvote-crypto` to judge.
+    /// Reads the file's header. The caller must verify the header's signatures with
+    /// `outvote-crypto`.
     ///
     /// # Errors
-    /// When it is no snapshot, one of a later program, or not whole.
+    /// Fails if the file is not a snapshot, has a newer format, or is truncated or corrupt.
     pub fn open(mut from: R) -> Result<Self, SnapshotError> {
         read_format(&mut from)?;
         let head: SnapshotHead = match read(&mut from, HEAD_BYTES_MAX)? {
@@ -42,16 +45,17 @@ impl<R: Read> SnapshotReader<R> {
         Ok(Self { from, head, bucket: 0, last: Vec::new(), sums: vec![LtHash::default(); STATE_BUCKETS] })
     }
 
-    /// What it begins with.
+    /// Returns the file's header.
     #[must_use]
     pub const fn head(&self) -> &SnapshotHead {
         &self.head
     }
 
-    /// The next pairs, all of one bucket; `None` at the end, when all of them are what was signed.
+    /// Returns the next pairs and the bucket that they belong to. Returns `None` at the end of the
+    /// file, once all pairs have been verified against the signed state root.
     ///
     /// # Errors
-    /// When the file cannot be read, ends too soon, or holds anything else.
+    /// Fails if the file cannot be read, is truncated, or does not match the signed state.
     pub fn next_pairs(&mut self) -> Result<Option<(u8, Pairs)>, SnapshotError> {
         if self.bucket == STATE_BUCKETS {
             return Ok(None);
@@ -80,7 +84,7 @@ impl<R: Read> SnapshotReader<R> {
         Ok(Some((bucket, found)))
     }
 
-    /// The buckets up to this one have all their pairs now: they must be what was signed.
+    /// Verifies all buckets before `next`, which are now complete, against their signed digests.
     fn end_buckets_before(&mut self, next: usize) -> Result<(), SnapshotError> {
         while self.bucket < next {
             if self.sums[self.bucket].digest() != self.head.buckets[self.bucket] {
@@ -92,13 +96,13 @@ impl<R: Read> SnapshotReader<R> {
         Ok(())
     }
 
-    /// Head and sums of all buckets, once it has come to its end.
+    /// Returns the header and the hashes of all buckets. Call this after reading to the end.
     pub(super) fn into_parts(self) -> (SnapshotHead, Vec<LtHash>) {
         (self.head, self.sums)
     }
 }
 
-/// The first line: what this is, and in which format.
+/// Reads and checks the first line, which holds the magic string and the format version.
 fn read_format(from: &mut impl Read) -> Result<(), SnapshotError> {
     let mut start = [0; START.len()];
     from.read_exact(&mut start).map_err(|_| SnapshotError::Foreign)?;
@@ -122,7 +126,8 @@ fn read_format(from: &mut impl Read) -> Result<(), SnapshotError> {
     }
 }
 
-/// Reads a value behind its length; `None` for a length of 0, which ends the file.
+/// Reads a length-prefixed value. Returns `None` for a length of 0, which marks the end of the
+/// file.
 fn read<T: BorshDeserialize>(from: &mut impl Read, bytes_max: u32) -> Result<Option<T>, SnapshotError> {
     let mut length = [0; 4];
     from.read_exact(&mut length)?;

@@ -1,4 +1,4 @@
-//! Writes a state into a file.
+//! Writes a snapshot file.
 
 use super::{Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged};
 use crate::state::CheckpointState;
@@ -7,10 +7,11 @@ use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::{Blob, Data, SnapshotHead, encode};
 use std::io::Write;
 
-/// Writes all of a state, and tells after each part how many bytes there are so far.
+/// Writes `head` and the whole of `state` as a snapshot file. After each part, calls `progress`
+/// with the number of bytes written so far.
 ///
 /// # Errors
-/// When the state cannot be read, or the file cannot be written.
+/// Fails if the state cannot be read or the file cannot be written.
 pub fn write_snapshot(
     to: &mut impl Write,
     head: &SnapshotHead,
@@ -37,7 +38,7 @@ pub fn write_snapshot(
     Ok(to.flush()?)
 }
 
-/// Writes a value behind its length; says how many bytes that were.
+/// Writes a length-prefixed value and returns the number of bytes written.
 fn write(to: &mut impl Write, value: &impl BorshSerialize) -> Result<u64, SnapshotError> {
     let bytes = encode(value);
     let length = u32::try_from(bytes.len()).map_err(|_| damaged("a part beyond 4 GiB"))?;

@@ -1,4 +1,4 @@
-//! The application's view of the state: an ordered key-value space.
+//! The application's interface to the state, which is an ordered key-value store.
 
 use crate::state::authorship::Authorship;
 use crate::state::backend::{BackendError, Value};
@@ -11,21 +11,21 @@ use outvote_types::Answer;
 use outvote_types::limits::MAX_VALUE_BYTES;
 use std::cell::{Cell, RefCell};
 
-/// Bytes that one operation may write at most, keys included.
+/// Maximum number of bytes that one operation may write, counting both keys and values.
 pub const MAX_OPERATION_WRITE_BYTES: usize = 16 * 1024 * 1024;
-/// Bytes that one range may return at most.
+/// Maximum number of bytes that one range read may return.
 pub const MAX_RANGE_BYTES: usize = 16 * 1024 * 1024;
 
-/// What went wrong while an application looked at the state or wrote to it. The first one sticks.
+/// An error during the application's access to the state. Only an operation's first error is kept.
 pub(crate) enum Fault {
-    /// The operation broke a limit: every replica refuses it alike.
+    /// The operation exceeded a limit, so every replica rejects it with this code and message.
     Limit(&'static str, &'static str),
-    /// This replica's database failed: it stops.
+    /// This replica's database failed, so the replica must stop.
     Backend(BackendError),
 }
 
 impl Fault {
-    /// The refusal that a broken limit comes to.
+    /// Converts an exceeded limit to a rejection, and returns a database failure as an error.
     pub(crate) fn into_answer(self) -> Result<Answer, BackendError> {
         match self {
             Self::Limit(code, message) => Ok(Answer::refused(code, message)),
@@ -34,15 +34,16 @@ impl Fault {
     }
 }
 
-/// Where faults are noted until the operation is over.
+/// Holds an operation's first fault until the operation returns.
 pub(crate) type FaultCell = RefCell<Option<Fault>>;
 
-/// Takes note of a fault, unless there was one.
+/// Records `fault` unless an earlier one has been recorded.
 pub(crate) fn note(cell: &FaultCell, fault: Fault) {
     cell.borrow_mut().get_or_insert(fault);
 }
 
-/// Reads the state. Keys are byte strings in lexicographic order.
+/// Read-only access to the application's state, which is a key-value store. Keys are byte strings
+/// in lexicographic order.
 #[derive(Clone, Copy)]
 pub struct StateReader<'a> {
     source: &'a dyn StateSource,
@@ -54,21 +55,22 @@ impl<'a> StateReader<'a> {
         Self { source, faults }
     }
 
-    /// The members whose replicas run this, with their keys: the same everywhere, as the state is.
-    /// `None` in a [`Sandbox`](crate::Sandbox) that was told of none.
+    /// Returns the committee that runs the application, including its public keys. Like the state,
+    /// it is the same on every replica. Returns `None` in a [`Sandbox`](crate::Sandbox) that was
+    /// not given a committee.
     #[must_use]
     pub fn members(&self) -> Option<&'a Members> {
         self.source.members()
     }
 
-    /// Whether this is a question that takes its place in the order: then all can read the answer,
-    /// for as long as its block is kept.
+    /// Returns true while answering a query that went through consensus. The response to such a
+    /// query is stored in a block, where any client can read it for as long as the block is kept.
     #[must_use]
     pub fn is_ordered(&self) -> bool {
         self.source.is_ordered()
     }
 
-    /// The value under `key`.
+    /// Returns the value stored under `key`, if there is one.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         if key.len() > MAX_APPLICATION_KEY_BYTES {
@@ -77,9 +79,12 @@ impl<'a> StateReader<'a> {
         self.checked(self.source.get(&layout::application(key)))?.map(|value| value.to_vec())
     }
 
-    /// As [`get`](Self::get), of one short value that says how to answer, such as the version of
-    /// your rules. What the questions in the order read is bounded, and this does not count: so a
-    /// newer program that looks there answers as an older one that does not.
+    /// Like [`get`](Self::get), but does not count against the read limit for queries that go
+    /// through consensus.
+    ///
+    /// Use it only for one short value that determines how to respond, such as your rules version.
+    /// A newer program that reads this value then still responds exactly like an older program that
+    /// does not.
     #[must_use]
     pub fn get_uncounted(&self, key: &[u8]) -> Option<Vec<u8>> {
         if key.len() > MAX_APPLICATION_KEY_BYTES {
@@ -88,12 +93,12 @@ impl<'a> StateReader<'a> {
         self.checked(self.source.get_uncounted(&layout::application(key)))?.map(|value| value.to_vec())
     }
 
-    /// The first `limit` pairs with `from <= key < to`, in ascending order of keys; an empty `to`
-    /// means no upper end.
+    /// Returns the first `limit` key-value pairs with `from <= key < to`, in ascending key order.
+    /// An empty `to` means that there is no upper bound.
     ///
-    /// Fewer than `limit` pairs mean that there are no more. A range of more than
-    /// [`MAX_RANGE_BYTES`] makes the whole operation, or question, refused with the code
-    /// `range-too-large`: ask for smaller pages.
+    /// If fewer than `limit` pairs are returned, the range has no more. If the pairs exceed
+    /// [`MAX_RANGE_BYTES`], the whole operation or query is rejected with the code
+    /// `range-too-large`. Use a smaller `limit` to avoid that.
     #[must_use]
     pub fn range(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         let upper = if to.is_empty() { layout::application_end() } else { layout::application_bound(to) };
@@ -106,20 +111,22 @@ impl<'a> StateReader<'a> {
         pairs.into_iter().map(|(key, value)| (key[1..].to_vec(), value.to_vec())).collect()
     }
 
-    /// The first `limit` pairs whose keys start with `prefix`, in ascending order of keys.
+    /// Returns the first `limit` key-value pairs whose keys start with `prefix`, in ascending key
+    /// order.
     #[must_use]
     pub fn prefix(&self, prefix: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.range(prefix, &behind_prefix(prefix), limit)
     }
 
     fn checked<T>(&self, result: Result<T, BackendError>) -> Option<T> {
-        // The application sees "nothing there"; what it makes of that is thrown away with the
-        // operation.
+        // On a database error the application sees no value. That is harmless, because the recorded
+        // fault discards the operation's result.
         result.map_err(|error| note(self.faults, Fault::Backend(error))).ok()
     }
 }
 
-/// The first key behind all that start with `prefix`; empty if there is none.
+/// Returns the smallest key greater than every key that starts with `prefix`, or an empty key if
+/// there is none.
 fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
@@ -131,11 +138,12 @@ fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// Reads and writes the state, for one operation. Its reads see its own writes.
+/// Read and write access to the application's state during one operation. Reads see the operation's
+/// own earlier writes.
 ///
-/// Keys have at most [`MAX_APPLICATION_KEY_BYTES`] bytes, values at most 1 MiB, all writes of one
-/// operation together at most [`MAX_OPERATION_WRITE_BYTES`]. An operation that asks for more is
-/// refused as a whole, whatever it answers.
+/// A key may have at most [`MAX_APPLICATION_KEY_BYTES`] bytes and a value at most 1 MiB. One
+/// operation may write at most [`MAX_OPERATION_WRITE_BYTES`] in total. An operation that exceeds a
+/// limit is rejected and rolled back, whatever result it returns.
 pub struct StateWriter<'a> {
     store: &'a mut Store,
     undo: &'a mut Undo,
@@ -156,45 +164,50 @@ impl<'a> StateWriter<'a> {
         Self { store, undo, faults, is_concealed, authorship, written_bytes: 0 }
     }
 
-    /// The author's own signature, if the operation carries one. Keep it where readers must be able
-    /// to check for themselves who did something.
+    /// Returns the author's signature on this operation, if it carries one. Store the signature if
+    /// readers must be able to verify for themselves who wrote something.
     #[must_use]
     pub const fn authorship(&self) -> Option<Authorship> {
         self.authorship
     }
 
-    /// Keeps what this operation says from strangers: replicas hand its bytes to whoever submitted
-    /// it, and to nobody else who follows the stream or asks for receipts. Its answer is not kept
-    /// from anybody. That is no part of the state, and no refusal undoes it.
+    /// Hides this operation's payload from other clients. Replicas return the payload to the client
+    /// that submitted it, but omit it from everyone else's block streams and receipts.
+    ///
+    /// This is not encryption: replicas still see the payload, and the operation's result stays
+    /// visible to everyone. The setting is not part of the state, so it applies even if the
+    /// operation is rejected.
     pub fn conceal(&mut self) {
         self.is_concealed.set(true);
     }
 
-    /// The reading half, for functions that serve operations and questions alike.
+    /// Returns a read-only view of the state, so that operations and queries can share code.
     #[must_use]
     pub fn reader(&self) -> StateReader<'_> {
         StateReader::new(&*self.store, self.faults)
     }
 
-    /// The value under `key`.
+    /// Returns the value stored under `key`, if there is one.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         self.reader().get(key)
     }
 
-    /// Like [`StateReader::range`].
+    /// Returns the first `limit` key-value pairs with `from <= key < to`. See
+    /// [`StateReader::range`].
     #[must_use]
     pub fn range(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.reader().range(from, to, limit)
     }
 
-    /// Like [`StateReader::prefix`].
+    /// Returns the first `limit` key-value pairs whose keys start with `prefix`. See
+    /// [`StateReader::prefix`].
     #[must_use]
     pub fn prefix(&self, prefix: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.reader().prefix(prefix, limit)
     }
 
-    /// Puts `value` under `key`, in place of what was there.
+    /// Stores `value` under `key`, replacing any previous value.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
         if value.len() > MAX_VALUE_BYTES {
             note(self.faults, Fault::Limit("value-too-long", "a value exceeds 1 MiB"));
@@ -204,7 +217,7 @@ impl<'a> StateWriter<'a> {
         self.write(key, Some(value));
     }
 
-    /// Removes `key`; nothing happens if it is not there.
+    /// Removes `key`. Does nothing if the key does not exist.
     pub fn delete(&mut self, key: &[u8]) {
         self.write(key, None);
     }

@@ -1,28 +1,27 @@
-//! Where the state lives between two starts: an ordered key-value space with atomic, durable
-//! commits.
+//! The storage interface for the state: an ordered key-value store with atomic, durable commits.
 
 use crate::state::key::Key;
 use std::sync::Arc;
 
-/// A stored value; shared, never changed.
+/// A stored value, which is immutable and reference-counted.
 pub type Value = Arc<[u8]>;
 
-/// Buckets whose sums share a row on a disk. In a busy cluster all of them change between two
-/// flushes: a row each would cost a page of the database each, and more than 15 would not fit into
-/// 32 KiB with the row's key.
+/// The number of bucket hashes stored per row on disk. In a busy cluster all of them change between
+/// two flushes, and separate rows would cost one database page each. More than 15 would not fit in
+/// 32 KiB together with the row's key.
 pub const SUMS_PER_DISK_ROW: u8 = 15;
 
-/// What a commit puts under a key: a value, or `None` for a deletion.
+/// One change in a commit: a key and its new value, or `None` for a deletion.
 pub(crate) type Row = (Key, Option<Value>);
 
-/// What one commit changes, in ascending order of the keys. It is made of pairs of a key and a
-/// value, or `None` for a deletion; of several under one key the last one counts.
+/// The changes of one commit, in ascending key order. Build it from pairs of a key and a new value,
+/// where `None` is a deletion. If a key occurs several times, the last value wins.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Writes(Vec<Row>);
 
 impl Writes {
     pub(crate) fn of(mut rows: Vec<Row>) -> Self {
-        // Those of one key stay in their order.
+        // The sort is stable, so changes to the same key keep their order.
         rows.sort_by(|(one, _), (other, _)| one.cmp(other));
         rows.dedup_by(|(key, later), (before, value)| {
             let is_same = key == before;
@@ -34,7 +33,7 @@ impl Writes {
         Self(rows)
     }
 
-    /// Each key with its new value, or with `None` if it is deleted.
+    /// Returns each key with its new value, or with `None` if it is deleted.
     pub fn rows(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         self.0.iter().map(|(key, value)| (&key[..], value.as_deref()))
     }
@@ -43,13 +42,13 @@ impl Writes {
         self.0
     }
 
-    /// How many keys are changed.
+    /// Returns the number of changed keys.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether nothing is changed.
+    /// Returns true if there are no changes.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -68,24 +67,26 @@ impl<const COUNT: usize> From<[(Vec<u8>, Option<Value>); COUNT]> for Writes {
     }
 }
 
-/// The state's database failed. After that nobody knows what it holds, so the node stops (D20).
+/// A failure of the state database. The database's contents are unknown afterwards, so the node
+/// stops (D20).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the state database failed: {0}")]
 pub struct BackendError(pub String);
 
-/// An ordered key-value space. Keys are at most [`MAX_BACKEND_KEY_BYTES`] long.
+/// An ordered key-value store that persists the state. Keys have at most [`MAX_BACKEND_KEY_BYTES`]
+/// bytes.
 pub trait Backend: Send {
-    /// The value under `key`.
+    /// Returns the value stored under `key`, if there is one.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError>;
 
-    /// The first `limit` pairs with `from <= key < to` (no upper end if `to` is `None`), in
-    /// ascending order of keys.
+    /// Returns the first `limit` pairs with `from <= key < to`, in ascending key order. If `to` is
+    /// `None`, there is no upper bound.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn range(
         &self,
         from: &[u8],
@@ -93,99 +94,102 @@ pub trait Backend: Send {
         limit: usize,
     ) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
 
-    /// How many buckets' sums share a row; always the same number for the same contents.
-    /// [`SUMS_PER_DISK_ROW`] in a database of pages, and 1 where a change of one row costs nothing
-    /// but its bytes.
+    /// Returns the number of bucket hashes to store per row, which must never change for a given
+    /// database. Use [`SUMS_PER_DISK_ROW`] for a page-based database, and 1 if writing a row has no
+    /// fixed cost.
     fn sums_per_row(&self) -> u8;
 
-    /// Applies all of `writes` or, if it fails or the power goes, none of them. They are durable
-    /// when it returns.
+    /// Applies `writes` atomically: after a failure or a power loss, either all or none of them are
+    /// applied. They are durable when this returns.
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn commit(&mut self, writes: Writes) -> Result<(), BackendError>;
 
-    /// As [`commit`](Self::commit), but may return while the database is still at it. Until
-    /// [`is_settled`](Self::is_settled) says that it is done, a read finds each of these keys as it
-    /// was or as it will be, and power that goes may take the whole commit along.
-    /// [`settle`](Self::settle) before anything but [`get`](Self::get) and [`range`](Self::range)
-    /// is asked for.
+    /// Like [`commit`](Self::commit), but may return before the write is complete.
+    ///
+    /// Until [`is_settled`](Self::is_settled) returns true, a read may see either the old or the
+    /// new value of each key, and a power loss may undo the whole commit. Call
+    /// [`settle`](Self::settle) before using any other method except [`get`](Self::get) and
+    /// [`range`](Self::range).
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn begin_commit(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
         self.commit(Arc::unwrap_or_clone(writes))
     }
 
-    /// As [`begin_commit`](Self::begin_commit), for a checkpoint: all replicas have the same to
-    /// write at the same moment, and had better take turns.
+    /// Like [`begin_commit`](Self::begin_commit), but for a checkpoint. All replicas write a
+    /// checkpoint at the same moment, so an implementation should stagger these writes between
+    /// replicas.
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn begin_checkpoint(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
         self.begin_commit(writes)
     }
 
-    /// Whether every commit that was begun is durable.
+    /// Returns true if every commit that has been started is durable.
     ///
     /// # Errors
-    /// When one of them failed.
+    /// Fails if one of those commits failed.
     fn is_settled(&mut self) -> Result<bool, BackendError> {
         Ok(true)
     }
 
-    /// Waits until every commit that was begun is durable.
+    /// Waits until every commit that has been started is durable.
     ///
     /// # Errors
-    /// When one of them failed.
+    /// Fails if one of those commits failed.
     fn settle(&mut self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    /// The contents as they are now, unchanged by later commits.
+    /// Returns a consistent view of the current contents that later commits do not affect.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError>;
 
-    /// Remembers durably what is here now, instead of what was marked before.
+    /// Sets a durable savepoint (a "mark") at the current contents, replacing any previous
+    /// savepoint.
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn mark(&mut self) -> Result<(), BackendError>;
 
-    /// Forgets the mark, if there is one.
+    /// Deletes the savepoint, if there is one.
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn unmark(&mut self) -> Result<(), BackendError>;
 
-    /// Whether something is marked.
+    /// Returns true if a savepoint exists.
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn is_marked(&self) -> Result<bool, BackendError>;
 
-    /// Restores what was marked and forgets the mark, all or, if it fails or the power goes,
-    /// nothing of it; says whether anything was marked.
+    /// Rolls back to the savepoint and deletes it. This is atomic, even across a failure or a power
+    /// loss. Returns false if there was no savepoint.
     ///
     /// # Errors
-    /// When the database cannot be written.
+    /// Fails if the database cannot be written.
     fn go_back(&mut self) -> Result<bool, BackendError>;
 }
 
-/// A frozen view of a [`Backend`]; may be read from any thread.
+/// A point-in-time view of a [`Backend`], which may be read from any thread.
 pub trait BackendSnapshot: Send + Sync {
     /// Like [`Backend::get`].
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError>;
 
     /// Like [`Backend::range`].
     ///
     /// # Errors
-    /// When the database cannot be read.
+    /// Fails if the database cannot be read.
     fn range(
         &self,
         from: &[u8],
@@ -194,6 +198,6 @@ pub trait BackendSnapshot: Send + Sync {
     ) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
 }
 
-/// Bytes of a key in a [`Backend`] at most: the longest digested key behind the prefix of the index
-/// by bucket.
+/// Maximum length of a key in a [`Backend`]: the longest replicated key plus the prefix of the
+/// bucket index.
 pub const MAX_BACKEND_KEY_BYTES: usize = outvote_types::limits::MAX_KEY_BYTES + 3;

@@ -1,6 +1,6 @@
-//! Some of the buckets.
+//! A bit set of state buckets.
 
-/// A set of buckets.
+/// A set of bucket indexes.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct BucketSet([u128; 2]);
 
@@ -13,7 +13,7 @@ impl BucketSet {
         self.0 == [0; 2]
     }
 
-    /// All of them, rising.
+    /// Returns the buckets in ascending order.
     pub(crate) fn iter(self) -> impl Iterator<Item = u8> {
         let [mut low, mut high] = self.0;
         std::iter::from_fn(move || {

@@ -1,4 +1,5 @@
-//! Snapshots of the state at checkpoints, kept for replicas that fell too far behind.
+//! Snapshots of the state at checkpoints, kept for state transfer to replicas that have fallen far
+//! behind.
 
 use crate::state::backend::{BackendError, BackendSnapshot};
 use crate::state::layout;
@@ -9,20 +10,21 @@ use outvote_types::{
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
-/// Bytes of one chunk at most; a single larger pair goes alone.
+/// Maximum size of a state transfer chunk in bytes. A single pair that is larger gets a chunk of
+/// its own.
 pub const MAX_CHUNK_BYTES: usize = 1024 * 1024;
-/// Snapshots kept at most: the stable one, those of a whole window above it (four intervals), and
-/// two that are read.
+/// Maximum number of snapshots kept: the stable checkpoint, the four checkpoints that may follow it
+/// within the protocol's window, and two that peers are still reading.
 pub const MAX_SNAPSHOTS: usize = 7;
-/// Snapshots kept whether anybody reads them or not.
+/// The number of latest snapshots that are kept even if no peer reads them.
 const SNAPSHOTS_KEPT: usize = 2;
-/// For how many checkpoints a snapshot is kept that peers go on reading: nobody can stop a database
-/// from reclaiming its space for ever.
+/// Maximum age, in checkpoints, of a snapshot that is kept because peers are reading it. Without
+/// this limit, a peer could stop the database from ever reclaiming space.
 const MAX_CHECKPOINTS_READ: u32 = 64;
-/// Keys read from the index at a time.
+/// The number of keys read from the bucket index at a time.
 const KEYS_PER_READ: usize = 256;
 
-/// A checkpoint on its way to the disk.
+/// A checkpoint whose flush is in progress.
 pub(crate) struct Due {
     pub(crate) header: SignedHeader,
     pub(crate) buckets: Arc<Vec<Digest>>,
@@ -34,7 +36,7 @@ impl Due {
         self.header.body.sequence
     }
 
-    /// It is there, and this is what the database holds.
+    /// Completes the checkpoint with a database snapshot taken after its flush became durable.
     pub(crate) fn with(self, snapshot: Box<dyn BackendSnapshot>) -> CheckpointState {
         let Self { header, buckets, state_root } = self;
         let (is_read, age) = (AtomicBool::new(false), AtomicU32::new(0));
@@ -42,44 +44,44 @@ impl Due {
     }
 }
 
-/// The state at one checkpoint. Reading it does not disturb the executor.
+/// A snapshot of the state at one checkpoint. Reading it does not interfere with the executor.
 pub struct CheckpointState {
     header: SignedHeader,
     state_root: Digest,
     buckets: Arc<Vec<Digest>>,
     snapshot: Box<dyn BackendSnapshot>,
-    /// Whether a peer read it since the last checkpoint.
+    /// Whether a peer has read this snapshot since the latest checkpoint was taken.
     is_read: AtomicBool,
-    /// Checkpoints taken since.
+    /// The snapshot's age, in checkpoints.
     age: AtomicU32,
 }
 
 impl CheckpointState {
-    /// The checkpoint's block.
+    /// Returns the checkpoint's sequence number.
     #[must_use]
     pub fn sequence(&self) -> Sequence {
         self.header.body.sequence
     }
 
-    /// The state's root.
+    /// Returns the checkpoint's state root.
     #[must_use]
     pub fn state_root(&self) -> Digest {
         self.state_root
     }
 
-    /// The header of the checkpoint's block.
+    /// Returns the header of the checkpoint's block.
     #[must_use]
     pub const fn header(&self) -> &SignedHeader {
         &self.header
     }
 
-    /// The digest of each bucket.
+    /// Returns the digest of each bucket.
     #[must_use]
     pub fn buckets(&self) -> &[Digest] {
         &self.buckets
     }
 
-    /// The manifest under the certificate that made the checkpoint stable.
+    /// Returns the state transfer manifest, given the certificate that made this checkpoint stable.
     #[must_use]
     pub fn manifest(&self, certificate: &CheckpointCertificate) -> Snapshot {
         Snapshot {
@@ -89,10 +91,10 @@ impl CheckpointState {
         }
     }
 
-    /// A chunk of a bucket, from just above `after` on.
+    /// Returns the chunk of `bucket` that starts after the key `after`.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Fails if the database cannot be read.
     pub fn chunk<const MAX: usize>(&self, bucket: u8, after: &Blob<MAX>) -> Result<Data, BackendError> {
         self.is_read.store(true, Ordering::Relaxed);
         let end = layout::index_end(bucket);
@@ -106,8 +108,8 @@ impl CheckpointState {
             let keys = self.snapshot.range(&next, Some(&end), KEYS_PER_READ)?;
             is_last = keys.len() < KEYS_PER_READ;
             for (index, _) in &keys {
-                // Also where a rotten disk has lost what the index names: it would else be read
-                // again and again.
+                // Advance even if disk corruption has lost the indexed key, or this loop would read
+                // the same index entry forever.
                 next = layout::just_above(index);
                 let key = layout::indexed(index);
                 let Some(value) = self.snapshot.get(key)? else { continue };
@@ -117,7 +119,8 @@ impl CheckpointState {
                     is_last = false;
                     break 'chunk;
                 }
-                // Keys and values keep the wire's limits since they were written under them.
+                // These conversions always succeed, because the same size limits were enforced when
+                // the pair was written.
                 if let (Some(key), Some(value)) = (Blob::new(key.to_vec()), Blob::new(value.to_vec())) {
                     pairs.push((key, value));
                     bytes += size;
@@ -134,10 +137,10 @@ impl CheckpointState {
     }
 }
 
-/// The snapshots that are kept.
+/// The retained checkpoint snapshots.
 #[derive(Default)]
 pub(crate) struct Checkpoints {
-    /// Oldest first.
+    /// The snapshots, oldest first.
     kept: Vec<Arc<CheckpointState>>,
     stable: Option<CheckpointCertificate>,
 }
@@ -162,8 +165,8 @@ impl Checkpoints {
             position += 1;
             let is_young = kept.age.fetch_add(1, Ordering::Relaxed) < MAX_CHECKPOINTS_READ;
             let is_wanted = kept.is_read.swap(false, Ordering::Relaxed) && is_young;
-            // C6: any of those above the stable one may be the next, by votes that somebody held
-            // back.
+            // C6: keep every checkpoint from the stable one onwards, because delayed or withheld
+            // votes could still make any of them stable.
             position > surplus || is_wanted || stable.is_some_and(|stable| stable <= kept.sequence())
         });
         while self.kept.len() > MAX_SNAPSHOTS {
@@ -178,19 +181,21 @@ impl Checkpoints {
         }
     }
 
-    /// Whether this checkpoint, or a later one, is stable.
+    /// Returns true if the checkpoint at `sequence`, or a later one, is stable.
     pub(crate) fn is_stable(&self, sequence: Sequence) -> bool {
         self.stable.as_ref().is_some_and(|stable| stable.sequence >= sequence)
     }
 
-    /// Whether this checkpoint is stable with another state than ours.
+    /// Returns true if the checkpoint at `sequence` is stable with a different state root than
+    /// ours.
     pub(crate) fn is_contradicted(&self, sequence: Sequence) -> bool {
         let ours = self.kept.iter().find(|kept| kept.sequence() == sequence);
         let stable = self.stable.as_ref().filter(|stable| stable.sequence == sequence);
         ours.zip(stable).is_some_and(|(ours, stable)| ours.state_root() != stable.state_root)
     }
 
-    /// The answer to a fetch of ours; `None` if it cannot be served.
+    /// Returns the response to a request for a manifest or bucket, or `None` if it cannot be
+    /// served.
     pub(crate) fn serve(&self, fetch: &Fetch) -> Result<Option<Data>, BackendError> {
         match fetch {
             Fetch::Manifest { .. } => Ok(self.manifest()),
@@ -207,7 +212,7 @@ impl Checkpoints {
     fn manifest(&self) -> Option<Data> {
         let certificate = self.stable.as_ref()?;
         let state = self.kept.iter().find(|kept| kept.sequence() == certificate.sequence)?;
-        // A diverged replica's state is not the certified one: it has nothing to serve.
+        // Serve nothing if our state has diverged from the certified one.
         (state.state_root() == certificate.state_root)
             .then(|| Data::Manifest(Box::new(state.manifest(certificate))))
     }

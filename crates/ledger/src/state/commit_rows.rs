@@ -1,4 +1,4 @@
-//! What one commit writes, row by row.
+//! Assembles the rows of one state commit.
 
 use crate::state::backend::{Row, Value, Writes};
 use crate::state::bucket_set::BucketSet;
@@ -11,31 +11,31 @@ use std::iter::repeat_n;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-/// The rows of a commit as they come together.
+/// A builder for the rows of a commit.
 pub(crate) struct CommitRows {
-    /// Local facts, sums, and pairs of the agreed state.
+    /// Local metadata, bucket hashes, and pairs of the replicated state.
     rows: Vec<Row>,
-    /// The index by bucket. It stands apart, since only keys that come or go have a row there: the
-    /// others may be in order already.
+    /// Changes to the bucket index, which only inserted and deleted keys cause. They are collected
+    /// separately so that `rows` may stay sorted.
     index: Vec<Row>,
-    /// What the index has under each key.
+    /// The shared empty value that every index entry stores.
     present: Option<Value>,
 }
 
 impl CommitRows {
-    /// Begins with these local facts, and has room for so many pairs.
+    /// Starts with the metadata `rows`, and reserves space for `pairs` pairs.
     pub(crate) fn new(mut rows: Vec<Row>, pairs: usize) -> Self {
-        // A pair changes the sum of its bucket and no other one.
+        // Each pair changes at most one bucket hash.
         rows.reserve(pairs + pairs.min(STATE_BUCKETS));
         Self { rows, index: Vec::new(), present: None }
     }
 
-    /// Adds an entry, if the backend has something else, and notes that it will have this.
+    /// Adds an overlay entry if it differs from the backend's value, and marks it as stored.
     pub(crate) fn add(&mut self, key: &Key, entry: &mut OverlayEntry) {
         if !std::mem::take(&mut entry.is_written) {
             return;
         }
-        // The sums count what is there now.
+        // The bucket hashes are up to date, so `folded` describes the current value.
         let before = std::mem::replace(&mut entry.stored, entry.folded.clone());
         if before == entry.stored {
             return;
@@ -48,7 +48,8 @@ impl CommitRows {
         self.rows.push((key.clone(), entry.current.clone()));
     }
 
-    /// Adds the sums of these buckets, with those that share their rows, of which each has so many.
+    /// Adds every row that holds the hash of a bucket in `changed`. Each row holds `sums_per_row`
+    /// hashes.
     pub(crate) fn add_sums(&mut self, changed: BucketSet, buckets: &Buckets, sums_per_row: u8) {
         let mut last = None;
         for bucket in changed.iter() {
@@ -59,19 +60,20 @@ impl CommitRows {
         }
     }
 
-    /// All of them.
+    /// Returns all collected rows.
     pub(crate) fn into_writes(mut self) -> Writes {
         self.rows.append(&mut self.index);
         Writes::of(self.rows)
     }
 }
 
-/// The sums of these buckets, one after the other.
+/// Returns the concatenated hashes of the buckets in `members`.
 fn sums(members: RangeInclusive<u8>, buckets: &Buckets) -> Value {
     if members.len() == 1 {
         return buckets.sum(*members.start()).value();
     }
-    // In place and whole sums at a time: byte by byte this took half of a simulation.
+    // Copy whole hashes directly into the final allocation. Copying byte by byte took half of the
+    // simulator's running time.
     let mut sums: Value = repeat_n(0, members.len() * BUCKET_BYTES).collect();
     let places = Arc::make_mut(&mut sums).as_chunks_mut::<BUCKET_BYTES>().0;
     for (bucket, place) in members.zip(places) {

@@ -1,4 +1,4 @@
-//! Where ranges find nothing any more.
+//! A cache of key ranges that are known to be empty.
 
 use crate::state::backend::BackendError;
 use crate::state::key::Key;
@@ -6,20 +6,22 @@ use crate::state::merge::{Extent, Page, Pairs};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-/// Stretches of keys without a value. What was deleted lately is still in the overlay, and in the
-/// backend until the next flush, so that a range goes through all of it for what lies behind. The
-/// first one that does says so here, and those that follow pass it in one step. Else a client that
-/// has thousands of entries deleted, and asks for the next one a thousand times in a request, would
-/// keep all replicas busy for minutes (E12).
+/// Key ranges that contain no values ("voids").
+///
+/// Recently deleted keys remain in the overlay as tombstones, and in the backend until the next
+/// flush, so a range read has to step over all of them. The first read that does so records the
+/// range here, and later reads skip it in one step. Otherwise a client could delete thousands of
+/// entries, ask for the next entry a thousand times in one request, and keep all replicas busy for
+/// minutes (E12).
 #[derive(Default)]
 pub(crate) struct DeletedRanges {
-    /// By where each begins, the first key behind it. No two of them meet.
+    /// Maps the start of each empty range to its exclusive end. The ranges never overlap or touch.
     stretches: RefCell<BTreeMap<Key, Key>>,
 }
 
 impl DeletedRanges {
-    /// Reads a range: `read` adds what it finds from one key up to another, and is not asked for
-    /// what is known to be void.
+    /// Reads the range from `from` to `to`. Calls `read` for each sub-range that is not known to be
+    /// empty, and records any empty ranges that it discovers.
     pub(crate) fn read_around(
         &self,
         from: &Key,
@@ -43,8 +45,8 @@ impl DeletedRanges {
         Ok(pairs)
     }
 
-    /// Whether this key is known to be in a void, and where that, or what lies before the next one,
-    /// ends: at `to` at the latest.
+    /// Returns whether `key` is in a known empty range, and the key at which that changes, capped
+    /// at `to`.
     fn look(&self, key: &Key, to: &Key) -> (bool, Key) {
         let stretches = self.stretches.borrow();
         let around = around(&stretches, key);
@@ -55,7 +57,8 @@ impl DeletedRanges {
         (around.is_some(), end.map_or(to, |end| end.min(to)).clone())
     }
 
-    /// There is nothing from `start` up to `end`. Those that it meets become one with it.
+    /// Records that the range from `start` to `end` is empty, merging it with any ranges that it
+    /// overlaps or touches.
     fn add(&self, mut start: Key, mut end: Key) {
         let mut stretches = self.stretches.borrow_mut();
         loop {
@@ -69,7 +72,7 @@ impl DeletedRanges {
         stretches.insert(start, end);
     }
 
-    /// There is a value under this key now, and was none.
+    /// Splits the empty range around `key`, which has just been given a value.
     pub(crate) fn fill(&mut self, key: &Key) {
         let stretches = self.stretches.get_mut();
         let around = around(stretches, key).map(|(start, end)| (start.clone(), end.clone()));
@@ -85,13 +88,13 @@ impl DeletedRanges {
         }
     }
 
-    /// Forgets all of them.
+    /// Forgets all empty ranges.
     pub(crate) fn clear(&mut self) {
         self.stretches.get_mut().clear();
     }
 }
 
-/// The stretch that this key is in.
+/// Returns the empty range that contains `key`, if there is one.
 fn around<'a>(stretches: &'a BTreeMap<Key, Key>, key: &Key) -> Option<(&'a Key, &'a Key)> {
     stretches.range::<Key, _>(..=key).next_back().filter(|(_, end)| *end > key)
 }

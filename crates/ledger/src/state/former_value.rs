@@ -1,19 +1,19 @@
-//! What is remembered of values that readers may not see any more.
+//! A compact record of a value that may since have been overwritten.
 
 use crate::state::backend::Value;
 use crate::state::lthash::{Lanes, Seed, expand, seed};
 
-/// Of a longer value only the digest stays: one block may delete 65,536 values, each of a megabyte.
-/// Sessions are shorter.
+/// For values longer than this, only a digest is kept, because one block may delete 65,536 values
+/// of a megabyte each. Sessions are shorter than this.
 const LONG_BYTES: usize = 1280;
 
-/// Enough of a key's value to know it again, and to take it out of the sum of its bucket.
+/// Enough information about a key's value to compare it and to subtract it from its bucket's hash.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum FormerValue {
-    /// There is none.
+    /// The key has no value.
     Nothing,
     Short(Value),
-    /// The pair's seed.
+    /// A long value, represented by the digest of its key-value pair.
     Long(Box<Seed>),
 }
 
@@ -31,13 +31,14 @@ impl FormerValue {
         !matches!(self, Self::Nothing)
     }
 
-    /// The value, if it is kept.
+    /// Returns the value if it is short enough to have been kept.
     pub(crate) const fn short(&self) -> Option<&Value> {
         if let Self::Short(value) = self { Some(value) } else { None }
     }
 
-    /// Shows what the pair adds to the sum of its bucket, where there is a value. `hashed` is its
-    /// seed, if the caller has that; where it has to be made, it is left there.
+    /// Calls `show` with the pair's contribution to its bucket's hash, unless the key has no value.
+    /// `hashed` caches the pair's digest: it is used if present, and filled in if it has to be
+    /// computed.
     pub(crate) fn element(&self, key: &[u8], hashed: &mut Option<Seed>, show: impl FnOnce(&Lanes)) {
         match self {
             Self::Nothing => {}

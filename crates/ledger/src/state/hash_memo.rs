@@ -1,4 +1,4 @@
-//! What replicas in one process need not hash each for itself.
+//! A cache of hash results, shared by replicas that run in the same process.
 
 use crate::state::backend::Value;
 use crate::state::bucket_set::BucketSet;
@@ -9,36 +9,38 @@ use outvote_types::{Answer, Digest, ResultKind, ResultLeaf};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Places for pairs, and for digests of sums. Other replicas are a few blocks behind as a rule, so
-/// most of what they look for is there.
+/// The number of cache slots for pairs, and for the digests of bucket hashes. Other replicas are
+/// usually only a few blocks behind, so most lookups hit.
 const PLACES: usize = 1_024;
-/// Places for leaves, of which a block has fewer, and which are sooner hashed.
+/// The number of cache slots for result leaves. It is smaller because a block has fewer leaves and
+/// they are cheaper to hash.
 const LEAF_PLACES: usize = 256;
-/// Summaries of all buckets that are remembered: the last ones. Each has 24 kilobytes besides the
-/// sums, and is wanted while other replicas are a few blocks behind.
+/// The number of recent bucket summaries that are cached. Each takes 24 kilobytes plus its bucket
+/// hashes, and is useful while other replicas are a few blocks behind.
 const SUMMARIES_MAX: usize = 32;
-/// Longer pairs are not remembered. That of a session which has executed much has 1,146 bytes, and
-/// each request changes one.
+/// Maximum size of a cached pair. It is chosen to fit a long-lived session (1,146 bytes), because
+/// every request changes a session.
 const PAIR_BYTES_MAX: usize = 1_280;
-/// Nor are longer answers.
+/// Maximum size of a cached result.
 const ANSWER_BYTES_MAX: usize = 64;
-/// Words of a value that tell it from most others: a session's nonce and last request are among
-/// them.
+/// The number of leading 8-byte words of a value that determine its cache slot. They include a
+/// session's nonce and last request digest.
 const NAMING_WORDS: usize = 8;
 
-/// Remembers what pairs add to sums, the sums with their digests, and the leaves of answers.
-/// Replicas that execute the same blocks hash the same bytes, and where some of them share a
-/// process they may share this: what it gives back is what hashing those very bytes gave. Equal
-/// states come to lie in the same memory. Clones share what they remember; the default remembers
-/// nothing.
+/// Caches the contributions of pairs to bucket hashes, the digests of bucket hashes, and result
+/// leaves.
+///
+/// Replicas that execute the same blocks hash the same bytes, so replicas in one process can share
+/// this work. A cached result is always identical to a freshly computed one, and equal states end
+/// up sharing memory. Clones share one cache. The default value caches nothing.
 #[derive(Clone, Default)]
 pub struct HashMemo(Option<Arc<Mutex<Remembered>>>);
 
-/// What a pair adds to a sum, if there is a value.
+/// A pair's contribution to its bucket's hash, or `None` if the key has no value.
 pub(crate) type Element = Option<Arc<Lanes>>;
 
-/// Things that are looked for by a number that few of them have in common. Each number names a
-/// place, and what comes there last stays.
+/// A direct-mapped cache. A hash of the entry selects one slot, and a new entry evicts the slot's
+/// previous one.
 struct DirectMapped<T, const COUNT: usize>(Vec<Option<T>>);
 
 impl<T, const COUNT: usize> Default for DirectMapped<T, COUNT> {
@@ -56,14 +58,15 @@ impl<T, const COUNT: usize> DirectMapped<T, COUNT> {
 #[derive(Default)]
 struct Remembered {
     pairs: DirectMapped<Pair, PLACES>,
-    /// By the first bytes of the sum, which are as good as random.
+    /// The digests of bucket hashes, indexed by the hash's first bytes, which are effectively
+    /// random.
     digests: DirectMapped<(LtHash, Digest), PLACES>,
     leaves: DirectMapped<Leaf, LEAF_PLACES>,
-    /// Oldest first.
+    /// Recent summary updates, oldest first.
     summaries: VecDeque<Replaced>,
 }
 
-/// A pair, and what it adds.
+/// A key-value pair and its contribution to its bucket's hash.
 struct Pair {
     key: Key,
     value: Value,
@@ -71,46 +74,47 @@ struct Pair {
     last: Option<Change>,
 }
 
-/// The last sum into which a pair was put, and what came of that. It is known by its place in
-/// memory, and so is what was taken out of it: they are held here, so that they stay as they are,
-/// and nothing else comes to lie there.
+/// The most recent update of a bucket hash with a given pair. The input hash and the subtracted
+/// element are compared by address. Holding them here keeps them unchanged and prevents their
+/// addresses from being reused.
 struct Change {
     before: LtHash,
     old: Element,
     after: LtHash,
 }
 
-/// An answer under its leaf, with the leaf's digest.
+/// A result, its leaf and the leaf's digest.
 struct Leaf {
     leaf: ResultLeaf,
     answer: Answer,
     digest: Digest,
 }
 
-/// What became of a summary with this root when the sums of these buckets had changed to those.
+/// A cached summary update: the summary with root `before` became `after` when the `stale` buckets
+/// took the hashes `sums`.
 struct Replaced {
     before: Digest,
     stale: BucketSet,
-    /// As many as there are such buckets, in their order.
+    /// The new hash of each bucket in `stale`, in ascending bucket order.
     sums: Vec<LtHash>,
     after: Summary,
 }
 
 impl HashMemo {
-    /// One that remembers.
+    /// Creates an enabled cache, to be cloned for each replica.
     #[must_use]
     pub fn shared() -> Self {
         Self(Some(Arc::default()))
     }
 
     fn with<T>(memo: &Mutex<Remembered>, look: impl FnOnce(&mut Remembered) -> T) -> T {
-        // A panic elsewhere leaves whole entries only.
+        // Ignore poisoning, because a panic cannot leave a partial entry.
         look(&mut memo.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Takes a key's old value out of the sum of its bucket and puts the new one in; false if the
-    /// caller has to do so. `element` is what the old one adds, if the caller has that, and becomes
-    /// what the new one does.
+    /// Updates a bucket hash by subtracting a key's old value and adding its new one. Returns false
+    /// if the cache does not apply, in which case the caller must do the update. `element` holds
+    /// the old value's contribution if known, and receives the new value's.
     pub(crate) fn change(
         &self,
         sum: &mut LtHash,
@@ -141,8 +145,8 @@ impl HashMemo {
         true
     }
 
-    /// Hashes the sums of these buckets, and what lies above them in the summary of all. A sum
-    /// gives way to an equal one that is known.
+    /// Updates `summary` with the digests of the `stale` buckets. A bucket hash that equals a
+    /// cached one is replaced by it, so that they share memory.
     pub(crate) fn refresh(&self, summary: &mut Summary, sums: &mut [LtHash], stale: BucketSet) {
         if let Some(memo) = &self.0 {
             return Self::with(memo, |known| known.refresh(summary, sums, stale));
@@ -151,8 +155,8 @@ impl HashMemo {
         summary.replace(&changed.collect::<Vec<_>>());
     }
 
-    /// The leaf of an answer to an operation of this request, with the leaf's digest; `make` makes
-    /// a leaf that nobody remembers.
+    /// Returns the result leaf for an operation's `answer`, and the leaf's digest. Calls `make` to
+    /// build the leaf on a cache miss.
     pub(crate) fn leaf(
         &self,
         (request, index, kind): (Digest, u32, ResultKind),
@@ -171,7 +175,8 @@ impl HashMemo {
         let name = u64::from_le_bytes(*name).wrapping_add(u64::from(index));
         Self::with(memo, |known| {
             let place = known.leaves.at(name);
-            // All that the two digests are made of decides, not its name.
+            // Compare all inputs of the two digests, because different entries may map to the same
+            // slot.
             place.take_if(|Leaf { leaf, answer: given, .. }| {
                 (leaf.request, leaf.index, leaf.kind) != (request, index, kind) || given != answer
             });
@@ -185,10 +190,10 @@ impl HashMemo {
 }
 
 impl Remembered {
-    /// What is known of this pair.
+    /// Returns the cache entry for this pair, computing it on a miss.
     fn pair(&mut self, key: &Key, value: &Value) -> &mut Pair {
         let place = self.pairs.at(name(key, value));
-        // The whole pair decides, not its name.
+        // Compare the whole pair, because different pairs may map to the same slot.
         place.take_if(|known| known.key != *key || known.value != *value);
         place.get_or_insert_with(|| {
             let element = Arc::new(expand(&seed(key, value)));
@@ -198,15 +203,16 @@ impl Remembered {
 
     fn refresh(&mut self, summary: &mut Summary, sums: &mut [LtHash], stale: BucketSet) {
         let before = summary.root();
-        // Whoever took the same steps has sums that lie where those lie, so it is seen at once that
-        // they are the same.
+        // Replicas that made the same updates share these hashes' memory, so the comparison is
+        // usually just a pointer check.
         let is_same = |one: &&Replaced| {
             let mut pairs = stale.iter().zip(&one.sums);
             one.before == before
                 && one.stale == stale
                 && pairs.all(|(bucket, known)| sums[usize::from(bucket)] == *known)
         };
-        // Most replicas are no more than a checkpoint or two behind the first one.
+        // Search newest first, because most replicas are at most a checkpoint or two behind the
+        // fastest.
         if let Some(same) = self.summaries.iter().rev().find(is_same) {
             stale.iter().zip(&same.sums).for_each(|(bucket, known)| sums[usize::from(bucket)].join(known));
             *summary = same.after.clone();
@@ -221,11 +227,12 @@ impl Remembered {
         self.summaries.push_back(Replaced { before, stale, sums, after: summary.clone() });
     }
 
-    /// The digest of a sum, which gives way to an equal one that is known.
+    /// Returns the digest of a bucket hash. If an equal hash is cached, `sum` is made to share its
+    /// memory.
     fn digest(&mut self, sum: &mut LtHash) -> Digest {
         let name = sum.bytes().first_chunk().map_or(0, |name| u64::from_le_bytes(*name));
         let place = self.digests.at(name);
-        // The whole sum decides, not its name.
+        // Compare the whole hash, because different hashes may map to the same slot.
         place.take_if(|(same, _)| *same != *sum);
         let (same, digest) = place.get_or_insert_with(|| (sum.clone(), sum.digest()));
         sum.join(same);
@@ -234,7 +241,7 @@ impl Remembered {
 }
 
 impl Pair {
-    /// Takes what `old` adds out of a sum, and puts this pair in.
+    /// Subtracts the contribution `old` from `sum` and adds this pair's.
     fn put_into(&mut self, sum: &mut LtHash, old: Element) {
         let place =
             |sum: &LtHash, old: &Element| (std::ptr::from_ref(sum.bytes()), old.as_ref().map(Arc::as_ptr));
@@ -252,7 +259,7 @@ impl Pair {
     }
 }
 
-/// A number that few pairs have in common.
+/// Returns a cheap, non-cryptographic hash of a pair, which selects its cache slot.
 fn name(key: &Key, value: &[u8]) -> u64 {
     let (words, rest) = value.as_chunks::<8>();
     let mut last = [0; 8];

@@ -1,40 +1,40 @@
-//! Keys of the state in the order of their bytes, made to be compared often.
+//! A state key type that is ordered lexicographically and optimised for frequent comparisons.
 
 use std::cmp::Ordering;
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// So many first bytes of a key stand beside it.
+/// The number of leading key bytes that are stored inline.
 const HEAD_BYTES: usize = size_of::<u128>();
-/// Keys of so many bytes are put together without a vector of their own.
+/// Keys up to this length are assembled on the stack, without a temporary vector.
 const SHORT_BYTES: usize = 64;
-/// 2^64 over the golden ratio: multiples of it are spread evenly.
+/// 2^64 divided by the golden ratio, whose multiples are evenly distributed (Fibonacci hashing).
 const MIXER: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// A key of the state. Its first bytes stand beside it, zeros behind a shorter one: a walk down a
-/// tree compares these, and looks for a key itself, which may be anywhere in memory, only where
-/// they are the same. What is no longer than them is nowhere else. Clones share the key.
+/// A key of the state. Its first bytes (the head) are stored inline, padded with zeros. A tree
+/// search compares heads, and only follows the pointer to the full key if they are equal. A key
+/// that fits in the head needs no allocation, and clones of a longer key share one.
 #[derive(Clone)]
 pub(crate) struct Key {
     head: [u8; HEAD_BYTES],
     whole: Whole,
 }
 
-/// Where all of a key's bytes are.
+/// The location of a key's full contents.
 #[derive(Clone)]
 enum Whole {
-    /// In its head, which has so many of them.
+    /// The key fits in the head and has this length.
     Head(usize),
-    /// In memory of their own: they are more.
+    /// The key is longer than the head and is stored on the heap.
     Apart(Arc<[u8]>),
 }
 
-// Half a cache line, so that many are compared at once.
+// Keep a key within half a cache line, so that many can be compared per memory access.
 const _: () =
     assert!(size_of::<Key>() <= 32, "there is no more to a key than its head, and where the rest is");
 
 impl Key {
-    /// The key that these parts make one after another.
+    /// Creates a key by concatenating `parts`.
     pub(crate) fn of(parts: &[&[u8]]) -> Self {
         let mut room = [0; SHORT_BYTES];
         let mut end = 0;
@@ -51,30 +51,30 @@ impl Key {
         }
     }
 
-    /// A key that is longer than its head.
+    /// Creates a key that is longer than the inline head.
     fn apart(bytes: Arc<[u8]>) -> Self {
         let head = bytes.first_chunk().copied().unwrap_or_default();
         Self { head, whole: Whole::Apart(bytes) }
     }
 
-    /// The head as a number, which is the greater one where the head is.
+    /// Returns the head as an integer that orders the same way as its bytes.
     const fn number(&self) -> u128 {
         u128::from_be_bytes(self.head)
     }
 
-    /// A number that differs for most keys, also in its last digits. It is quickly made, and so are
-    /// keys that have it in common.
+    /// Returns a cheap hash whose low bits are also well distributed. It is not
+    /// collision-resistant: colliding keys are easy to construct.
     pub(crate) fn mixed(&self) -> u64 {
-        // Long keys of one kind often begin alike, and differ at their ends.
+        // Include the key's last bytes, because long keys often share a prefix.
         let end = self.last_chunk().unwrap_or(&self.head);
         let words = self.head.as_chunks::<8>().0.iter().chain(end.as_chunks().0);
         words.copied().fold(0, mix)
     }
 }
 
-/// Mixes eight more bytes into a number.
+/// Mixes eight more bytes into a hash.
 pub(crate) const fn mix(mixed: u64, word: [u8; 8]) -> u64 {
-    // What a multiplication mixes best are the high digits.
+    // Multiplication mixes the high bits best, so rotate them into the low half.
     (mixed ^ u64::from_le_bytes(word)).wrapping_mul(MIXER).rotate_left(32)
 }
 
@@ -91,8 +91,8 @@ impl Deref for Key {
 impl Ord for Key {
     fn cmp(&self, other: &Self) -> Ordering {
         self.number().cmp(&other.number()).then_with(|| match (&self.whole, &other.whole) {
-            // Nothing lies behind the heads: then the keys differ by nothing but zeros at the
-            // longer one's end.
+            // Both keys are inline and their padded heads are equal, so they differ only in
+            // trailing zeros and the length decides.
             (Whole::Head(ours), Whole::Head(others)) => ours.cmp(others),
             _ => self[..].cmp(&other[..]),
         })
@@ -109,9 +109,10 @@ impl PartialEq for Key {
     fn eq(&self, other: &Self) -> bool {
         let is_rest_equal = || match (&self.whole, &other.whole) {
             (Whole::Head(ours), Whole::Head(others)) => ours == others,
-            // What the overlay writes to a backend in memory has the same bytes at the same place.
+            // The overlay and the in-memory backend share key allocations, so try pointer equality
+            // first.
             (Whole::Apart(ours), Whole::Apart(others)) => Arc::ptr_eq(ours, others) || ours == others,
-            // One is longer than its head, and the other is not.
+            // One key is inline and the other is not, so their lengths differ.
             _ => false,
         };
         self.head == other.head && is_rest_equal()

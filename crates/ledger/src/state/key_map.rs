@@ -1,37 +1,37 @@
-//! A map in the order of its keys, in which what is written often is found without a walk.
+//! An ordered map with a hash index that makes lookups of frequently written keys fast.
 
 use crate::state::key::Key;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
 use std::ops::Bound;
 
-/// Notes for each value at least. With fewer of them more keys would find their places full.
+/// The minimum number of hash index entries per value. With fewer, more keys would find their slot
+/// full.
 const NOTES_PER_VALUE: usize = 2;
-/// Notes in a place: half a line of memory.
+/// The number of entries in one slot of the hash index, which fills half a cache line.
 const NOTES: usize = 4;
 
-/// Where a value lies, and by what its key is told from most others without a look at it, which is
-/// in cold memory.
+/// An entry of the hash index: a value's position, and a tag that rules out most other keys without
+/// loading the key from cold memory.
 #[derive(Clone, Copy, Default)]
 struct Note {
     mark: u32,
     at: u32,
 }
 
-/// Values by key. Among some thousands a walk down the tree goes through cold memory at each step,
-/// which took longer than all else that a write does. So each key names a place, where it is noted
-/// where its value lies.
+/// An ordered map from keys to values. With thousands of entries, each step of a tree search misses
+/// the CPU cache, which took longer than the rest of a write. A hash index therefore maps each key
+/// to a slot (a "place") with hints ("notes") about the value's position.
 ///
-/// The note says where to look, and the key that lies there whether it was right: it may say
-/// anything. Whoever finds keys that share a place has some of them looked for in the tree, and no
-/// more.
+/// Hints may be wrong, so the key at the hinted position is always compared. An attacker who finds
+/// colliding keys only causes some lookups to fall back to the tree.
 #[derive(Clone)]
 pub(crate) struct KeyMap<T> {
-    /// Keys with their values, as they came.
+    /// The entries, in insertion order.
     values: Vec<(Key, T)>,
-    /// Where each of them lies.
+    /// The position of each key in `values`, in key order.
     order: BTreeMap<Key, usize>,
-    /// A power of two, or none.
+    /// The hash index. Its length is zero or a power of two.
     places: Vec<[Note; NOTES]>,
 }
 
@@ -51,13 +51,13 @@ impl<T> KeyMap<T> {
         self.values.get(at).map(|(_, value)| value)
     }
 
-    /// The value that lies there, with its key.
+    /// Returns the key and value at position `at`.
     pub(crate) fn at(&mut self, at: usize) -> Option<(&Key, &mut T)> {
         self.values.get_mut(at).map(|(key, value)| (&*key, value))
     }
 
-    /// Where the value under `key` lies, until others are [dropped](Self::retain). If there is
-    /// none, it is made.
+    /// Returns the position of the value for `key`, creating the value with `make` if necessary.
+    /// Positions stay valid until entries are [dropped](Self::retain).
     pub(crate) fn find_or_make<E>(
         &mut self,
         key: &Key,
@@ -66,19 +66,20 @@ impl<T> KeyMap<T> {
         self.near(key).map_or_else(|| self.walk(key, make), Ok)
     }
 
-    /// Those from `from` up to `to`, or to the end, in order.
+    /// Returns the entries from `from` up to but excluding `to`, in key order. If `to` is `None`,
+    /// there is no upper bound.
     pub(crate) fn range(&self, from: &Key, to: Option<&Key>) -> impl Iterator<Item = (&Key, &T)> {
         let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
         let found = self.order.range((Bound::Included(from), upper));
         found.filter_map(move |(_, at)| self.values.get(*at)).map(|(key, value)| (key, value))
     }
 
-    /// All of them, in order.
+    /// Returns all entries in key order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Key, &T)> {
         self.order.values().filter_map(|at| self.values.get(*at)).map(|(key, value)| (key, value))
     }
 
-    /// Shows all of them, in order.
+    /// Calls `look` on every entry in key order.
     pub(crate) fn for_each(&mut self, mut look: impl FnMut(&Key, &mut T)) {
         for at in self.order.values() {
             if let Some((key, value)) = self.values.get_mut(*at) {
@@ -87,7 +88,8 @@ impl<T> KeyMap<T> {
         }
     }
 
-    /// Drops all others. What is left lies elsewhere then: by where each lay, this says where.
+    /// Keeps only the entries for which `is_kept` returns true. Returns a table that maps the old
+    /// position of each kept entry to its new one.
     pub(crate) fn retain(&mut self, is_kept: impl Fn(&T) -> bool) -> Vec<usize> {
         let mut kept = 0;
         let lies_at = |(_, value): &(Key, T)| {
@@ -103,7 +105,7 @@ impl<T> KeyMap<T> {
         moved
     }
 
-    /// Where the value of this key lies, if a note says so.
+    /// Looks up the position of `key` in the hash index only.
     fn near(&self, key: &Key) -> Option<usize> {
         let (place, mark) = place(key, self.places.len());
         let notes = self.places.get(place)?.iter().filter(|note| note.mark == mark);
@@ -111,7 +113,7 @@ impl<T> KeyMap<T> {
         noted.find(|at| self.values.get(*at).is_some_and(|(there, _)| there == key))
     }
 
-    /// Looks for a value in the tree, makes it if there is none, and notes where it lies.
+    /// Looks up `key` in the tree, creates its value if necessary, and adds it to the hash index.
     fn walk<E>(&mut self, key: &Key, make: impl FnOnce() -> Result<T, E>) -> Result<usize, E> {
         let at = match self.order.entry(key.clone()) {
             Slot::Occupied(slot) => *slot.get(),
@@ -128,7 +130,7 @@ impl<T> KeyMap<T> {
         Ok(at)
     }
 
-    /// Notes anew where everything lies, in as many places as it takes.
+    /// Rebuilds the hash index, sized for the current number of entries.
     fn note_all(&mut self) {
         let places = (self.values.len() * NOTES_PER_VALUE).div_ceil(NOTES).next_power_of_two();
         self.places = vec![[Note::default(); NOTES]; places];
@@ -138,7 +140,7 @@ impl<T> KeyMap<T> {
     }
 }
 
-/// The place of a key among so many, and its mark there.
+/// Returns the key's slot in a hash index with `places` slots, and its tag.
 fn place(key: &Key, places: usize) -> (usize, u32) {
     let mixed = key.mixed();
     (mixed as usize & places.wrapping_sub(1), (mixed >> 32) as u32)
@@ -147,7 +149,7 @@ fn place(key: &Key, places: usize) -> (usize, u32) {
 fn note(places: &mut [[Note; NOTES]], key: &Key, at: usize) {
     let (place, mark) = place(key, places.len());
     if let Some((notes, at)) = places.get_mut(place).zip(u32::try_from(at).ok()) {
-        // What was noted first gives way.
+        // Evict the slot's oldest entry.
         notes.rotate_right(1);
         notes[0] = Note { mark, at };
     }

@@ -1,12 +1,15 @@
-//! The state's digest, kept up to date while writing.
+//! The incrementally updated digest of the state.
 //!
-//! Each key belongs to one of 256 buckets. A bucket's digest is a sum, so it changes by one
-//! subtraction and one addition when a value changes, whatever the bucket's size, and it does not
-//! depend on the order of the writes. This is LtHash with 1024 lanes of 16 bits (Bellare and
-//! Micciancio 1997; Lewi et al., eprint 2019/227). What a pair adds is the key stream of ChaCha20
-//! under the pair's BLAKE3 digest: BLAKE3's own extendable output is made one block at a time on
-//! processors without AVX-512, and was a tenth of execution. The state's root is a SHA-256 Merkle
-//! root, so that any language can check it.
+//! Each key belongs to one of 256 buckets. A bucket's hash is the sum of one element per key-value
+//! pair. Changing a value therefore takes one subtraction and one addition, whatever the bucket's
+//! size, and the order of writes does not matter. This is the homomorphic hash LtHash, with 1024
+//! lanes of 16 bits (Bellare and Micciancio 1997; Lewi et al., eprint 2019/227).
+//!
+//! A pair's element is the ChaCha20 key stream, keyed with the pair's BLAKE3 digest. BLAKE3's own
+//! extendable output is not used, because without AVX-512 it is produced one block at a time and
+//! took a tenth of the execution time.
+//!
+//! The state root is a SHA-256 Merkle root over the buckets, so that any language can verify it.
 
 use crate::state::backend::Value;
 use crate::state::bucket_set::BucketSet;
@@ -19,19 +22,19 @@ use outvote_types::merkle::{self, Tree};
 use std::sync::{Arc, OnceLock};
 
 const LANES: usize = 1024;
-/// Bytes of one bucket's sum.
+/// The size of one bucket's hash in bytes.
 pub const BUCKET_BYTES: usize = LANES * 2;
 
-/// The sum over the pairs of one bucket, as its bytes: lanes in order, little endian. Clones share
-/// them until one of them changes. The sum over nothing takes no memory: most buckets of a small
-/// state are empty, and there are 256 of them.
+/// The hash of one bucket: the sum of its pairs' elements, stored as little-endian lanes. Clones
+/// share memory until one is modified. An empty hash needs no allocation, which matters because
+/// most of the 256 buckets are empty in a small state.
 #[derive(Clone, Default)]
 pub struct LtHash(Option<Arc<Lanes>>);
 
-/// Lanes in order, little endian.
+/// The 16-bit lanes of a hash or element, in little-endian order.
 pub(crate) type Lanes = [u8; BUCKET_BYTES];
 
-/// The sum over nothing, at one place in memory for all.
+/// The hash of an empty bucket, shared by all of them.
 static EMPTY: Lanes = [0; BUCKET_BYTES];
 
 impl PartialEq for LtHash {
@@ -43,7 +46,7 @@ impl PartialEq for LtHash {
 impl Eq for LtHash {}
 
 impl LtHash {
-    /// Adds a pair.
+    /// Adds a key-value pair to the hash.
     pub fn add(&mut self, key: &[u8], value: &[u8]) {
         self.add_element(&expand(&seed(key, value)));
     }
@@ -56,7 +59,7 @@ impl LtHash {
         self.combine(element, u16::wrapping_sub);
     }
 
-    // Generic, so that the loop is inlined and the compiler makes it a few wide instructions.
+    // Generic over the operation, so that the compiler inlines and vectorises the loop.
     fn combine(&mut self, element: &Lanes, by: impl Fn(u16, u16) -> u16) {
         let sum = self.0.get_or_insert_with(|| Arc::new(EMPTY));
         let lanes = Arc::make_mut(sum).as_chunks_mut::<2>().0;
@@ -65,59 +68,61 @@ impl LtHash {
         }
     }
 
-    /// Whether both share their bytes.
+    /// Returns true if both hashes share the same memory.
     fn lies_with(&self, other: &Self) -> bool {
         std::ptr::eq(self.bytes(), other.bytes())
     }
 
-    /// Gives up its bytes for those of an equal sum: then later changes of both are the same, too.
+    /// Shares the memory of the equal hash `equal`, so that the hash cache recognises later updates
+    /// of both as identical.
     pub(crate) fn join(&mut self, equal: &Self) {
         if !self.lies_with(equal) {
             *self = equal.clone();
         }
     }
 
-    /// The sum's bytes, lanes in order, little endian.
+    /// Returns the hash as little-endian lanes.
     pub(crate) fn bytes(&self) -> &Lanes {
         self.0.as_deref().unwrap_or(&EMPTY)
     }
 
-    /// The same as a value of the backend; both share the bytes.
+    /// Returns the hash as a backend value, without copying it.
     pub(crate) fn value(&self) -> Value {
         self.0.clone().unwrap_or_else(|| Arc::new(EMPTY))
     }
 
-    /// The sum that this value holds, and nothing else; both share the bytes.
+    /// Wraps a backend value without copying it. Returns `None` unless the value is exactly one
+    /// hash.
     pub(crate) fn of_value(value: &Value) -> Option<Self> {
         let lanes: Arc<Lanes> = Arc::clone(value).try_into().ok()?;
         Some(Self(Some(lanes)))
     }
 
-    /// The sum with these bytes, if they are [`BUCKET_BYTES`] many.
+    /// Creates a hash from its bytes. Returns `None` unless there are exactly [`BUCKET_BYTES`].
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(|lanes: Lanes| Self(Some(Arc::new(lanes))))
     }
 
-    /// SHA-256 of the sum: what a peer's bucket is checked against.
+    /// Returns the SHA-256 digest of the hash, against which a bucket from a peer is verified.
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest::of(self.bytes())
     }
 }
 
-/// Whether these are the bytes of the sum over nothing.
+/// Returns true if `bytes` is the hash of an empty bucket.
 pub(crate) fn is_empty_sum(bytes: &[u8]) -> bool {
     bytes == EMPTY
 }
 
-/// A pair's BLAKE3 digest.
+/// The BLAKE3 digest of a key-value pair.
 pub(crate) type Seed = [u8; 32];
 
-/// What a pair's element is made from.
+/// Returns the pair's digest, from which its element is derived.
 pub(crate) fn seed(key: &[u8], value: &[u8]) -> Seed {
     let mut hasher = blake3::Hasher::new();
-    // The lengths come first, so that no two pairs run together to the same bytes.
+    // Prefix the lengths, so that different pairs never produce the same input.
     hasher.update(&(key.len() as u64).to_le_bytes());
     hasher.update(key);
     hasher.update(&(value.len() as u64).to_le_bytes());
@@ -125,25 +130,25 @@ pub(crate) fn seed(key: &[u8], value: &[u8]) -> Seed {
     hasher.finalize().into()
 }
 
-/// What the pair with this seed adds to the sum.
+/// Expands a pair's digest into the element that is added to its bucket's hash.
 pub(crate) fn expand(seed: &Seed) -> Lanes {
-    // Each digest is a key of its own, so the nonce may be the same everywhere (RFC 8439, 32 bytes
-    // of key, counter from 0).
+    // Each digest is a distinct cipher key, so a fixed nonce is safe (RFC 8439, 32-byte key,
+    // counter starting at 0).
     let mut stream = ChaCha20::new(seed.into(), &Nonce::default());
     let mut out = EMPTY;
     stream.apply_keystream(&mut out);
     out
 }
 
-/// The bucket of a key: the first byte of its BLAKE3 digest, so that keys with one prefix are
-/// spread over all buckets. Whoever tries some hundred keys for each finds them for a bucket of its
-/// choice, so one may be of any size.
+/// Returns the bucket of `key`, which is the first byte of its BLAKE3 digest. This spreads keys
+/// with a common prefix over all buckets. An attacker can hit a chosen bucket with a few hundred
+/// attempts per key, so a bucket may have any size.
 #[must_use]
 pub fn bucket_of(key: &[u8]) -> u8 {
     blake3::hash(key).as_bytes()[0]
 }
 
-/// The state's root over the digests of all buckets.
+/// Returns the state root, which is the Merkle root of all bucket digests.
 #[must_use]
 pub fn state_root(buckets: &[Digest]) -> Digest {
     merkle::root(&leaves(buckets))
@@ -153,8 +158,7 @@ fn leaves(buckets: &[Digest]) -> Vec<Digest> {
     buckets.iter().map(|bucket| merkle::leaf(&bucket.0)).collect()
 }
 
-/// The digests of all buckets, with the tree over them. Clones share both until one of them
-/// changes.
+/// The digests of all buckets and their Merkle tree. Clones share memory until one is modified.
 #[derive(Clone)]
 pub(crate) struct Summary {
     digests: Arc<Vec<Digest>>,
@@ -166,12 +170,12 @@ impl Summary {
         Self { tree: Arc::new(Tree::new(leaves(&digests))), digests: Arc::new(digests) }
     }
 
-    /// The state's root.
+    /// Returns the state root.
     pub(crate) fn root(&self) -> Digest {
         self.tree.root()
     }
 
-    /// Puts other digests of some buckets in their places, and hashes anew what lies above them.
+    /// Replaces the digests of the `changed` buckets and rehashes their ancestors in the tree.
     pub(crate) fn replace(&mut self, changed: &[(u8, Digest)]) {
         let digests = Arc::make_mut(&mut self.digests);
         changed.iter().for_each(|(bucket, digest)| digests[usize::from(*bucket)] = *digest);
@@ -180,18 +184,18 @@ impl Summary {
     }
 }
 
-/// The sums of all buckets, with the tree over their digests, of which only what changed is hashed
-/// again.
+/// The hashes of all buckets and the Merkle tree of their digests. Only changed buckets are
+/// rehashed.
 #[derive(Clone)]
 pub(crate) struct Buckets {
     sums: Vec<LtHash>,
     summary: Summary,
-    /// Buckets whose digest may no longer fit their sum.
+    /// The buckets whose hash has changed since their digest was computed.
     stale: BucketSet,
 }
 
 impl Default for Buckets {
-    /// Empty ones, whose tree is hashed once in a process.
+    /// Returns empty buckets. Their Merkle tree is computed only once per process.
     fn default() -> Self {
         static ALL_EMPTY: OnceLock<Buckets> = OnceLock::new();
         ALL_EMPTY.get_or_init(Self::all_empty).clone()
@@ -219,7 +223,7 @@ impl Buckets {
         Arc::clone(&self.summary.digests)
     }
 
-    /// The same as [`state_root`] over the digests.
+    /// Returns the state root. The result equals [`state_root`] of the bucket digests.
     pub(crate) fn root(&mut self, memo: &HashMemo) -> Digest {
         self.refresh(memo);
         self.summary.root()

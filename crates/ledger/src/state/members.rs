@@ -1,20 +1,22 @@
-//! Whose replicas run the application: agreed like the state, so applications may decide by it.
+//! The committee as the application sees it. It is the same on all replicas, so applications may
+//! base decisions on it.
 
 use outvote_types::{Committee, Domain};
 
-/// The members with the domains in which they and their clients sign.
+/// The current committee, with the signing domains needed to verify replicas' and clients'
+/// signatures.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Members {
-    /// Their keys, in the order of their numbers, and what else was agreed on at the beginning.
+    /// The members' public keys, in order of replica ID, and the cluster's shared settings.
     pub committee: Committee,
-    /// What the members' signatures belong to.
+    /// The signing domain for replicas' signatures.
     pub replicas: Domain,
-    /// What signatures of clients and authors belong to.
+    /// The signing domain for clients' and authors' signatures.
     pub clients: Domain,
 }
 
 impl Members {
-    /// Those of this committee.
+    /// Derives the signing domains for `committee`.
     #[must_use]
     pub fn of(committee: &Committee) -> Self {
         let (replicas, clients) = (committee.domain(), Domain::clients(&committee.cluster_id()));

@@ -1,40 +1,40 @@
-//! Ranges over layers: what was written lately, over what lies below.
+//! Range reads that merge the overlay of recent writes with the backend below it.
 
 use crate::state::backend::{BackendError, Value};
 use crate::state::key::Key;
 use crate::state::layout;
 use outvote_types::limits::MAX_VALUE_BYTES;
 
-/// Pairs that are read from the layer below at a time.
+/// The number of pairs read from the backend at a time.
 const PAGE_PAIRS: usize = 64;
-/// Where fewer bytes are wanted, a single pair may have more than that, so they are not read by the
-/// page at first.
+/// With a byte limit below this, a single pair could exceed the limit, so reading starts with one
+/// pair instead of a full page.
 const FEW_BYTES: usize = MAX_VALUE_BYTES;
-/// So many deleted keys in a row are worth a word to the ranges that follow. With fewer they would
-/// be read in many small parts.
+/// The minimum number of consecutive deleted keys that is recorded as an empty range. Recording
+/// shorter runs would split later reads into many small pieces.
 const RUN_MIN: usize = 8;
 
 /// Pairs in ascending order of their keys.
 pub(crate) type Pairs = Vec<(Vec<u8>, Value)>;
 
-/// Where a range ends.
+/// The limits of a range read.
 #[derive(Clone, Copy)]
 pub(crate) struct Extent {
     pub(crate) limit: usize,
-    /// It ends early, behind the pair that exceeds this many bytes.
+    /// The read stops after the pair that takes the total size above this many bytes.
     pub(crate) bytes_max: usize,
 }
 
-/// Collects the pairs of a range up to a count and a size.
+/// Collects the pairs of a range read, up to a count and a size limit.
 pub(crate) struct Page<'a> {
     pairs: Pairs,
-    /// Where the range begins.
+    /// The start of the range.
     from: &'a [u8],
     extent: Extent,
     bytes: usize,
-    /// Deleted keys since the last pair.
+    /// The number of deleted keys seen since the last pair.
     run: usize,
-    /// Where nothing was found: from the first of these keys up to the second.
+    /// The empty ranges discovered so far, each as a start and an exclusive end.
     voids: Vec<(Key, Key)>,
 }
 
@@ -43,7 +43,7 @@ impl<'a> Page<'a> {
         Self { pairs: Pairs::new(), from, extent, bytes: 0, run: 0, voids: Vec::new() }
     }
 
-    /// Adds what lies under a key, if anything does.
+    /// Adds a pair, or counts a deleted key if `value` is `None`.
     fn take(&mut self, key: &[u8], value: Option<&Value>) {
         let Some(value) = value else {
             self.run += 1;
@@ -54,13 +54,14 @@ impl<'a> Page<'a> {
         self.pairs.push((key.to_vec(), value.clone()));
     }
 
-    /// Passes a stretch that is known to be void. What is void beside it becomes one with it,
-    /// however short.
+    /// Skips a range that is known to be empty. Adjacent deleted keys are merged with it, however
+    /// few they are.
     pub(crate) const fn pass_void(&mut self) {
         self.run += RUN_MIN;
     }
 
-    /// There is a value at `end`, or the range ends there.
+    /// Ends the current run of deleted keys at `end`, and records it as an empty range if it is
+    /// long enough.
     fn end_run(&mut self, end: &[u8]) {
         if std::mem::take(&mut self.run) >= RUN_MIN {
             let last = self.pairs.last();
@@ -73,16 +74,17 @@ impl<'a> Page<'a> {
         self.pairs.len() >= self.extent.limit || self.bytes > self.extent.bytes_max
     }
 
-    /// It is full, or the range ends at `to`: what it has come to, and where nothing was found.
+    /// Finishes a read that is full or has reached `to`. Returns the pairs and the empty ranges
+    /// that were discovered.
     pub(crate) fn end(mut self, to: &[u8]) -> (Pairs, Vec<(Key, Key)>) {
         self.end_run(to);
         (self.pairs, self.voids)
     }
 }
 
-/// Reads a part of a range, which begins at `from`, until the page is full. `written` has the upper
-/// layer's keys of the whole part, in order, with their values or nothing where a key was deleted;
-/// `below` reads up to so many pairs of the layer below from a key on.
+/// Merges the overlay and the backend into `page`, starting at `from`, until the page is full or
+/// the range ends. `written` yields the overlay's entries in key order, with `None` for a deleted
+/// key. `below` reads a given number of pairs from the backend, starting at a given key.
 pub(crate) fn merge<'w>(
     written: impl Iterator<Item = (&'w [u8], Option<&'w Value>)>,
     below: impl Fn(&[u8], usize) -> Result<Pairs, BackendError>,
@@ -96,7 +98,7 @@ pub(crate) fn merge<'w>(
     loop {
         let stored = below(&next, wanted)?;
         for (key, value) in &stored {
-            // What was written below this stored key comes first.
+            // First emit the overlay entries that sort before this stored key.
             while let Some((above, value)) = written.next_if(|(written, _)| *written < &key[..]) {
                 page.take(above, value);
                 if page.is_full() {
@@ -113,7 +115,7 @@ pub(crate) fn merge<'w>(
             Some((last, _)) if stored.len() >= wanted => next = layout::just_above(last),
             _ => break,
         }
-        // Where some were deleted, more may have been.
+        // Read more next time, because if some keys were deleted, more probably were too.
         wanted = (2 * wanted).min(PAGE_PAIRS);
     }
     for (key, value) in written {

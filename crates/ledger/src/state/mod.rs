@@ -1,8 +1,8 @@
-//! The agreed state: an ordered key-value space, its digest, and its checkpoints.
+//! The replicated state: an ordered key-value store, its digest and its checkpoints.
 //!
-//! An application sees it through [`StateReader`] and [`StateWriter`] (`access`). Its writes go to
-//! an overlay (`store`) over a [`Backend`], and [`lthash`] keeps the digest up to date. Nothing
-//! here knows blocks, requests or peers.
+//! The application accesses the state through [`StateReader`] and [`StateWriter`] (`access`).
+//! Writes go to an in-memory overlay (`store`) on top of a [`Backend`], and [`lthash`] keeps the
+//! digest up to date. This module knows nothing about executing blocks, requests or peers.
 
 mod access;
 mod authorship;

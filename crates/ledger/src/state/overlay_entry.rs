@@ -1,4 +1,4 @@
-//! What the overlay has under a key, and what changed since the last flush.
+//! The entries of the write overlay, and the tracking of changes since the last flush.
 
 use crate::state::backend::Value;
 use crate::state::deleted_ranges::DeletedRanges;
@@ -8,33 +8,34 @@ use crate::state::key::Key;
 use crate::state::lthash::{Seed, bucket_of};
 use std::collections::VecDeque;
 
-/// What an entry of the overlay costs besides its key and value, roughly.
+/// The approximate memory overhead of an overlay entry, excluding its key and value.
 const ENTRY_BYTES: usize = 224;
 
-/// A key's value, and what of it is summed up and stored.
+/// A key's current value, and the versions of it that the bucket hash and the backend have.
 pub(crate) struct OverlayEntry {
-    /// What readers see.
+    /// The value that readers see.
     pub(crate) current: Option<Value>,
-    /// What the bucket's sum counts.
+    /// The value that is included in the bucket's hash.
     pub(crate) folded: FormerValue,
-    /// The seed of the pair that the sum counts, if it was hashed here.
+    /// The digest of the pair in `folded`, if it has been computed here.
     pub(crate) seed: Option<Seed>,
-    /// What that pair adds, if others in this process remember it, too.
+    /// That pair's contribution to the bucket hash, if it is shared through the `HashMemo`.
     pub(crate) element: Element,
-    /// What the backend has, or will have once what it is at is done.
+    /// The value that the backend has, or will have once the flush in progress completes.
     pub(crate) stored: FormerValue,
-    /// Whether it was written since the last flush. If not, the backend has it, or will have.
+    /// Whether the entry has been written since the last flush started. If not, `stored` matches
+    /// `current`.
     pub(crate) is_written: bool,
-    /// Whether it stands in [`Change::unfolded`].
+    /// Whether the entry is queued in [`Change::unfolded`].
     pub(crate) is_listed: bool,
-    /// Whether it was written again since it was put there.
+    /// Whether the entry has been written again since it was queued.
     pub(crate) is_busy: bool,
     /// The key's bucket.
     pub(crate) bucket: u8,
 }
 
 impl OverlayEntry {
-    /// Nothing changed yet.
+    /// Creates an unmodified entry for a value read from the backend.
     pub(crate) fn of(key: &Key, current: Option<Value>) -> Self {
         let stored = FormerValue::of(key, current.as_ref());
         let (folded, bucket) = (stored.clone(), bucket_of(key));
@@ -43,30 +44,31 @@ impl OverlayEntry {
         Self { current, folded, seed, element, stored, is_written, is_listed, is_busy, bucket }
     }
 
-    /// What it takes in memory, roughly.
+    /// Returns the entry's approximate memory use in bytes.
     pub(crate) fn bytes(&self, key: &Key) -> usize {
         ENTRY_BYTES + key.len() + self.current.as_ref().map_or(0, |value| value.len())
     }
 }
 
-/// What was written since the last flush, and what the sums do not count yet.
+/// Tracks the entries written since the last flush, and those not yet included in the bucket
+/// hashes.
 #[derive(Default)]
 pub(crate) struct Change {
-    /// Bytes of the entries that were written.
+    /// The total size of the written entries in bytes.
     pub(crate) bytes: usize,
-    /// Where entries lie whose current value the sums may not count yet, each behind the number of
-    /// writes at which it was listed; oldest first.
+    /// The entries whose current value may be missing from the bucket hashes, oldest first. Each is
+    /// given as the write count at which it was queued and its position in the overlay.
     pub(crate) unfolded: VecDeque<(u64, usize)>,
-    /// Where the entries lie that were written.
+    /// The overlay positions of the written entries.
     pub(crate) written: Vec<usize>,
-    /// Writes since the last flush.
+    /// The number of writes since the last flush.
     pub(crate) writes: u64,
-    /// Where nothing is left, whatever was flushed.
+    /// The key ranges that are known to be empty. They remain valid across flushes.
     pub(crate) voids: DeletedRanges,
 }
 
 impl Change {
-    /// Sets the entry that lies there; says what it had before.
+    /// Sets the value of the entry at position `at`, and returns its previous value.
     pub(crate) fn set(
         &mut self,
         at: usize,
@@ -93,8 +95,9 @@ impl Change {
         before
     }
 
-    /// Entries lie elsewhere now: by where each lay, `moved` says where. What was deleted before
-    /// the last flush is nowhere any more.
+    /// Updates the stored positions after the overlay was compacted, where `moved` maps old
+    /// positions to new ones. Also clears the empty ranges, because keys deleted before the last
+    /// flush are now gone entirely.
     pub(crate) fn follow(&mut self, moved: &[usize]) {
         self.voids.clear();
         let listed = self.unfolded.iter_mut().map(|(_, at)| at);
@@ -103,7 +106,8 @@ impl Change {
         }
     }
 
-    /// All of it is in a flush, and the sums count it. The room is used again.
+    /// Resets the tracking once all changes are hashed and included in a flush. Keeps the
+    /// allocations.
     pub(crate) fn clear(&mut self) {
         (self.bytes, self.writes) = (0, 0);
         self.unfolded.clear();

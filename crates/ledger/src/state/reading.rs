@@ -1,5 +1,5 @@
-//! What questions that take their place in the order read of the state: every replica reads it
-//! while it executes their block.
+//! The read budget for queries that go through consensus. Every replica performs their reads while
+//! executing the block, so the reads must be limited.
 
 use crate::state::access::{Fault, FaultCell, note};
 use crate::state::backend::{BackendError, Value};
@@ -9,27 +9,30 @@ use crate::state::merge::Pairs;
 use crate::state::state_source::StateSource;
 use std::cell::Cell;
 
-/// Entries that a question may always read, for nothing: as few as an operation does.
+/// The number of entries that a query may read free of charge, about as many as a typical operation
+/// reads.
 const FREE_ENTRIES: usize = 4;
-/// What each further one takes of the room for answers. All questions of a block together read no
-/// more entries than it may have operations, about.
+/// The number of bytes charged to the result budget for each further entry. All queries of a block
+/// together can thus read about as many entries as the block may have operations.
 const ENTRY_BYTES: usize = 256;
-/// So many bytes of an entry count as another one: to copy them takes about as long as to find it.
-/// A few long values would else keep every replica as busy as millions of short ones.
+/// Every this many bytes of an entry count as one more entry, because copying them takes about as
+/// long as a lookup. Otherwise a few long values could keep replicas as busy as millions of short
+/// ones.
 const PART_BYTES: usize = 4096;
 
-/// The state as such a question sees it.
+/// A view of the state that enforces the read budget of an ordered query.
 pub(crate) struct Reading<'a> {
     source: &'a dyn StateSource,
     faults: &'a FaultCell,
-    /// Entries that may be read.
+    /// The maximum number of entries that the query may read.
     most: usize,
-    /// Entries that were read, also those for which the question is refused.
+    /// The number of entries read so far, including those that exceeded the budget.
     entries: &'a Cell<usize>,
 }
 
 impl<'a> Reading<'a> {
-    /// With so much left of the room for answers, or with nothing that may be read at all.
+    /// Creates a view whose read budget corresponds to `room` bytes of the result budget. If `room`
+    /// is `None`, the query may not read at all.
     pub(crate) fn new(
         source: &'a dyn StateSource,
         faults: &'a FaultCell,
@@ -40,18 +43,17 @@ impl<'a> Reading<'a> {
         Self { source, faults, most, entries }
     }
 
-    /// What so many entries take of the room.
+    /// Returns the number of bytes charged to the result budget for reading `entries` entries.
     pub(crate) const fn room_of(entries: usize) -> usize {
         entries.saturating_sub(FREE_ENTRIES).saturating_mul(ENTRY_BYTES)
     }
 
-    /// Entries that may still be read.
+    /// Returns the number of entries that may still be read.
     fn left(&self) -> usize {
         self.most.saturating_sub(self.entries.get())
     }
 
-    /// Counts entries that were read, and each further part of a long one as another. If they are
-    /// too many the question is refused.
+    /// Charges `entries` to the budget. If they exceed it, rejects the query and returns false.
     fn may_keep(&self, entries: usize) -> bool {
         let may = entries <= self.left();
         self.entries.set(self.entries.get().saturating_add(entries));
@@ -61,7 +63,7 @@ impl<'a> Reading<'a> {
         may
     }
 
-    /// The question is refused, whatever it answers.
+    /// Rejects the query, whatever response it returns.
     fn refuse(&self) {
         let message = "the ordered questions of this request, or block, read too much: ask fewer at once";
         note(self.faults, Fault::Limit("reads-too-much", message));
@@ -97,8 +99,8 @@ impl StateSource for Reading<'_> {
             self.refuse();
             return Ok(Pairs::new());
         }
-        // One more than may be read shows that there are too many. So do more bytes than that many
-        // parts have: what ends early for them is refused below.
+        // Read one entry more than the budget allows, to detect that it is exceeded. Limit the
+        // bytes in the same way. A read that stops early at either limit is rejected below.
         let bytes_max = bytes_max.min(left.saturating_mul(PART_BYTES));
         let pairs = self.source.range(from, to, limit.min(left + 1), bytes_max)?;
         let parts = pairs.iter().map(|(key, value)| 1 + (key.len() + value.len()) / PART_BYTES);

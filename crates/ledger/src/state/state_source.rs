@@ -1,23 +1,23 @@
-//! Where an application's reads come from.
+//! The trait through which an application's reads reach the state.
 
 use crate::state::backend::{BackendError, Value};
 use crate::state::key::Key;
 use crate::state::members::Members;
 use crate::state::merge::Pairs;
 
-/// Something that can be read like the state.
+/// A readable view of the state.
 pub(crate) trait StateSource {
     fn get(&self, key: &Key) -> Result<Option<Value>, BackendError>;
-    /// As `get`, of what says how to answer: it counts for nothing.
+    /// Like `get`, but exempt from the read budget.
     fn get_uncounted(&self, key: &Key) -> Result<Option<Value>, BackendError> {
         self.get(key)
     }
-    /// Stops early, behind the pair that exceeds it, when more than `bytes_max` bytes are found.
+    /// Reads a range. Stops early after the pair that takes the total size above `bytes_max`.
     fn range(&self, from: &Key, to: &Key, limit: usize, bytes_max: usize) -> Result<Pairs, BackendError>;
-    /// Whether a question reads it whose answer will stand in a block.
+    /// Returns true if the reader is a query that went through consensus.
     fn is_ordered(&self) -> bool {
         false
     }
-    /// Whose replicas execute this.
+    /// Returns the committee that runs the application.
     fn members(&self) -> Option<&Members>;
 }

@@ -1,6 +1,6 @@
-//! The overlay: what blocks wrote lately, merged with the backend by every reader. What is flushed
-//! stays in it for a while: what is written often need not be read from the backend again, nor
-//! hashed again when it is overwritten.
+//! The overlay: an in-memory layer of recent writes, which every read merges with the backend.
+//! Flushed entries stay in it for a while, so that overwriting a frequently written key needs no
+//! backend read and no rehashing of its old value.
 
 use crate::state::backend::{Backend, BackendError, Row, Value, Writes};
 use crate::state::bucket_set::BucketSet;
@@ -22,43 +22,46 @@ use std::convert::Infallible;
 use std::iter::from_fn;
 use std::sync::Arc;
 
-/// Bytes of entries that stay although the backend has them: if there are more once a flush is
-/// durable, they go.
+/// Maximum size in bytes of the flushed entries that stay in the overlay. If there are more when a
+/// flush completes, they are evicted.
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// Where one entry in so many was written, or fewer, a flush looks for each of them, and else it
-/// looks at all in the order of their keys.
+/// If at most one in this many overlay entries was written, a flush visits only the written
+/// entries. Otherwise it scans the whole overlay in key order.
 const SPARSE: usize = 16;
-/// So many are always few.
+/// Up to this many written entries always count as sparse.
 const FEW: usize = 64;
-/// A key that is written, and then rests while others are written so often, is summed up at once.
-/// All of them together would hold execution up for a tenth of a second at each flush, which is
-/// left with the last twice as many writes before it. What is written again and again need not be
-/// summed up each time. Blocks would be no measure: one has a single write or thousands.
+/// A written key is added to its bucket's hash once it has stayed unchanged for this many other
+/// writes. Hashing all keys at the flush would pause execution for a tenth of a second. This way,
+/// the flush only hashes the keys from the last `2 * RESTS_WRITES` writes or so, and a frequently
+/// written key is not hashed on every write. The age is measured in writes because a block may have
+/// one write or thousands.
 const RESTS_WRITES: u64 = 1 << 15;
-/// Keys that are summed up within a few milliseconds: as long as that execution may stand still
-/// between two blocks, and at a flush.
+/// The number of keys that can be hashed in a few milliseconds, which is the longest acceptable
+/// pause between two blocks or at a flush.
 const SUMMED_MAX: usize = 1 << 12;
-/// Backend, overlay and digest as one.
+/// The state: the backend, the overlay of recent writes, and the digest.
 pub(crate) struct Store {
     backend: Box<dyn Backend>,
-    /// Whether the backend is still writing. Until that is durable it may be read either way, so
-    /// the overlay keeps all of it.
+    /// Whether a background commit is in progress. Until it is durable, the backend may return old
+    /// or new values, so the overlay must keep all flushed entries.
     is_under_way: bool,
     overlay: KeyMap<OverlayEntry>,
-    /// Bytes of the overlay when the last flush began, or more; 0 once that was forgotten.
+    /// An upper bound on the overlay's size when the last flush started. Reset to 0 after an
+    /// eviction.
     kept_bytes: usize,
     change: Change,
     buckets: Buckets,
-    /// Buckets whose sum differs from the one in the backend.
+    /// The buckets whose hash differs from the one stored in the backend.
     changed: BucketSet,
     memo: HashMemo,
-    /// `None` where nobody said so, as in an application's own tests.
+    /// The committee that the application sees. `None` if it has not been set, as in an
+    /// application's unit tests.
     members: Option<Arc<Members>>,
 }
 
 impl Store {
-    /// Opens the backend and reads the sums. Missing sums are those of empty buckets; damaged ones
-    /// are `None`.
+    /// Opens the store and loads the bucket hashes. A missing hash means an empty bucket. Returns
+    /// `None` if a hash is corrupt.
     pub(crate) fn open(backend: Box<dyn Backend>, memo: HashMemo) -> Result<Option<Self>, BackendError> {
         let Some(buckets) = read_sums(&*backend)? else { return Ok(None) };
         let (overlay, change) = (KeyMap::default(), Change::default());
@@ -67,8 +70,8 @@ impl Store {
         Ok(Some(Self { backend, is_under_way, overlay, kept_bytes, change, buckets, changed, memo, members }))
     }
 
-    /// Goes back to what the backend has marked, whatever was written since; says whether anything
-    /// was marked, and the sums fit it.
+    /// Rolls back to the backend's savepoint and discards all later writes. Returns false if there
+    /// is no savepoint or its bucket hashes are corrupt.
     pub(crate) fn go_back(&mut self) -> Result<bool, BackendError> {
         if !self.backend.go_back()? {
             return Ok(false);
@@ -113,22 +116,24 @@ impl Store {
         self.changed.insert(bucket);
     }
 
-    /// Forgets everything since the last flush, and what the backend has: somebody else changes
-    /// that. No flush may be under way. The sums then no longer fit and must be set anew.
+    /// Discards all unflushed writes and cached values, because the backend is being changed
+    /// directly. No flush may be in progress. The caller must then reset the bucket hashes, which
+    /// no longer match.
     pub(crate) fn drop_overlay(&mut self) {
         self.overlay = KeyMap::default();
         self.kept_bytes = 0;
         self.change = Change::default();
     }
 
-    /// Writes into the overlay; with `undo`, so that it can be taken back.
+    /// Writes to the overlay. If `undo` is given, the write is recorded there so that it can be
+    /// rolled back.
     pub(crate) fn write(
         &mut self,
         key: &Key,
         value: Option<Value>,
         undo: Option<&mut Undo>,
     ) -> Result<(), BackendError> {
-        // Looked for once: this is the hottest path of execution.
+        // Look the key up only once, because this is the hottest path in execution.
         let make = || self.backend.get(key).map(|stored| OverlayEntry::of(key, stored));
         let at = self.overlay.find_or_make(key, make)?;
         let before = self.set(at, value);
@@ -138,28 +143,28 @@ impl Store {
         Ok(())
     }
 
-    /// Sets what lies there in the overlay; says what it had before.
+    /// Sets the value of the overlay entry at position `at`, and returns its previous value.
     fn set(&mut self, at: usize, value: Option<Value>) -> Option<Value> {
         let found = self.overlay.at(at)?;
         self.change.set(at, found, value)
     }
 
-    /// Writes into the overlay what the caller read before: the backend has `stored` under `key`,
-    /// or the overlay has more.
+    /// Like `write`, but avoids a backend read because the caller already knows the value. `stored`
+    /// must be the backend's value for `key`, unless the overlay already has the key.
     pub(crate) fn write_known(&mut self, key: &Key, stored: Option<&Value>, value: Value) {
         let make = || Ok::<_, Infallible>(OverlayEntry::of(key, stored.cloned()));
         let Ok(at) = self.overlay.find_or_make(key, make);
         self.set(at, Some(value));
     }
 
-    /// Takes back what was written under `undo`.
+    /// Rolls back the writes recorded in `undo`.
     pub(crate) fn roll_back(&mut self, undo: &mut Undo) {
         while let Some((at, before)) = undo.writes.pop() {
             self.set(at, before);
         }
     }
 
-    /// What the writes under `undo` came to.
+    /// Returns the net effect of the writes recorded in `undo`.
     pub(crate) fn effect(&mut self, undo: &Undo) -> Writes {
         let written = undo.writes.iter().filter_map(|(at, _)| {
             let (key, entry) = self.overlay.at(*at)?;
@@ -168,21 +173,21 @@ impl Store {
         Writes::of(written.collect())
     }
 
-    /// Brings the sums up to date. A key that was written many times since the last call costs as
-    /// much as one.
+    /// Brings all bucket hashes up to date. A key is hashed only once, however often it was written
+    /// since the last call.
     fn fold(&mut self) {
         self.fold_listed_before(u64::MAX, usize::MAX);
     }
 
-    /// Sums up some of what waits for it, oldest first. Says whether little is left.
+    /// Hashes some of the pending keys, oldest first. Returns true if few remain.
     pub(crate) fn fold_some(&mut self) -> bool {
         let surplus = self.change.unfolded.len().saturating_sub(SUMMED_MAX);
         self.fold_listed_before(u64::MAX, surplus.min(SUMMED_MAX));
         surplus <= SUMMED_MAX
     }
 
-    /// A block is through: what has rested since is summed up now, so that less is left for the
-    /// next flush.
+    /// Hashes the keys that have not been written for a while, which leaves less work for the next
+    /// flush. Called after each block.
     pub(crate) fn end_block(&mut self) {
         self.fold_listed_before(self.change.writes.saturating_sub(RESTS_WRITES), usize::MAX);
     }
@@ -194,7 +199,7 @@ impl Store {
             let Some((key, entry)) = self.overlay.at(at) else { continue };
             let is_all = writes > self.change.writes;
             if std::mem::take(&mut entry.is_busy) && !is_all {
-                // It has not rested yet: it is looked at again after as many writes.
+                // The key was written again recently, so requeue it and check again later.
                 self.change.unfolded.push_back((self.change.writes, at));
                 continue;
             }
@@ -215,20 +220,21 @@ impl Store {
         }
     }
 
-    /// The digests of all buckets as of now.
+    /// Returns the current digests of all buckets.
     pub(crate) fn bucket_digests(&mut self) -> Arc<Vec<Digest>> {
         self.fold();
         self.buckets.digests(&self.memo)
     }
 
-    /// The state's root as of now.
+    /// Returns the current state root.
     pub(crate) fn root(&mut self) -> Digest {
         self.fold();
         self.buckets.root(&self.memo)
     }
 
-    /// Writes what is new in the overlay, sums and `local` facts in one commit. If that fails, the
-    /// overlay takes for stored what is not, and nobody may go on (D20).
+    /// Writes the overlay's changes, the bucket hashes and the `local` metadata in one commit.
+    /// After a failure the overlay wrongly considers the changes stored, so execution must stop
+    /// (D20).
     pub(crate) fn flush(&mut self, local: Vec<Row>) -> Result<(), BackendError> {
         let writes = self.take_writes(local)?;
         self.backend.commit(writes)?;
@@ -236,22 +242,22 @@ impl Store {
         Ok(())
     }
 
-    /// As [`flush`](Self::flush), but goes on while the backend is at it, until
-    /// [`is_settled`](Self::is_settled).
+    /// Like [`flush`](Self::flush), but returns while the backend is still writing.
+    /// [`is_settled`](Self::is_settled) reports completion.
     pub(crate) fn begin_flush(&mut self, local: Vec<Row>, is_checkpoint: bool) -> Result<(), BackendError> {
         let writes = Arc::new(self.take_writes(local)?);
         self.is_under_way = true;
         if is_checkpoint { self.backend.begin_checkpoint(writes) } else { self.backend.begin_commit(writes) }
     }
 
-    /// As [`begin_flush`](Self::begin_flush), with nothing of what is here.
+    /// Like [`begin_flush`](Self::begin_flush), but the commit contains no state changes.
     pub(crate) fn begin_side_commit(&mut self) -> Result<(), BackendError> {
         self.settle()?;
         self.is_under_way = true;
         self.backend.begin_commit(Arc::default())
     }
 
-    /// Whether every flush that was begun is durable.
+    /// Returns true if every flush that has been started is durable.
     pub(crate) fn is_settled(&mut self) -> Result<bool, BackendError> {
         if self.is_under_way && self.backend.is_settled()? {
             self.on_settled();
@@ -259,7 +265,7 @@ impl Store {
         Ok(!self.is_under_way)
     }
 
-    /// Waits until every flush that was begun is durable.
+    /// Waits until every flush that has been started is durable.
     pub(crate) fn settle(&mut self) -> Result<(), BackendError> {
         if self.is_under_way {
             self.backend.settle()?;
@@ -268,26 +274,28 @@ impl Store {
         Ok(())
     }
 
-    /// The backend has all that it was given: what was not written since may go.
+    /// Handles a completed flush. If the overlay is large, evicts the entries that have not been
+    /// written since.
     fn on_settled(&mut self) {
         self.is_under_way = false;
         if self.kept_bytes > KEPT_BYTES_MAX {
             self.kept_bytes = 0;
             let moved = self.overlay.retain(|entry| entry.is_written);
-            // What waits for the sums was written since, so it is left. To sum it up now would hold
-            // execution up for all of it.
+            // Entries that are waiting to be hashed were written after the flush started, so they
+            // survive the eviction. Just update their positions, because hashing them all now would
+            // pause execution.
             self.change.follow(&moved);
         }
     }
 
-    /// One commit's writes: whatever was written since the last one.
+    /// Collects everything written since the last flush into one commit.
     fn take_writes(&mut self, local: Vec<Row>) -> Result<Writes, BackendError> {
         self.settle()?;
         self.fold();
         let mut rows = CommitRows::new(local, self.change.written.len());
         rows.add_sums(std::mem::take(&mut self.changed), &self.buckets, self.backend.sums_per_row());
-        // What is written again and again is counted as often, until that comes to more than may
-        // stay.
+        // This overestimates, because a key is counted again in each flush that writes it. The
+        // exact size is recomputed below once the estimate exceeds the limit.
         self.kept_bytes += self.change.bytes;
         let is_sparse = self.change.written.len() <= FEW.max(self.overlay.len() / SPARSE);
         if is_sparse && self.kept_bytes <= KEPT_BYTES_MAX {
@@ -310,7 +318,8 @@ impl Store {
 
 fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, BackendError> {
     let mut buckets = Buckets::default();
-    // At once: while a state is small most of them are missing.
+    // Use one range read instead of separate lookups, because most rows are missing while the state
+    // is small.
     let (from, to) = layout::SUMS;
     let mut stored = backend.range(from, Some(to), usize::MAX)?.into_iter().peekable();
     for (row, members) in layout::sum_rows(backend.sums_per_row()) {
@@ -320,7 +329,7 @@ fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, BackendError> {
             return Ok(None);
         }
         for (bucket, bytes) in members.zip(value.chunks_exact(BUCKET_BYTES)) {
-            // Empty buckets keep the one sum that they share, and its digest.
+            // Leave empty buckets alone, so that they keep sharing one hash and its digest.
             if !is_empty_sum(bytes) {
                 let sum = LtHash::of_value(&value).or_else(|| LtHash::from_bytes(bytes));
                 let Some(sum) = sum else { return Ok(None) };

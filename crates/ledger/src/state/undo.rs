@@ -1,28 +1,30 @@
-//! What one operation wrote, to be taken back if it is refused.
+//! The undo log, which rolls back the writes of a rejected operation.
 
 use crate::state::backend::Value;
 use std::hint::black_box;
 use std::sync::Arc;
 
-/// Room for so many writes stays for the next operation. One may write millions of times.
+/// The undo log keeps capacity for at most this many writes between operations, because a single
+/// operation may write millions of times.
 const WRITES_KEPT_MAX: usize = 1 << 12;
 
-/// Bytes that a processor fetches from memory at once.
+/// The size of a CPU cache line in bytes.
 const LINE_BYTES: usize = 64;
-/// So much of a value is fetched before it is overwritten.
+/// Maximum number of cache lines of a value to prefetch before overwriting it.
 const FETCHED_LINES_MAX: usize = 16;
 
-/// What one operation changed.
+/// The undo log of one operation.
 #[derive(Default)]
 pub(crate) struct Undo {
-    /// Where each entry lies that was written, with its value before, in the order of the writes.
+    /// The overlay position and previous value for each write, in the order of the writes.
     pub(crate) writes: Vec<(usize, Option<Value>)>,
-    /// A value that was overwritten. If nobody else has it, a new one may lie where it lies.
+    /// An overwritten value whose allocation can be reused if nothing else references it.
     spare: Option<Value>,
 }
 
 impl Undo {
-    /// Nothing is taken back any more. The room is used again by the next operation.
+    /// Discards the log, which makes the operation's writes final. The next operation reuses the
+    /// allocation.
     pub(crate) fn clear(&mut self) {
         self.spare = self.writes.pop().and_then(|(_, before)| before);
         self.writes.clear();
@@ -32,13 +34,14 @@ impl Undo {
         }
     }
 
-    /// A block is through. The value stays in memory for nobody: who knows when the next one comes.
+    /// Frees the spare value at the end of a block, because the next block may be a long time away.
     pub(crate) fn end_block(&mut self) {
         self.spare = None;
     }
 
-    /// A value with these bytes. Many values are as long as those that they overwrite. To let one
-    /// of these go its memory is touched anyway, and that of a new one would be as cold.
+    /// Returns a `Value` that contains `bytes`, reusing the spare allocation if it has the same
+    /// length, as it often does. Freeing the old value would touch its memory anyway, and a new
+    /// allocation would be just as cold in the CPU cache.
     pub(crate) fn value(&mut self, bytes: &[u8]) -> Value {
         if let Some(mut spare) = self.spare.take()
             && spare.len() == bytes.len()
@@ -51,9 +54,9 @@ impl Undo {
     }
 }
 
-/// Reads a little of each part of a value: it was written long ago, and memory brings it while the
-/// processor goes on with what does not need it. Whoever asks whether the value is nobody else's,
-/// and overwrites it, would wait for it with nothing else to do.
+/// Prefetches a value by reading one byte from each cache line. The value was written long ago, and
+/// the CPU can load it while doing other work. Otherwise the reference count check and the
+/// overwrite in `Undo::value` would stall.
 fn fetch(value: &Value) {
     let lines = value.iter().step_by(LINE_BYTES).take(FETCHED_LINES_MAX);
     black_box((Arc::strong_count(value), lines.fold(0, |all, byte| all ^ byte)));

@@ -1,20 +1,23 @@
-//! When people are shown a new digest of the state: it costs a hash of whatever changed since.
+//! Decides when to compute a new state digest for status reports. Computing one requires hashing
+//! everything that has changed since the last.
 
 use crate::execution::Executor;
 use outvote_types::{Instant, Sequence};
 
-/// How long no block must have come before, microseconds. Checkpoints bring a digest for nothing,
-/// and at places that replicas have in common.
+/// The idle time after the last block, in microseconds, before a digest is computed. Under load,
+/// checkpoints provide digests for free, and at the same blocks on all replicas.
 const AFTER_US: u64 = 250_000;
-/// How long it may stay behind where blocks never cease to come, microseconds.
+/// The maximum time, in microseconds, for which the reported digest may be outdated under
+/// continuous load.
 const WITHIN_US: u64 = 10_000_000;
 
-/// The next digest that is shown.
+/// The schedule for the next reported state digest.
 #[derive(Default)]
 pub(super) struct DigestSchedule {
-    /// When it is due, and by when at the latest.
+    /// The time at which the digest is due if no more blocks arrive, and the time at which it is
+    /// due in any case.
     due: Option<(Instant, Instant)>,
-    /// The block whose state was shown last.
+    /// The block whose state digest was reported last.
     shown: Sequence,
 }
 
@@ -24,24 +27,26 @@ impl DigestSchedule {
         self.due = Some((now.plus(AFTER_US), latest));
     }
 
-    /// A checkpoint's digest is known; says whether it is a later one.
+    /// Records a checkpoint's digest. Returns true if it is newer than the last reported digest.
     pub(super) fn on_checkpoint(&mut self, now: Instant, sequence: Sequence) -> bool {
         if sequence <= self.shown {
             return false;
         }
         self.shown = sequence;
-        // Where blocks never cease to come, this is as good as one that has to be summed up for.
+        // Under continuous load a checkpoint's digest is as good as a freshly computed one, so
+        // restart the deadline.
         self.due = self.due.map(|(at, _)| (at, now.plus(WITHIN_US)));
         true
     }
 
-    /// The state's digest as of now is shown.
+    /// Records that the digest of the current state has been reported.
     pub(super) const fn on_shown(&mut self, sequence: Sequence) {
         (self.due, self.shown) = (None, sequence);
     }
 
     pub(super) fn is_due(&self, now: Instant, executor: &mut Executor) -> bool {
-        // Where blocks never cease to come, they wait for a part of the work at a time.
+        // Under continuous load, do the hashing in small portions so that blocks are only delayed
+        // briefly.
         self.due.is_some_and(|(at, latest)| at <= now || (latest <= now && executor.sum_up_some()))
     }
 

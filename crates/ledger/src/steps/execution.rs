@@ -1,4 +1,4 @@
-//! Executes ordered blocks, one after the other.
+//! The ledger's handling of committed blocks.
 
 use super::{Ledger, LongWork, Output};
 use crate::archive::ArchivedBlock;
@@ -6,7 +6,8 @@ use crate::error::ExecutionError;
 use outvote_types::{Epoch, FromLedger, Nonce, Ordered, PublicKey, Sequence};
 use std::sync::Arc;
 
-/// What ordering is told of an executed block, once a checkpoint's flush has begun if one is due.
+/// The report to consensus about an executed block. It is held back until the checkpoint's flush
+/// has started, if a checkpoint is due.
 pub(super) struct Unreported {
     epoch: Epoch,
     sequence: Sequence,
@@ -18,15 +19,16 @@ impl<T> Ledger<T> {
     pub(super) fn execute(&mut self, ordered: Arc<Ordered>) -> Result<(), ExecutionError> {
         let (sequence, executed) = (ordered.sequence(), self.executor.executed());
         if self.executor.interrupted_transfer().is_some() {
-            // It is handed over again once the state is installed.
+            // Drop the block during a state transfer. Consensus delivers it again once the state is
+            // installed.
             return Ok(());
         }
         if sequence <= executed {
             return self.tell_again(&ordered);
         }
         if sequence > executed.next() && self.resumes_at == Some(executed) {
-            // It was handed over before ordering heard where the state stands, and begins anew from
-            // there.
+            // Consensus sent this block before it learned where the state transfer ended. It will
+            // resend from that point.
             return Ok(());
         }
         let mut result = self.executor.execute_block(ordered.id, &ordered.block)?;
@@ -44,11 +46,12 @@ impl<T> Ledger<T> {
         self.out.extend(alarms.into_iter().map(|alarm| Output::Alarm { sequence, alarm }));
         (self.did, self.worked_at) = (Some(LongWork::Block), Some(self.now));
         self.digests.on_executed(self.now);
-        // D6: at a checkpoint a flush follows, and waits for the one before; no REPLY has to.
+        // D6: at a checkpoint, return first so that replies go out. The checkpoint's flush may have
+        // to wait for the previous flush.
         if self.executor.is_checkpoint_due() { Ok(()) } else { self.end_block() }
     }
 
-    /// Begins the flush of a checkpoint, if the last block is one, and tells ordering of the block.
+    /// Starts the flush if the last block is a checkpoint, and reports the block to consensus.
     pub(super) fn end_block(&mut self) -> Result<(), ExecutionError> {
         let Some(Unreported { epoch, sequence, bytes, put_off }) = self.unreported.take() else {
             return Ok(());
@@ -62,8 +65,8 @@ impl<T> Ledger<T> {
         Ok(())
     }
 
-    /// A block that was executed before ordering was told of a new state, and is handed over again
-    /// after it.
+    /// Reports an already executed block again. Consensus redelivers such blocks after it learns of
+    /// a state transfer's outcome.
     fn tell_again(&mut self, ordered: &Ordered) -> Result<(), ExecutionError> {
         let (epoch, sequence) = (ordered.epoch(), ordered.sequence());
         let Some(block) = self.archive.block(sequence)?.filter(|block| block.id() == ordered.id) else {
@@ -71,7 +74,7 @@ impl<T> Ledger<T> {
         };
         let taken = self.snapshot(sequence).map(|state| state.state_root());
         let state_root = taken.or_else(|| self.executor.root_under_way(sequence));
-        // Ordering may not have let us when it was executed.
+        // Consensus may not have allowed replies to clients when the block was first executed.
         self.out.push(Output::ExecutedBefore(block));
         self.tell(FromLedger::Executed { epoch, sequence, state_root });
         if let Some(state_root) = taken {

@@ -1,4 +1,4 @@
-//! Fetches a state from peers; at most one at a time.
+//! Drives state transfers. At most one runs at a time.
 
 use super::{Ledger, LongWork, Output};
 use crate::error::ExecutionError;
@@ -6,25 +6,26 @@ use crate::transfer::{Transfer, TransferOutput};
 use outvote_types::{CheckpointCertificate, Data, FromLedger, ReplicaId};
 
 impl<T> Ledger<T> {
-    /// Begins with this checkpoint; a transfer that is under way for another one is abandoned.
+    /// Starts a state transfer for this checkpoint, abandoning any transfer in progress.
     pub(super) fn fetch_state(
         &mut self,
         certificate: CheckpointCertificate,
         repair: bool,
     ) -> Result<(), ExecutionError> {
-        // C4: an earlier process may have begun to replace a wrong state, and ended.
+        // C4: an earlier process may have exited in the middle of repairing a wrong state.
         let goes_on = self.executor.interrupted_transfer().is_some() && self.executor.outvoted().is_some();
         let checkpoint = certificate.sequence;
         self.out.push(Output::FetchBegins { checkpoint, repair: repair || goes_on });
         let (quorum, me) = (self.config.quorum, self.config.me);
         let mut transfer = Transfer::new(&self.executor, certificate, repair, quorum, me);
-        // The first questions go out at once; only then does it know when it wants to be woken.
+        // Tick immediately to send the first requests. Only then does the transfer have a wake-up
+        // time.
         let outputs = transfer.on_tick(self.now);
         self.transfer = Some(transfer);
         self.on_transfer(outputs)
     }
 
-    /// Time passed.
+    /// Ticks the state transfer if its timer has expired.
     pub(super) fn wake_transfer(&mut self) -> Result<(), ExecutionError> {
         let now = self.now;
         let due = self.transfer.as_mut().filter(|transfer| transfer.wake_at().is_some_and(|at| at <= now));
@@ -32,7 +33,7 @@ impl<T> Ledger<T> {
         self.on_transfer(outputs)
     }
 
-    /// A peer answered.
+    /// Passes a peer's response to the state transfer.
     pub(super) fn on_state_data(&mut self, from: ReplicaId, data: Data) -> Result<(), ExecutionError> {
         let Some(transfer) = &mut self.transfer else { return Ok(()) };
         let outputs = transfer.on_data(&mut self.executor, from, data, self.now)?;
@@ -51,7 +52,7 @@ impl<T> Ledger<T> {
                     self.end_transfer(FromLedger::StateInstalled { certificate, header });
                 }
                 TransferOutput::GivenUp => {
-                    // C11
+                    // C11: restore the state from before the transfer.
                     self.executor.give_up_transfer()?;
                     self.archive.on_state_kept()?;
                     let header = self.executor.executed_header().cloned().map(Box::new);
@@ -65,8 +66,8 @@ impl<T> Ledger<T> {
     fn end_transfer(&mut self, told: FromLedger) {
         self.transfer = None;
         self.resumes_at = Some(self.executor.executed());
-        // C4: no sooner. Once ordering has heard it, clients are answered from the archive again,
-        // which had what was outvoted.
+        // C4: notify consensus only now. It then resumes serving clients from the archive, which
+        // held the wrong results until this point.
         self.tell(told);
         self.show_digest();
     }

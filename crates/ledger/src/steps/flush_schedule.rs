@@ -1,32 +1,36 @@
-//! When the state is written, or executed blocks alone: where much waits, each replica at another
-//! moment, and so that nothing is under way when a checkpoint comes.
+//! Decides when to flush the state, or only the archived blocks. A flush starts when enough data
+//! has accumulated. Flushes are staggered between replicas, and timed so that none is in progress
+//! when a checkpoint is due.
 
 use crate::error::ExecutionError;
 use crate::execution::Executor;
 use outvote_types::Sequence;
 
-/// Bytes of state, or of archived blocks, that are written together. Nothing is written by the
-/// clock: each checkpoint flushes by itself, the log replays what was not flushed, and a replica
-/// that starts exactly at a checkpoint can serve it.
+/// The number of unflushed bytes of state, or of archived blocks, that triggers a write. There are
+/// no periodic flushes: each checkpoint flushes automatically, the log replays unflushed blocks,
+/// and a replica that restarts exactly at a checkpoint can serve it to peers.
 ///
-/// Archived blocks go without the state where that is not due: what blocks write is spread over the
-/// whole of it, so that nearly all of its pages would be written with each portion of blocks.
+/// Archived blocks are written without the state unless the state is due too. State changes are
+/// scattered over the whole key space, so including them would rewrite nearly every page with each
+/// portion of blocks.
 const FLUSH_BYTES: usize = 8 << 20;
-/// Executed blocks that no flush has taken along count so much less than what they have written: 32
-/// MiB of them are enough. A restart executes them again, which takes a fraction of a second.
+/// The size of the blocks executed since the last flush is divided by this factor before it is
+/// compared with `FLUSH_BYTES`, so 32 MiB of blocks trigger a flush. Re-executing that much after a
+/// restart takes a fraction of a second.
 const REPLAYED_SHARE: u64 = 4;
-/// Blocks after which a flush begins as a rule, however little waits: at each checkpoint all
-/// replicas flush what is left, at once.
+/// The default number of blocks after which a flush starts, however little has changed. This
+/// reduces what is left for the checkpoint, at which all replicas flush simultaneously.
 pub const FLUSH_BLOCKS: u64 = 512;
-/// Bytes of each that may gather while the database is still writing what waited before, or while
-/// what it has is a checkpoint that may become stable in a moment and is to be marked then (C6).
-/// More than that and execution waits.
+/// The number of bytes of state or of archived blocks that may accumulate while a flush is delayed.
+/// It is delayed while the previous flush is in progress, or while the durable state is a
+/// checkpoint that may soon become stable and get the savepoint (C6). Beyond this limit, execution
+/// waits.
 const WAIT_BYTES: usize = 3 * FLUSH_BYTES;
-/// So many blocks before a checkpoint, or [`FLUSH_BYTES`] of them, the state begins to be summed up
-/// for it.
+/// Hashing for a checkpoint starts this many blocks, or [`FLUSH_BYTES`] of blocks, before it is
+/// due.
 const SUMMED_BLOCKS: u64 = 64;
 
-/// How much may wait before a flush begins.
+/// The thresholds at which a flush starts.
 #[derive(Clone, Copy)]
 struct FlushAt {
     bytes: usize,
@@ -34,43 +38,48 @@ struct FlushAt {
 }
 
 impl FlushAt {
-    /// While the database is still at the one before: no sooner than it must be waited for.
+    /// The thresholds while the previous flush is in progress. They are reached only when execution
+    /// must wait for that flush.
     const UNDER_WAY: Self = Self { bytes: WAIT_BYTES, blocks: u64::MAX };
 
-    /// While a checkpoint is to be marked, which a flush would leave behind for good: as much again
-    /// as had gathered when it was durable.
+    /// Returns the thresholds that apply while the durable checkpoint is waiting to become stable,
+    /// because a flush would overwrite it permanently. They allow at least one more regular flush
+    /// interval beyond what had accumulated when it became durable.
     const fn until_stable(self, flush_blocks: u64) -> Self {
         let bytes = if self.bytes > WAIT_BYTES - FLUSH_BYTES { self.bytes + FLUSH_BYTES } else { WAIT_BYTES };
         Self { bytes, blocks: self.blocks.saturating_add(flush_blocks) }
     }
 }
 
-/// Blocks that were executed, and their bytes.
+/// A count of executed blocks and their total size.
 #[derive(Clone, Copy, Default)]
 struct Done {
     blocks: u64,
     bytes: u64,
 }
 
-/// What the flushes so far say of the next one.
+/// The schedule for the next flush, based on the previous ones.
 pub(super) struct FlushSchedule {
-    /// This replica's turn, from 1, among so many.
+    /// This replica's position in the staggered schedule, starting at 1, and the total number of
+    /// positions.
     turns: (usize, usize),
-    /// Blocks after which a flush begins, however little waits.
+    /// The number of blocks after which a flush starts, however little has changed.
     flush_blocks: u64,
-    /// What was durable when it was last looked at, and how much may wait from then on.
+    /// The last durable block at the previous check. `at` holds the thresholds that apply from
+    /// there.
     flushed: Sequence,
     at: FlushAt,
-    /// How many bytes of archived blocks may wait.
+    /// The number of buffered bytes of archived blocks that triggers a write.
     archive_at: usize,
-    /// What had gathered when that became durable.
+    /// The amount that was unflushed at the time when `flushed` became durable.
     gathered: FlushAt,
-    /// The last block of the flush that was begun last, besides those at checkpoints.
+    /// The last block in the most recent flush that was not for a checkpoint.
     began: Sequence,
-    /// Since the start: now, and when the last flush began.
+    /// The totals executed since startup. `done_before` holds their values when the last flush
+    /// started.
     done: Done,
     done_before: Done,
-    /// While the last flush went on, besides those at checkpoints.
+    /// The amount executed during the most recent flush that was not for a checkpoint.
     lasted: Done,
 }
 
@@ -96,7 +105,8 @@ impl FlushSchedule {
         schedule
     }
 
-    /// The first flush since a checkpoint comes in this replica's turn.
+    /// Resets the thresholds after a checkpoint, scaled by this replica's position so that the
+    /// replicas' first flushes are staggered.
     fn begin_anew(&mut self) {
         let (turn, turns) = self.turns;
         let blocks = self.flush_blocks / turns as u64 * turn as u64;
@@ -104,7 +114,7 @@ impl FlushSchedule {
         self.archive_at = self.at.bytes;
     }
 
-    /// A block of so many bytes was executed; at a checkpoint a flush began with it.
+    /// Records an executed block of size `bytes`. At a checkpoint, a flush has started with it.
     pub(super) const fn on_executed(&mut self, bytes: u64, is_checkpoint: bool) {
         self.done = Done { blocks: self.done.blocks + 1, bytes: self.done.bytes + bytes };
         if is_checkpoint {
@@ -112,9 +122,11 @@ impl FlushSchedule {
         }
     }
 
-    /// Begins a flush when much waits, and says whether one is under way. All replicas have the
-    /// same to flush, and a client needs answers of `f + 1` of them only: so each begins at another
-    /// point after a checkpoint, at which all of them flush.
+    /// Starts a flush if enough has accumulated, and returns true if a flush is in progress.
+    ///
+    /// All replicas have the same data to flush, but a client only needs replies from `f + 1` of
+    /// them. Each replica therefore flushes at a different point between checkpoints, and only at a
+    /// checkpoint do all flush together.
     pub(super) fn take_turn(
         &mut self,
         executor: &mut Executor,
@@ -135,8 +147,8 @@ impl FlushSchedule {
             self.at
         };
         let is_due = bytes >= at.bytes || blocks >= at.blocks;
-        // Execution stands still while a flush sums up what is left of that: a part of it is done
-        // after each block before.
+        // A flush pauses execution while it hashes the remaining changes, so do part of that
+        // hashing after each of the preceding blocks.
         let is_summed = !(is_due || is_soon(executor.until_checkpoint())) || executor.sum_up_some();
         let archive_at = if is_settled { self.archive_at } else { WAIT_BYTES };
         let is_archive_due = archived_bytes >= archive_at;
@@ -146,7 +158,8 @@ impl FlushSchedule {
             return Ok(!is_settled);
         }
         if executor.is_checkpoint_under_way() {
-            // C6: the others hear of it before a flush may leave it behind.
+            // C6: finish the checkpoint first, so that peers get our vote for it before another
+            // flush overwrites it.
             executor.settle()?;
             return Ok(false);
         }
@@ -162,33 +175,35 @@ impl FlushSchedule {
         Ok(true)
     }
 
-    /// The state is durable up to here, and so much has gathered since.
+    /// Records that the state is durable up to `flushed`, and that `gathered` has accumulated
+    /// since.
     fn on_flushed(&mut self, flushed: Sequence, gathered: FlushAt) {
         (self.flushed, self.gathered) = (flushed, gathered);
         if self.flushed.0 == self.began.0 {
             self.lasted = self.since_flush();
         } else {
-            // A checkpoint, which waited for its turn: how long that lasted says nothing of the
-            // next flush.
+            // This was a checkpoint's flush, which may have waited for its turn. Its duration does
+            // not predict the next flush's.
             self.begin_anew();
         }
     }
 
-    /// What was executed since the last flush began.
+    /// Returns the amount executed since the last flush started.
     const fn since_flush(&self) -> Done {
         let (now, before) = (self.done, self.done_before);
         Done { blocks: now.blocks - before.blocks, bytes: now.bytes - before.bytes }
     }
 
-    /// Whether a flush that began now might still be under way at the next checkpoint, which would
-    /// have to wait for it, and which flushes all there is anyway.
+    /// Returns true if a flush started now might still be running at the next checkpoint. The
+    /// checkpoint would have to wait for it, and flushes everything anyway.
     const fn is_checkpoint_near(&self, executor: &Executor) -> bool {
         let (blocks, bytes) = executor.until_checkpoint();
         blocks <= 2 * self.lasted.blocks || bytes <= 2 * self.lasted.bytes
     }
 }
 
-/// Whether so many blocks, or bytes of them, come soon.
+/// Returns true if the given distance to the next checkpoint, in blocks and bytes, is short enough
+/// to start hashing for it.
 const fn is_soon((blocks, bytes): (u64, u64)) -> bool {
     blocks <= SUMMED_BLOCKS || bytes <= FLUSH_BYTES as u64
 }

@@ -1,4 +1,4 @@
-//! What a ledger is told, and what it wants done.
+//! The inputs and outputs of a `Ledger`.
 
 use crate::archive::ArchivedBlock;
 use crate::execution::SessionStanding;
@@ -8,31 +8,32 @@ use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::{Answer, Blob, Digest, FromLedger, PublicKey, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
 
-/// Everything that can happen to a ledger.
+/// An event for a `Ledger` to process.
 pub enum Input<T> {
-    /// Ordering said something.
+    /// A message from consensus.
     FromOrdering(ToLedger),
-    /// Ask the application something.
+    /// A client's query to the application.
     Query {
-        /// Whose turn it takes (B3).
+        /// Identifies the client, so that clients are served in turn (B3).
         asker: Option<u64>,
-        /// What.
+        /// The query, in the application's encoding.
         question: Vec<u8>,
-        /// To be answered once this block is executed.
+        /// The query waits until this block has been executed.
         min_sequence: Sequence,
-        /// To whom the answer goes.
+        /// The recipient of the response.
         to: T,
     },
-    /// Where does a session stand?
+    /// A request for the state of a session.
     Session {
-        /// Its key.
+        /// The session's public key.
         key: PublicKey,
-        /// To whom the answer goes.
+        /// The recipient of the response.
         to: T,
     },
-    /// Answer a question, if one has its turn ([`Ledger::may_answer`](super::Ledger::may_answer)).
+    /// Answers one queued query, if one is ready
+    /// ([`Ledger::may_answer`](super::Ledger::may_answer)).
     Answer,
-    /// Time passed, or another step was carried out.
+    /// A timer tick. It must also be sent after every other input.
     Tick,
 }
 
@@ -42,76 +43,77 @@ impl<T> From<ToLedger> for Input<T> {
     }
 }
 
-/// What was found for whoever asked.
+/// The response to a query or a session lookup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// The application's answer.
+    /// The application's response to a query.
     Answer(Answer),
-    /// Where the session stands.
+    /// The state of the requested session.
     Session(SessionStanding),
 }
 
-/// Everything that a ledger can want done.
+/// An action that a `Ledger` requests, or an event that it reports.
 pub enum Output<T> {
-    /// This block was executed and archived: tell clients now. A flush may follow (D6).
+    /// The block has been executed and archived. Reply to its clients now, because a flush may
+    /// follow (D6).
     Executed(Arc<ArchivedBlock>),
-    /// The same of a block that was executed before, and was handed over again after a transfer:
-    /// clients may not have been told.
+    /// An already executed block was delivered again after a state transfer. Its clients may not
+    /// have received their replies yet.
     ExecutedBefore(Arc<ArchivedBlock>),
-    /// Somebody asked this.
+    /// The response to a query or a session lookup.
     Answer {
-        /// Who.
+        /// The recipient of the response.
         to: T,
-        /// The last executed block.
+        /// The last executed block at the time of the response.
         sequence: Sequence,
-        /// What the state says after it.
+        /// The response, read from the state after that block.
         found: Found,
     },
-    /// Tell ordering.
+    /// A message for consensus.
     ToOrdering(FromLedger),
-    /// The log may drop the blocks below this one (C3).
+    /// The log may discard old blocks (C3).
     ReleaseLog {
-        /// The first one that it keeps.
+        /// The first block that the log must keep.
         below: Sequence,
     },
-    /// Read a part of a state beside the ledger ([`CheckpointState::chunk`]), and have it sent to a
-    /// peer.
+    /// Read a chunk of a checkpoint's state outside the ledger's thread
+    /// ([`CheckpointState::chunk`]), and send it to a peer.
     ReadState {
-        /// To whom.
+        /// The requesting peer.
         to: ReplicaId,
-        /// The state.
+        /// The checkpoint's snapshot.
         state: Arc<CheckpointState>,
-        /// Which bucket of it.
+        /// The bucket to read.
         bucket: u8,
-        /// From behind this key on.
+        /// The key after which the chunk starts.
         after: Blob<MAX_KEY_BYTES>,
     },
-    /// The state's digest, for people who compare replicas.
+    /// A new state digest, which operators use to compare replicas.
     Digest {
-        /// After which block.
+        /// The block after which the digest was computed.
         sequence: Sequence,
-        /// It.
+        /// The state digest.
         digest: Digest,
     },
-    /// A state is being fetched. What comes of it ordering is told.
+    /// A state transfer has started. Its outcome is reported to consensus.
     FetchBegins {
-        /// The checkpoint.
+        /// The sequence number of the checkpoint being fetched.
         checkpoint: Sequence,
-        /// Whether a wrong state is replaced (C4).
+        /// Whether the transfer replaces a wrong state rather than an outdated one (C4).
         repair: bool,
     },
-    /// A peer sent a part of a state that the quorum did not sign.
+    /// A peer sent state data that does not match the certified checkpoint.
     Blame {
-        /// Who.
+        /// The misbehaving peer.
         from: ReplicaId,
-        /// What was wrong.
+        /// A description of the mismatch.
         why: &'static str,
     },
-    /// People must hear of this.
+    /// A problem with the application that operators should know about.
     Alarm {
-        /// In which block it happened.
+        /// The block in which the problem occurred.
         sequence: Sequence,
-        /// What.
+        /// The problem.
         alarm: Alarm,
     },
 }

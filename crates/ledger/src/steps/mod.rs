@@ -1,9 +1,9 @@
-//! What becomes of ordered blocks: they are executed, archived and made durable, states are fetched
-//! from peers, and questions are answered once the state is there for which they wait.
+//! The `Ledger` state machine. It executes, archives and persists committed blocks, runs state
+//! transfers, and answers queries once the state that they wait for has been reached.
 //!
-//! A [`Ledger`] has no threads, no clock and no sockets. [`Ledger::step`] takes the time and an
-//! [`Input`], and gives [`Output`]s, which its driver carries out in their order before the next
-//! step:
+//! A [`Ledger`] has no threads, clock or sockets. [`Ledger::step`] takes the time and an [`Input`],
+//! and returns [`Output`]s. The driver must carry these out in order before the next step. In the
+//! diagram and the identifiers, "ordering" means the consensus layer.
 //!
 //! ```text
 //! ordering --- Ordered, Certified, Stable, FetchState, StateData ---> +--------+ --- ToOrdering ---> ordering
@@ -13,9 +13,9 @@
 //!                                    Backend: state and archive, in common commits
 //! ```
 //!
-//! A step that executes a block ends before the flush of a checkpoint begins. The next one that is
-//! no answer begins with it: so clients hear of the block first (D6). Whatever is not flushed when
-//! the process ends is executed again, from the log.
+//! A step that executes a block returns before a checkpoint's flush starts, so that clients get
+//! their replies first (D6). The next step that is not `Input::Answer` starts the flush. Blocks
+//! that are unflushed when the process exits are re-executed from the log.
 
 mod digest_schedule;
 mod execution;
@@ -42,42 +42,46 @@ use outvote_types::{
 };
 use std::sync::Arc;
 
-/// How often a flush that is under way is looked at, microseconds: if it fails, the replica stops
-/// at once (D20), also where nothing else comes.
+/// The interval in microseconds at which a flush in progress is polled, so that a failure stops the
+/// replica promptly even when it is idle (D20).
 const FLUSH_LOOKED_AT_US: u64 = 50_000;
-/// How long after its last block a replica counts as being at work, microseconds.
+/// How many microseconds after its last block a replica still counts as busy executing blocks.
 const AT_WORK_US: u64 = 100_000;
 
-/// How a [`Ledger`] works.
+/// The configuration of a [`Ledger`].
 #[derive(Clone, Copy, Debug)]
 pub struct LedgerConfig {
-    /// Whose ledger it is.
+    /// This replica's ID.
     pub me: ReplicaId,
-    /// Of which committee.
+    /// The quorum sizes of this replica's committee.
     pub quorum: Quorum,
-    /// Blocks that the archive keeps, besides those that peers may still want; 0 keeps all.
+    /// The number of recent blocks that the archive keeps, or 0 to keep all. Blocks that peers may
+    /// still need are always kept.
     pub retain_blocks: u64,
-    /// Blocks after which the state is flushed, however little waits: [`FLUSH_BLOCKS`] as a rule.
+    /// The number of blocks after which the state is flushed, however little has changed. This is
+    /// normally [`FLUSH_BLOCKS`].
     pub flush_blocks: u64,
 }
 
-/// This replica's turn to flush, from 1, among so many. Who is no member has the last.
+/// Returns this replica's position in the staggered flush schedule, starting at 1, and the number
+/// of positions. A non-member gets the last position.
 fn turns_of(config: &LedgerConfig) -> (usize, usize) {
     ((config.me.index() + 1).min(config.quorum.n()), config.quorum.n())
 }
 
-/// What a step did that may take long.
+/// The potentially slow work that a step did.
 enum LongWork {
     Block,
-    /// Whether blocks were being executed when it began.
+    /// The step answered a query. `was_at_work` is true if the replica was busy executing blocks at
+    /// the time.
     Answer {
         was_at_work: bool,
     },
     StateData,
 }
 
-/// One replica's state, archive and state transfer. `T` is whoever asked something: it comes back
-/// with the answer, and is let go of if there is none.
+/// One replica's state, archive and state transfer. `T` identifies the recipient of a query's
+/// response. It is returned with the response, or dropped if the query is never answered.
 pub struct Ledger<T> {
     executor: Executor,
     archive: Archive,
@@ -86,40 +90,42 @@ pub struct Ledger<T> {
     questions: WaitingQuestions<T>,
     flushes: FlushSchedule,
     digests: DigestSchedule,
-    /// The last executed block, if ordering has not heard of it.
+    /// The last executed block, if it has not been reported to consensus yet.
     unreported: Option<Unreported>,
-    /// Where the state stood when the last transfer ended: what follows is handed over anew.
+    /// The last executed block when the most recent state transfer ended. Consensus redelivers the
+    /// blocks after it.
     resumes_at: Option<Sequence>,
-    /// The lowest block that peers may still want from the log.
+    /// The lowest block that peers may still need from the log.
     retain_from: Sequence,
-    /// The log need not keep what lies below.
+    /// The log has been allowed to discard the blocks below this one.
     released: Sequence,
     is_flushing: bool,
-    /// When the last step began, and what it did.
+    /// The time at which the last step started. `did` records its slow work, if any.
     now: Instant,
     did: Option<LongWork>,
-    /// When a block was executed last. Steps since then do not count: no block could come.
+    /// The time at which a block was last executed. It is shifted forward by the duration of later
+    /// steps, during which no block could arrive.
     worked_at: Option<Instant>,
     out: Vec<Output<T>>,
 }
 
 impl<T> Ledger<T> {
-    /// Goes on from what the database holds.
+    /// Creates a ledger that resumes from the contents of the database.
     ///
     /// # Errors
-    /// When the database fails, or is damaged.
+    /// Fails if the database fails or is corrupt.
     pub fn open(
         mut executor: Executor,
         archive: Archive,
         config: LedgerConfig,
     ) -> Result<Self, ExecutionError> {
         if let Some(outvoted) = executor.outvoted() {
-            // The process ended before the wrong state was replaced, or before the archive's floor
-            // was written.
+            // The process exited before a wrong state was fully replaced, or before the archive's
+            // floor was written. Prune the results that may be wrong.
             archive.give_up(outvoted.max(executor.executed()).next());
         }
         if archive.drop_above(executor.executed())? {
-            // E11: before anybody reads them.
+            // E11: delete the blocks above the durable state now, before anything can read them.
             executor.begin_side_commit()?;
             executor.settle()?;
         }
@@ -143,33 +149,33 @@ impl<T> Ledger<T> {
         })
     }
 
-    /// The log knows that this checkpoint is stable: the snapshot that was taken at the opening may
-    /// be served (C6).
+    /// Restores the stable checkpoint recorded in the log, so that the snapshot taken on opening
+    /// may be served to peers (C6).
     pub fn recall_stable(&mut self, certificate: &CheckpointCertificate) {
         self.executor.on_stable(certificate);
     }
 
-    /// The first step: a transfer that an earlier process did not end goes on.
+    /// Runs the first step. It resumes any state transfer that an earlier process did not finish.
     ///
     /// # Errors
-    /// As [`step`](Self::step).
+    /// Fails in the same cases as [`step`](Self::step).
     pub fn start(&mut self, now: Instant) -> Result<Vec<Output<T>>, ExecutionError> {
         self.now = now;
         if let Some(certificate) = self.executor.interrupted_transfer().cloned() {
             self.fetch_state(certificate, false)?;
         }
         self.show_digest();
-        // A process that ended while its last checkpoint was written could not vote for it.
+        // Report the checkpoint at which the state was opened, because a process that exited while
+        // writing it could not vote for it.
         self.tell_checkpoints();
         Ok(std::mem::take(&mut self.out))
     }
 
-    /// A new run of ordering begins on this ledger, for another committee: as
-    /// [`start`](Self::start) does in a new process. `me` may be no member's place, where a state
-    /// is only copied.
+    /// Switches the ledger to a new committee's consensus instance, and then acts like
+    /// [`start`](Self::start). `me` need not be a member if this node only copies the state.
     ///
     /// # Errors
-    /// As [`step`](Self::step).
+    /// Fails in the same cases as [`step`](Self::step).
     pub fn enter(
         &mut self,
         me: ReplicaId,
@@ -180,9 +186,10 @@ impl<T> Ledger<T> {
         (self.config.me, self.config.quorum) = (me, quorum);
         self.flushes.set_turns(turns_of(&self.config));
         self.executor.set_committees(committees);
-        // Its peers were others.
+        // Abandon any state transfer, because its peers belong to the previous committee.
         self.transfer = None;
-        // H17: the run that was told of the border's checkpoint could not vote for it.
+        // H17: report the checkpoint at the end of the epoch again, because the previous consensus
+        // instance could not vote for it.
         if let Some(state) = self.snapshot(self.executor.executed()) {
             let (sequence, state_root) = (state.sequence(), state.state_root());
             self.tell(FromLedger::CheckpointTaken { sequence, state_root });
@@ -190,14 +197,15 @@ impl<T> Ledger<T> {
         self.start(self.now)
     }
 
-    /// Something happened now. Outputs are to be carried out in their order, and before the next
-    /// step; a [`Input::Tick`] follows each other input.
+    /// Processes one input at time `now`. Carry out the returned outputs in order before the next
+    /// step, and follow every other input with an [`Input::Tick`].
     ///
     /// # Errors
-    /// When the database fails: nothing more can be done then, and the replica stops (D20).
+    /// Fails if the database fails. The ledger is then unusable, and the replica must stop (D20).
     pub fn step(&mut self, now: Instant, input: Input<T>) -> Result<Vec<Output<T>>, ExecutionError> {
         (self.now, self.did) = (now, None);
-        // An answer waits for no flush, and is not charged for one.
+        // Answering a query should neither wait for a flush nor have the flush's time charged to
+        // it.
         if !matches!(input, Input::Answer) {
             self.end_block()?;
         }
@@ -207,7 +215,7 @@ impl<T> Ledger<T> {
                 let at = min_sequence.max(self.executor.executed());
                 self.questions.add(now, asker, at, question, to);
             }
-            // B3: it takes a look into the state, as any answer does.
+            // B3: queue session lookups like queries, because they also read the state.
             Input::Session { key, to } => self.questions.add_session(now, key, to),
             Input::Answer => self.answer_next()?,
             Input::Tick => self.tick()?,
@@ -231,15 +239,16 @@ impl<T> Ledger<T> {
         Ok(())
     }
 
-    /// The last step has come to its end now, and its outputs were carried out. Blocks, answers
-    /// and large states take their time; a driver whose clock stands still meanwhile has nothing
-    /// to say here.
+    /// Reports the time at which the last step and its outputs were finished, so that the ledger
+    /// can account for slow blocks, queries and state transfers. A driver whose clock stands still
+    /// during a step need not call this.
     pub fn ended(&mut self, now: Instant) {
         let took_us = now.since(self.now);
         match self.did.take() {
             Some(LongWork::Block) => self.digests.on_executed(now),
             Some(LongWork::Answer { was_at_work }) => self.questions.answered(now, took_us, was_at_work),
-            // C11: other work is no excuse for peers that keep silent.
+            // C11: pause the transfer's timeouts only for its own work. Time spent on other work
+            // does not excuse silent peers.
             Some(LongWork::StateData) => {
                 if let Some(transfer) = &mut self.transfer {
                     transfer.was_away(took_us);
@@ -252,12 +261,12 @@ impl<T> Ledger<T> {
         }
     }
 
-    /// Whether blocks were being executed when the last step began.
+    /// Returns true if the replica was busy executing blocks when the last step started.
     fn is_at_work(&self) -> bool {
         self.worked_at.is_some_and(|at| self.now.since(at) < AT_WORK_US)
     }
 
-    /// What is due by the clock, and what a step leaves to be done.
+    /// Handles expired timers and the follow-up work from the previous step.
     fn tick(&mut self) -> Result<(), ExecutionError> {
         if self.digests.is_due(self.now, &mut self.executor) {
             self.show_digest();
@@ -270,8 +279,8 @@ impl<T> Ledger<T> {
         Ok(())
     }
 
-    /// When the next [`Input::Tick`] is due, or [`Input::Answer`] where one [may be
-    /// given](Self::may_answer). What is past is due at once.
+    /// Returns the time at which to send the next [`Input::Tick`], or an [`Input::Answer`] if a
+    /// query [is ready](Self::may_answer). A time in the past means immediately.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         let flush = self.is_flushing.then(|| self.now.plus(FLUSH_LOOKED_AT_US));
@@ -282,14 +291,14 @@ impl<T> Ledger<T> {
         all.into_iter().flatten().min()
     }
 
-    /// Whether a question has its turn now.
+    /// Returns true if a queued query may be answered now.
     #[must_use]
     pub fn may_answer(&self, now: Instant) -> bool {
         self.questions.next_turn(self.executor.executed()).is_some_and(|at| at <= now)
     }
 
-    /// D5: ordering hears of a checkpoint once its snapshot is durable. Blocks are executed
-    /// meanwhile.
+    /// D5: reports checkpoints to consensus once their snapshots are durable. Execution continues
+    /// in the meantime.
     fn tell_checkpoints(&mut self) {
         for (sequence, state_root) in self.executor.new_checkpoints() {
             if self.digests.on_checkpoint(self.now, sequence) {
@@ -305,7 +314,7 @@ impl<T> Ledger<T> {
         self.out.push(Output::Digest { sequence, digest });
     }
 
-    /// Lets the log drop what is durable in the state and no peer may still want (C3).
+    /// Lets the log discard blocks that neither a restart nor any peer needs (C3).
     fn release_log(&mut self) {
         let below = self.executor.restarts_at().next().min(self.retain_from);
         if below > self.released {
@@ -314,7 +323,8 @@ impl<T> Ledger<T> {
         }
     }
 
-    /// Gives up what the configuration does not want kept and no peer may still want.
+    /// Prunes archived blocks that are beyond the configured retention and that no peer still
+    /// needs.
     fn give_up_old_blocks(&self) {
         if self.config.retain_blocks > 0 {
             let below = Sequence((self.executor.executed().0 + 1).saturating_sub(self.config.retain_blocks));
@@ -322,7 +332,8 @@ impl<T> Ledger<T> {
         }
     }
 
-    /// What is at hand is answered; a part of a state is read elsewhere, for that takes its time.
+    /// Responds to a peer's state transfer request. Reading a bucket is slow, so that is delegated
+    /// through `Output::ReadState`.
     fn serve(&mut self, to: ReplicaId, fetch: &Fetch) -> Result<(), ExecutionError> {
         if let Fetch::Bucket { checkpoint, bucket, after, .. } = fetch
             && let Some(state) = self.snapshot(*checkpoint)
@@ -341,7 +352,7 @@ impl<T> Ledger<T> {
         self.executor.snapshots().iter().find(|state| state.sequence() == checkpoint)
     }
 
-    /// B3: answers one question, if it is its turn.
+    /// B3: answers the next queued query or session lookup, if one is ready.
     fn answer_next(&mut self) -> Result<(), ExecutionError> {
         let sequence = self.executor.executed();
         let (to, found) = if let Some((key, to)) = self.questions.take_session(self.now) {
@@ -351,14 +362,15 @@ impl<T> Ledger<T> {
         } else {
             return Ok(());
         };
-        // While it is answered no block is executed: a long one would seem to have disturbed none.
+        // Determine this as of the step's start. No block is executed during a query, so afterwards
+        // a slow query would always appear to have run on an idle replica.
         self.did = Some(LongWork::Answer { was_at_work: self.is_at_work() });
         match found {
             Ok(found) => self.out.push(Output::Answer { to, sequence, found }),
-            // Until a fetched state is in place there is none.
+            // There is no state to read during a state transfer, so drop the query.
             Err(ExecutionError::Installing) => {}
-            // D20: the database gives nothing more. A block would find that out, but where nobody
-            // orders anything none comes, and the cure begins with the next start.
+            // D20: stop on a database failure now. An idle cluster may never execute a block that
+            // would detect it, and recovery only begins with a restart.
             Err(error) => return Err(error),
         }
         Ok(())
@@ -368,36 +380,36 @@ impl<T> Ledger<T> {
         self.out.push(Output::ToOrdering(told));
     }
 
-    /// The last executed block, and the state's digest after it: costs a hash of whatever changed
-    /// since it was asked for. `None` until a fetched state is in place.
+    /// Returns the last executed block and the state digest after it, or `None` during a state
+    /// transfer. This hashes everything that has changed since the digest was last computed.
     pub fn state_digest(&mut self) -> Option<(Sequence, Digest)> {
         let is_whole = self.executor.interrupted_transfer().is_none();
         is_whole.then(|| (self.executor.executed(), self.executor.state_digest()))
     }
 
-    /// The state after the last block, made durable and to be read at leisure; `None` if nothing
-    /// was executed.
+    /// Flushes the state after the last block and returns a snapshot of it. Returns `None` if no
+    /// block has been executed.
     ///
     /// # Errors
-    /// As [`Executor::freeze`].
+    /// Fails in the same cases as [`Executor::freeze`].
     pub fn freeze(&mut self) -> Result<Option<Arc<CheckpointState>>, ExecutionError> {
         self.end_block()?;
         self.executor.freeze()
     }
 
-    /// The state transfer under way.
+    /// Returns the state transfer in progress, if any.
     #[must_use]
     pub const fn transfer(&self) -> Option<&Transfer> {
         self.transfer.as_ref()
     }
 
-    /// The state, for whoever only reads.
+    /// Returns read-only access to the executor and its state.
     #[must_use]
     pub const fn executor(&self) -> &Executor {
         &self.executor
     }
 
-    /// The archive, for readers on any thread.
+    /// Returns the archive, which may be read from any thread.
     #[must_use]
     pub const fn archive(&self) -> &Archive {
         &self.archive

@@ -1,21 +1,24 @@
-//! Questions that wait: for a later state than the present one, and for their turn, since blocks
-//! come first.
+//! The query queue. A query waits until the state that it asks for has been reached, and then for
+//! its turn, because executing blocks takes priority.
 
 use outvote_types::{Instant, PublicKey, Sequence};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Questions that wait at most.
+/// Maximum number of queued queries.
 const WAITING_QUESTIONS_MAX: usize = 4096;
-/// Bytes of those questions at most.
+/// Maximum total size of the queued queries in bytes.
 const WAITING_BYTES_MAX: usize = 64 << 20;
-/// Questions where a session stands that wait at most, with a line of their own: as many as a
-/// thousand clients may have under way.
+/// Maximum number of session lookups, which have a separate queue. This allows for everything that
+/// a thousand clients may have in flight.
 const WAITING_SESSIONS_MAX: usize = 65_536;
-/// How long a question waits at most, microseconds; then it is dropped, and its client asks again.
+/// The maximum time in microseconds that a query stays queued. It is then dropped, and its client
+/// retries.
 const PATIENCE_US: u64 = 5_000_000;
-/// Answering between two rests, about, microseconds: no block waits much longer for questions.
+/// The approximate time in microseconds spent answering queries between two pauses. A block is not
+/// delayed by queries for much longer than this.
 const WORK_US: u64 = 1_000;
-/// How many times as long no question is answered then, while blocks are executed.
+/// The length of a pause as a multiple of the time spent answering. Pauses only apply while blocks
+/// are being executed.
 const RESTS: u64 = 3;
 
 struct Question<T> {
@@ -30,27 +33,27 @@ struct SessionQuestion<T> {
     asked_at: Instant,
 }
 
-/// The block whose state a question waits for (none once that is there), its asker's turn, and how
-/// many had come before.
+/// The sort key of a queued query: the block that it waits for (0 once that is executed), its
+/// client's round-robin turn, and its arrival number.
 type QueueKey = (Sequence, u64, u64);
 
-/// In the order in which their turn comes. Each has somebody to whom its answer goes; whoever gets
-/// none is let go of.
+/// The queued queries, in the order in which they will be answered. Each has a recipient of type
+/// `T`, which is dropped if the query is never answered.
 pub struct WaitingQuestions<T> {
-    /// Where these sessions stand. That is found at once, and a user's work waits for it, so it
-    /// stands behind nobody's long questions.
+    /// The queued session lookups. They take priority over queries, because they are cheap and a
+    /// user's writes wait for them.
     sessions: VecDeque<SessionQuestion<T>>,
     questions: BTreeMap<QueueKey, Question<T>>,
-    /// How many came so far.
+    /// The number of queries added so far.
     count: u64,
-    /// Whose turn it was last.
+    /// The highest round-robin turn that has been served.
     turn: u64,
-    /// The last turn that each asker has been given.
+    /// The last turn assigned to each client.
     turns: BTreeMap<u64, u64>,
     bytes: usize,
-    /// No question is older.
+    /// A lower bound on the arrival time of all queued queries.
     oldest: Option<Instant>,
-    /// Answering since the last rest, microseconds.
+    /// The time in microseconds spent answering since the last pause.
     worked_us: u64,
     rests_until: Instant,
 }
@@ -72,13 +75,14 @@ impl<T> Default for WaitingQuestions<T> {
 }
 
 impl<T> WaitingQuestions<T> {
-    /// Keeps a question until this block is executed, which may be the last one, if there is room.
-    /// Each asker has one answered in each round; who has no name has one turn.
+    /// Queues a query until block `sequence`, which may already be executed, has been reached.
+    /// Drops the query if the queue is full. Each client gets one answer per round, and a query
+    /// without an `asker` joins the next round.
     pub fn add(&mut self, now: Instant, asker: Option<u64>, sequence: Sequence, text: Vec<u8>, to: T) {
-        // B1
+        // B1: the queue is limited by count and by size.
         while self.questions.len() >= WAITING_QUESTIONS_MAX || self.bytes + text.len() > WAITING_BYTES_MAX {
-            // B3: whoever waits for a later state makes room. Anybody can ask for one that never
-            // comes, and would keep all others out.
+            // B3: evict queries that wait for a later block first. Otherwise an attacker could fill
+            // the queue with queries for a block that never arrives.
             let later = self.questions.last_entry().filter(|last| last.key().0 > sequence);
             let Some(later) = later else { return };
             self.bytes -= later.remove().text.len();
@@ -90,12 +94,12 @@ impl<T> WaitingQuestions<T> {
         self.questions.insert((sequence, turn, self.count), Question { text, to, asked_at: now });
     }
 
-    /// B3: whoever asks much waits behind the others' next question, and whoever comes now behind
-    /// those who wait already.
+    /// B3: assigns a query its round-robin turn. A client with many queries waits behind the other
+    /// clients' next query, and a new client waits behind those already in the current round.
     fn next_turn_of(&mut self, asker: Option<u64>) -> u64 {
         let next = self.turn + 1;
         let Some(asker) = asker else { return next };
-        // B1: whoever is forgotten gains a turn or two.
+        // B1: limit the size of this table. A client that is forgotten only gains a turn or two.
         if self.turns.len() >= WAITING_QUESTIONS_MAX {
             self.turns.clear();
         }
@@ -104,27 +108,29 @@ impl<T> WaitingQuestions<T> {
         *last
     }
 
-    /// Keeps a question where a session stands, if there is room.
+    /// Queues a session lookup, or drops it if the queue is full.
     pub fn add_session(&mut self, now: Instant, key: PublicKey, to: T) {
-        // B1
+        // B1: the queue has a fixed limit.
         if self.sessions.len() < WAITING_SESSIONS_MAX {
             self.sessions.push_back(SessionQuestion { key, to, asked_at: now });
         }
     }
 
-    /// From when on the next one may be answered, if it waits for no later state.
+    /// Returns the earliest time at which the next query may be answered, or `None` if all queued
+    /// queries are waiting for a later block.
     #[must_use]
     pub fn next_turn(&self, executed: Sequence) -> Option<Instant> {
         let is_due = !self.sessions.is_empty() || self.is_answerable(executed);
         is_due.then_some(self.rests_until)
     }
 
-    /// Whether a question waits for no later state.
+    /// Returns true if some query's block has been executed.
     fn is_answerable(&self, executed: Sequence) -> bool {
         self.questions.first_key_value().is_some_and(|((sequence, ..), _)| *sequence <= executed)
     }
 
-    /// What this state is enough for waits for its turn alone.
+    /// Requeues the queries whose block has been executed, so that they are ordered only by their
+    /// turn.
     fn ripen(&mut self, executed: Sequence) {
         while let Some(ripe) = self.first_later().filter(|place| place.0 <= executed)
             && let Some(question) = self.questions.remove(&ripe)
@@ -137,8 +143,7 @@ impl<T> WaitingQuestions<T> {
         self.questions.range((Sequence(1), 0, 0)..).next().map(|(place, _)| *place)
     }
 
-    /// The next session of which it is asked where it stands, if it is its turn. To be asked before
-    /// [`Self::take`].
+    /// Takes the next session lookup, unless answering is paused. Call this before [`Self::take`].
     pub fn take_session(&mut self, now: Instant) -> Option<(PublicKey, T)> {
         if self.rests_until > now {
             return None;
@@ -146,7 +151,7 @@ impl<T> WaitingQuestions<T> {
         self.sessions.pop_front().map(|question| (question.key, question.to))
     }
 
-    /// The next one, if it is its turn.
+    /// Takes the next query whose block has been executed, unless answering is paused.
     pub fn take(&mut self, now: Instant, executed: Sequence) -> Option<(Vec<u8>, T)> {
         if self.rests_until > now || !self.is_answerable(executed) {
             return None;
@@ -161,8 +166,8 @@ impl<T> WaitingQuestions<T> {
         Some((text, to))
     }
 
-    /// One was answered, which took so many microseconds until now. B3: whoever asks much has a
-    /// quarter of the time, if blocks were being executed when it began.
+    /// Records that answering a query took `took_us` microseconds. B3: if the replica was busy
+    /// executing blocks, queries are throttled to a quarter of the time.
     pub fn answered(&mut self, now: Instant, took_us: u64, was_at_work: bool) {
         self.worked_us += took_us;
         if self.worked_us >= WORK_US {
@@ -171,14 +176,14 @@ impl<T> WaitingQuestions<T> {
         }
     }
 
-    /// When the next one has waited for too long, at the earliest.
+    /// Returns the earliest time at which a queued query may expire.
     #[must_use]
     pub fn next_expiry(&self) -> Option<Instant> {
         let session = self.sessions.front().map(|question| question.asked_at);
         self.oldest.into_iter().chain(session).min().map(|oldest| oldest.plus(PATIENCE_US))
     }
 
-    /// Drops those that have waited for too long.
+    /// Drops the queries that have been queued for too long.
     pub fn expire(&mut self, now: Instant) {
         if self.next_expiry().is_none_or(|at| at > now) {
             return;

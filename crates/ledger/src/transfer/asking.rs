@@ -1,4 +1,4 @@
-//! Whom a transfer asks for what.
+//! Assigns a state transfer's requests to peers.
 
 use super::bucket::Piece;
 use super::peer::{Peer, Task};
@@ -7,12 +7,12 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Fetch, Instant, Sequence};
 
 impl Transfer {
-    /// Gives work to idle peers, the most reliable first.
+    /// Sends requests to idle peers, preferring those with the fewest timeouts.
     pub(super) fn ask(&mut self, now: Instant) -> Vec<TransferOutput> {
         self.start_over_if_stuck(now);
         let mut out = Vec::new();
-        // C11: those who had it have lost it, and perhaps nobody takes the next checkpoint without
-        // us.
+        // C11: give up if no peer can serve the state any more, because the next checkpoint may not
+        // become stable without this replica.
         let is_stuck = self.is_begun && self.target.is_none() && self.peers.iter().all(Peer::is_no_help);
         if is_stuck && self.purpose == Purpose::CatchUp && !planted::is_on(Bug::StuckTransferKept) {
             self.give_up(&mut out);
@@ -62,15 +62,17 @@ impl Transfer {
         Some(TransferOutput::Fetch { to: peer.id, fetch })
     }
 
-    /// When nobody serves this checkpoint any more, a later one is asked for; what is in place and
-    /// still the same is kept.
+    /// Starts over with a new manifest if no peer serves the current checkpoint any more. Buckets
+    /// that are installed and unchanged are kept.
     fn start_over_if_stuck(&mut self, now: Instant) {
         if self.peers.iter().all(|peer| peer.is_liar) {
-            // More than f liars cannot be; it is rather our own trouble, so try again later.
+            // There cannot be more than f liars, so the fault is probably local. Forgive all peers
+            // and retry later.
             self.peers.iter_mut().for_each(|peer| peer.forgive(now));
         }
         let serving = self.peers.iter().filter(|peer| !peer.is_useless()).count();
-        // C11: they may all be liars, who send just enough not to be given up.
+        // C11: if only a few peers are serving, they may all be liars that send just enough to
+        // avoid their timeouts.
         let is_held_up = self.patience.is_over(now, serving >= self.weak);
         if self.target.is_some() && (serving == 0 || is_held_up) {
             self.target = None;

@@ -1,4 +1,5 @@
-//! One bucket, or a part of a large one, on its way from one peer, checked chunk by chunk.
+//! Downloads one bucket, or one part of a large bucket, from one peer, and checks each chunk as it
+//! arrives.
 
 use crate::state::{LtHash, Value, bucket_of, layout};
 use outvote_types::fetch::Pair;
@@ -6,42 +7,44 @@ use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Blob, Digest};
 
-/// Bytes of one bucket that are kept at most while it comes. A client that tries some hundred keys
-/// for each finds one of the bucket that it wants full, so a larger one is no lie. It comes twice:
-/// first to see that it is the certified one and where it can be divided, with nothing kept, and
-/// then in parts. So neither such a client nor a peer that lies about a bucket's size makes us hold
-/// more than this.
+/// Maximum number of bytes of one bucket that are buffered during a download.
+///
+/// A larger bucket is not necessarily a lie, because a client can fill a chosen bucket with a few
+/// hundred attempts per key. Such a bucket is downloaded twice. The first pass keeps no data, but
+/// verifies the bucket's digest and chooses split points. The second pass fetches the parts.
+/// Neither a malicious client nor a peer that lies about a bucket's size can therefore make us
+/// buffer more than this.
 pub const MAX_BUCKET_BYTES: usize = 64 * 1024 * 1024;
-/// Bytes of such a part: so many, and what the last pair has beyond them.
+/// The target size of one part of an oversized bucket. The part's last pair may exceed it.
 const PART_BYTES: usize = MAX_BUCKET_BYTES / 4;
-/// What a pair takes here besides its bytes, roughly. Without it a peer that sends nothing but
-/// short keys would take ten times the room.
+/// The approximate memory overhead of a buffered pair. If it were not counted, a peer that sends
+/// only short keys could use ten times the limit.
 const PAIR_BYTES: usize = 128;
 
-/// What a chunk came to.
+/// The result of processing a chunk.
 pub(crate) enum Chunk {
-    /// The peer owes more, from just above [`Assembly::after`].
+    /// The piece is incomplete. The next chunk starts after [`Assembly::after`].
     More,
-    /// The piece is complete and is the certified one.
+    /// The piece is complete and matches the certified digest.
     Complete,
-    /// The peer lies.
+    /// The peer sent invalid data, for the given reason.
     Lie(&'static str),
 }
 
-/// What one peer is asked for at a time: a bucket, or a part of one.
+/// The unit that is requested from one peer at a time: a bucket, or a part of one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Piece {
     pub(crate) bucket: u8,
-    /// The last key before it; empty where the bucket begins.
+    /// The key after which the piece starts. Empty at the start of a bucket.
     after: Vec<u8>,
-    /// Its last key; `None` where the bucket ends.
+    /// The piece's last key, or `None` if it extends to the end of the bucket.
     until: Option<Vec<u8>>,
-    /// Of the sum over its pairs.
+    /// The expected digest of the hash of the piece's pairs.
     digest: Digest,
 }
 
 impl Piece {
-    /// A whole bucket.
+    /// Returns the piece that covers all of `bucket`.
     pub(crate) const fn whole(bucket: u8, digest: Digest) -> Self {
         Self { bucket, after: Vec::new(), until: None, digest }
     }
@@ -51,20 +54,20 @@ impl Piece {
     }
 }
 
-/// A piece of which some is here.
+/// A partially downloaded piece.
 pub(crate) struct Assembly {
     pub(crate) piece: Piece,
-    /// What came, unless it is too much.
+    /// The pairs received so far. Emptied if they exceed `MAX_BUCKET_BYTES`.
     pub(crate) pairs: Vec<(Vec<u8>, Value)>,
     pub(crate) bytes: usize,
-    /// What all of it would take here.
+    /// The memory that all received pairs would take if they were buffered.
     room: usize,
     pub(crate) sum: LtHash,
-    /// The last key that came, or the one before the piece.
+    /// The last key received, or the key before the piece if none has arrived yet.
     last: Vec<u8>,
-    /// Where a whole bucket can be divided, as far as it has come.
+    /// The parts into which the data received so far can be split, if the piece is a whole bucket.
     parts: Vec<Piece>,
-    /// Room and sum up to the end of the last part.
+    /// The values of `room` and `sum` at the end of the last part.
     divided: (usize, LtHash),
 }
 
@@ -82,25 +85,25 @@ impl Assembly {
         }
     }
 
-    /// Behind which key the next chunk begins; empty at the start of a bucket.
+    /// Returns the key after which the next chunk starts. It is empty at the start of a bucket.
     pub(crate) fn after(&self) -> Blob<MAX_KEY_BYTES> {
-        // Keys come out of blobs with the same bound.
+        // This cannot fail, because the keys were decoded with the same length limit.
         Blob::new(self.last.clone()).unwrap_or_default()
     }
 
-    /// Whether what came is kept.
+    /// Returns true if the received pairs are still small enough to be buffered.
     pub(crate) const fn is_kept(&self) -> bool {
         self.room <= MAX_BUCKET_BYTES
     }
 
-    /// How much of what came counts for its peer's pace: what comes beyond the bound may have no
-    /// end.
+    /// Returns the number of received bytes that count as progress. Bytes beyond the buffer limit
+    /// do not count, because a liar could send them endlessly.
     pub(crate) fn kept_bytes(&self) -> usize {
         self.bytes.min(MAX_BUCKET_BYTES)
     }
 
-    /// C6: takes the next pairs; every key must be new, in order and of this bucket, and the whole
-    /// must have the digest.
+    /// C6: processes the next chunk. Its keys must be strictly ascending and belong to this bucket,
+    /// and the complete piece must match the expected digest.
     pub(crate) fn take(&mut self, pairs: &[Pair], is_last: bool) -> Chunk {
         if pairs.is_empty() && !is_last {
             return Chunk::Lie("a chunk without pairs that is not the last");
@@ -114,7 +117,7 @@ impl Assembly {
                 return Chunk::Lie("a key of another bucket");
             }
             if self.piece.until.as_ref().is_some_and(|until| **until < **key) {
-                // The rest belongs to the next part.
+                // The remaining pairs belong to the next part.
                 is_through = true;
                 break;
             }
@@ -148,14 +151,15 @@ impl Assembly {
 
     fn end_part(&mut self, until: Option<Vec<u8>>) {
         let after = self.parts.last().and_then(|part| part.until.clone()).unwrap_or_default();
-        // A sum over some pairs is as hard to match with others as the sum over all.
+        // The hash of a subset of the pairs is as collision-resistant as that of the whole bucket,
+        // so it can authenticate the part.
         let mut sum = self.sum.clone();
         sum.subtract_element(self.divided.1.bytes());
         self.parts.push(Piece { bucket: self.piece.bucket, after, until, digest: sum.digest() });
         self.divided = (self.room, self.sum.clone());
     }
 
-    /// The parts of a bucket that is complete and was not kept.
+    /// Returns the parts in which to download a verified bucket that was too large to buffer.
     pub(crate) fn into_parts(mut self) -> Vec<Piece> {
         self.end_part(None);
         self.parts

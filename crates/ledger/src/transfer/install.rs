@@ -1,11 +1,12 @@
-//! Replaces this replica's state by a checkpoint's, bucket by bucket.
+//! Replaces this replica's state with a checkpoint's state, bucket by bucket.
 //!
-//! A durable mark stands in the database from the first change to the last. A crash in between
-//! leaves a mixture of two states under that mark; the executor then refuses to run until a
-//! transfer is finished. What is already in place is found again by its digest, so nothing is
-//! fetched twice. "Executed up to" moves only with the last commit. Unless the state is replaced
-//! because it is wrong, the database remembers it as it was, and [`Executor::give_up_transfer`]
-//! brings it back.
+//! A durable "installing" flag is set in the database from the first change to the last. A crash in
+//! between leaves a mixture of two states with the flag set, and the executor then refuses to run
+//! until a transfer finishes. Buckets that are already installed are recognised by their digests,
+//! so nothing is fetched twice. The execution progress only advances with the final commit.
+//!
+//! Unless the old state is known to be wrong, the database keeps a savepoint of it, which
+//! [`Executor::give_up_transfer`] restores.
 
 use crate::error::ExecutionError;
 use crate::execution::{Executed, Executor};
@@ -15,13 +16,13 @@ use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{CheckpointCertificate, Digest, SignedHeader, encode};
 use std::collections::BTreeSet;
 
-/// Pairs read at a time.
+/// The number of pairs read at a time.
 const PAIRS_PER_READ: usize = 64;
-/// Pairs that one commit deletes at most, roughly: a client can fill a bucket with any number of
-/// them.
+/// The approximate maximum number of pairs deleted per commit. It is needed because a client can
+/// put any number of pairs in one bucket.
 const DELETED_PER_COMMIT: usize = 16_384;
 
-/// What is left to be read of a range.
+/// A cursor for reading a key range page by page.
 struct Pages {
     next: Option<Vec<u8>>,
     end: Vec<u8>,
@@ -32,12 +33,12 @@ impl Pages {
         Self { next: Some(from), end }
     }
 
-    /// The whole agreed state.
+    /// Returns a cursor over the whole replicated state.
     fn of_state() -> Self {
         Self::new(layout::DIGESTED.0.to_vec(), layout::DIGESTED.1.to_vec())
     }
 
-    /// The next pairs; none at the end.
+    /// Returns the next page of pairs, which is empty at the end of the range.
     fn read(&mut self, backend: &dyn Backend) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
         let Some(next) = self.next.take() else { return Ok(Vec::new()) };
         let page = backend.range(&next, Some(&self.end), PAIRS_PER_READ)?;
@@ -48,12 +49,12 @@ impl Pages {
 }
 
 impl Executor {
-    /// Marks the state as being replaced, and counts what is really there. Says which buckets
-    /// differ from `wanted`.
+    /// Sets the "installing" flag, rehashes the database's actual contents, and returns the buckets
+    /// whose digests differ from `wanted`.
     ///
-    /// The sums kept while writing are not believed: a rotten disk may be why the state is
-    /// replaced. To count takes as long as to read all of it, so it is done once: what this process
-    /// has put in place since then was summed up on its way.
+    /// The incrementally maintained hashes are not trusted, because disk corruption may be the
+    /// reason for the transfer. Rehashing reads the whole state, so it is done only once. Anything
+    /// that this process installs afterwards is hashed as it arrives.
     pub(crate) fn begin_install(
         &mut self,
         certificate: &CheckpointCertificate,
@@ -61,7 +62,7 @@ impl Executor {
         purpose: Purpose,
     ) -> Result<BTreeSet<u8>, ExecutionError> {
         self.refuse_if_stopped()?;
-        // Nothing happens here if a transfer is under way already.
+        // This flush does nothing if a transfer is already in progress.
         self.flush()?;
         let differing = self.try_begin_install(certificate, wanted, purpose);
         self.stop_on_error(differing)
@@ -74,8 +75,8 @@ impl Executor {
         purpose: Purpose,
     ) -> Result<BTreeSet<u8>, ExecutionError> {
         match purpose {
-            // C11: what is here now is right, though old. A transfer that is begun again keeps its
-            // first mark.
+            // C11: the current state is outdated but correct, so set a savepoint. A restarted
+            // transfer keeps its original savepoint.
             Purpose::CatchUp if self.installing.is_none() => {
                 self.store.backend_mut().mark()?;
                 self.is_marked = true;
@@ -103,7 +104,8 @@ impl Executor {
             .collect())
     }
 
-    /// Replaces one bucket by these pairs, which were checked against the certificate.
+    /// Replaces the contents of `bucket` with `pairs`, which must have been verified against the
+    /// certificate.
     pub(crate) fn install_bucket(
         &mut self,
         bucket: u8,
@@ -121,13 +123,13 @@ impl Executor {
     fn try_install_bucket(&mut self, bucket: u8, pairs: Vec<(Vec<u8>, Value)>) -> Result<(), BackendError> {
         let mut rows = Vec::new();
         self.clear_bucket(bucket, &mut rows)?;
-        // What is put here counts, also where it was deleted before.
+        // These insertions come after the deletions, so they win for keys that occur in both.
         rows.extend(rows_of(bucket, pairs));
         self.store.backend_mut().commit(Writes::of(rows))
     }
 
-    /// Adds these pairs to a bucket that has nothing in their place: it was emptied, and comes in
-    /// parts.
+    /// Adds one part of an oversized bucket. The bucket must have been emptied before its first
+    /// part.
     pub(crate) fn install_part(
         &mut self,
         bucket: u8,
@@ -144,7 +146,8 @@ impl Executor {
         Ok(())
     }
 
-    /// All buckets are in place: moves "executed up to" and takes the mark away, in one commit.
+    /// Finishes the transfer once all buckets are installed. One commit advances the execution
+    /// progress and clears the "installing" flag.
     pub(crate) fn finish_install(
         &mut self,
         certificate: &CheckpointCertificate,
@@ -160,8 +163,8 @@ impl Executor {
         certificate: &CheckpointCertificate,
         header: &SignedHeader,
     ) -> Result<(), ExecutionError> {
-        // E11: state and "executed up to" are one step; until here a restart begins the transfer
-        // anew.
+        // E11: the state and the execution progress change atomically. A restart before this commit
+        // resumes the transfer.
         if self.store.root() != certificate.state_root {
             return Err(ExecutionError::Damaged { what: "the state after a transfer" });
         }
@@ -189,12 +192,12 @@ impl Executor {
         Ok(())
     }
 
-    /// C11: puts back what was here before the transfer under way, in one commit; blocks above it
-    /// may be executed again. Says whether there was anything to put back: not if the state was
-    /// being replaced because it was wrong.
+    /// C11: abandons the state transfer and atomically restores the previous state, so that
+    /// execution can continue from there. Returns false if there is nothing to restore, for example
+    /// because the previous state was wrong.
     ///
     /// # Errors
-    /// When the database fails; the node must then stop.
+    /// Fails if the database fails. The node must then stop.
     pub fn give_up_transfer(&mut self) -> Result<bool, ExecutionError> {
         self.refuse_if_stopped()?;
         if self.installing.is_none() || !self.is_marked {
@@ -220,7 +223,7 @@ impl Executor {
         Ok(())
     }
 
-    /// The sums of all buckets, by reading the whole agreed state.
+    /// Computes the hashes of all buckets by reading the whole replicated state.
     fn count(&self) -> Result<Vec<LtHash>, BackendError> {
         let mut sums = vec![LtHash::default(); STATE_BUCKETS];
         let mut pages = Pages::of_state();
@@ -233,8 +236,9 @@ impl Executor {
         }
     }
 
-    /// Deletes what a bucket has, by its index; by reading everything if the index does not account
-    /// for what is there. The last deletions are left in `rows`.
+    /// Deletes a bucket's contents using the bucket index, and falls back to a full scan if the
+    /// index does not account for the bucket's hash. The last deletions are left in `rows` for the
+    /// caller to commit.
     fn clear_bucket(&mut self, bucket: u8, rows: &mut Vec<Row>) -> Result<(), BackendError> {
         let mut sum = LtHash::default();
         let mut pages = Pages::new(layout::index(bucket, &[]), layout::index_end(bucket));
@@ -269,9 +273,10 @@ impl Executor {
         }
     }
 
-    /// Under the mark of a transfer a bucket may be half there.
+    /// Commits the deletions in `rows` if there are many. A partly deleted bucket is safe while the
+    /// "installing" flag is set.
     fn delete_if_many(&mut self, rows: &mut Vec<Row>) -> Result<(), BackendError> {
-        // Each pair has a place in the index.
+        // Each pair accounts for two rows: the pair itself and its index entry.
         if rows.len() < 2 * DELETED_PER_COMMIT {
             return Ok(());
         }
@@ -279,7 +284,7 @@ impl Executor {
     }
 }
 
-/// Pairs of a bucket, with its index.
+/// Returns the rows that store `pairs` and their bucket index entries.
 pub(crate) fn rows_of(bucket: u8, pairs: Vec<(Vec<u8>, Value)>) -> impl Iterator<Item = Row> {
     pairs.into_iter().flat_map(move |(key, value)| {
         [(layout::index_key(bucket, &key), Some(Value::from(&[][..]))), (Key::of(&[&key]), Some(value))]

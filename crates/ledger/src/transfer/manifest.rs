@@ -1,11 +1,11 @@
-//! What a peer says that a state consists of.
+//! Validates a manifest, which is a peer's list of a checkpoint's bucket digests.
 
 use crate::state::state_root;
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{CheckpointCertificate, Snapshot};
 
-/// C6, C8: what is wrong with a manifest, which must be what its certificate says; `required` is
-/// the checkpoint that is wanted at least.
+/// C6, C8: checks a manifest against its certificate and against `required`, the oldest acceptable
+/// checkpoint. Returns a description of the problem, or `None` if the manifest is valid.
 pub(crate) fn fault_of(manifest: &Snapshot, required: &CheckpointCertificate) -> Option<&'static str> {
     let certificate = &manifest.certificate;
     let header = &manifest.header.body;
@@ -20,7 +20,7 @@ pub(crate) fn fault_of(manifest: &Snapshot, required: &CheckpointCertificate) ->
     is_other.then_some("a second state for the same checkpoint")
 }
 
-/// C8: whether this is a state below the one that is wanted at least.
+/// C8: returns true if the manifest's checkpoint is older than `required`.
 pub(crate) fn is_too_old(manifest: &Snapshot, required: &CheckpointCertificate) -> bool {
     manifest.certificate.sequence < required.sequence
 }

@@ -1,8 +1,10 @@
-//! Fetches the state of a stable checkpoint from peers, some of whom may lie. No I/O, no clock.
+//! State transfer: fetches the state of a stable checkpoint from peers, some of which may lie. This
+//! module does no network I/O and has no clock.
 //!
-//! First the manifest: the digests of all buckets, which hash to the root that a quorum signed.
-//! Then the buckets that differ from our own, different ones from different peers at once. Each is
-//! checked as it arrives and put in place; who sent a wrong one is named and not asked again.
+//! A transfer first fetches the manifest, which lists the digests of all buckets and must hash to
+//! the state root that a quorum signed. It then fetches the buckets that differ from the local
+//! ones, from several peers in parallel. Each bucket is verified and installed as it arrives. A
+//! peer that sends a wrong bucket is reported and not asked again.
 
 mod asking;
 mod bucket;
@@ -29,77 +31,82 @@ pub use peer::{CHUNK_TIMEOUT_US, REST_US};
 
 pub(crate) use install::rows_of;
 
-/// Peers that are asked at the same time at most.
+/// Maximum number of peers with an outstanding request at the same time.
 pub const MAX_PEERS_ASKED: usize = 8;
 
-/// Why a state is fetched.
+/// The reason for a state transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// Ours is right but too old to be brought up to date by blocks. If nobody can send the new one
-    /// to its end, it comes back (C11).
+    /// The local state is correct, but too old to catch up by replaying blocks. It is restored if
+    /// no peer can complete the transfer (C11).
     CatchUp,
-    /// Ours is wrong, and must not come back (C4).
+    /// The local state is wrong and must never be restored (C4).
     Repair,
 }
 
-/// What a transfer wants done.
+/// An action that a state transfer requests, or an event that it reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransferOutput {
-    /// Ask this peer.
+    /// Send a request to a peer.
     Fetch {
-        /// Whom.
+        /// The peer to ask.
         to: ReplicaId,
-        /// For what.
+        /// The request to send.
         fetch: Fetch,
     },
-    /// This peer sent something that is not what the quorum signed.
+    /// A peer sent data that does not match the certified checkpoint.
     Blame {
-        /// Who lied.
+        /// The misbehaving peer.
         from: ReplicaId,
-        /// About what.
+        /// A description of the mismatch.
         why: &'static str,
     },
-    /// The state is installed and durable; blocks above it may be executed.
+    /// The state is installed and durable, so execution can continue with the next block.
     Done {
-        /// The checkpoint, which may be a later one than was asked for.
+        /// The certificate of the installed checkpoint, which may be later than the one originally
+        /// requested.
         certificate: CheckpointCertificate,
-        /// Its block's header.
+        /// The header of the checkpoint's block.
         header: Box<SignedHeader>,
     },
-    /// Nothing is installed, since nobody can help or our own state has come as far: call
-    /// [`Executor::give_up_transfer`], and go on from the state that is there then.
+    /// The transfer was abandoned, because no peer can help or the local state has caught up by
+    /// itself. Call [`Executor::give_up_transfer`] and continue from the resulting state.
     GivenUp,
 }
 
 /// One state transfer in progress.
 ///
-/// Call [`on_tick`](Self::on_tick) at once and again at [`wake_at`](Self::wake_at), and
-/// [`on_data`](Self::on_data) for what comes. Send [`Executor::serve`]'s answer to each fetch. The
-/// state may go back: a replica that found its own state outvoted installs a checkpoint below what
-/// it had executed, and then executes the blocks above it again. If the process dies in between,
-/// [`Executor::interrupted_transfer`] names the checkpoint to begin again with.
+/// Call [`on_tick`](Self::on_tick) immediately and again at each [`wake_at`](Self::wake_at), and
+/// pass responses to [`on_data`](Self::on_data). Peers answer each request with
+/// [`Executor::serve`].
+///
+/// The state may move backwards. A replica whose state has diverged installs a checkpoint below its
+/// last executed block, and then re-executes the later blocks. If the process crashes during a
+/// transfer, [`Executor::interrupted_transfer`] returns the checkpoint with which to resume.
 pub struct Transfer {
     me: ReplicaId,
-    /// Nothing below this will do.
+    /// The oldest acceptable checkpoint.
     required: CheckpointCertificate,
     target: Option<Snapshot>,
-    /// Buckets that are not in place yet, or the parts that are not.
+    /// The buckets, or parts of buckets, that are not installed yet.
     wanted: BTreeSet<Piece>,
     peers: Vec<Peer>,
-    /// `f + 1`: of so many peers one is honest, so as many may send the same bucket.
+    /// `f + 1`, the maximum number of peers asked for the same bucket at once. That many peers
+    /// include an honest one.
     weak: usize,
     patience: Patience,
     purpose: Purpose,
-    /// Whether the state is being changed, now or before the process started.
+    /// Whether installation has started modifying the state, in this process or an earlier one.
     is_begun: bool,
     is_done: bool,
-    /// How long nobody was listened to, microseconds.
+    /// The total time in microseconds during which the transfer was too busy to receive responses.
     away_us: u64,
 }
 
 impl Transfer {
-    /// A transfer of this checkpoint, whose signatures were checked, or of a later one if peers
-    /// hold only that. If `repair`, our own state is wrong and not just old.
+    /// Creates a transfer for this checkpoint, or for a later one if peers only have that. The
+    /// certificate's signatures must have been verified. `repair` means that the local state is
+    /// wrong rather than just outdated.
     #[must_use]
     pub fn new(
         executor: &Executor,
@@ -108,8 +115,8 @@ impl Transfer {
         quorum: Quorum,
         me: ReplicaId,
     ) -> Self {
-        // What an earlier transfer has begun to replace is not whole: only what is marked can come
-        // back.
+        // If an earlier transfer has started replacing the state, the old state can only be
+        // restored from a savepoint. Without one, treat this as a repair.
         let is_begun = executor.installing.is_some();
         let is_lost = is_begun && !executor.is_marked;
         Self {
@@ -127,38 +134,40 @@ impl Transfer {
         }
     }
 
-    /// For so many microseconds nobody listened to the peers, but counted the state or put a part
-    /// in place: what they sent meanwhile waits to be heard, and is not late.
+    /// Reports that `us` microseconds were spent hashing or installing state. That time does not
+    /// count towards the peers' timeouts, because their responses may have been waiting.
     pub fn was_away(&mut self, us: u64) {
         self.away_us = self.away_us.saturating_add(us);
     }
 
-    /// By the transfer's own clock, which stands still meanwhile.
+    /// Converts `now` to the transfer's own clock, which excludes the time reported by `was_away`.
     const fn own(&self, now: Instant) -> Instant {
         Instant(now.0.saturating_sub(self.away_us))
     }
 
-    /// The checkpoint that is being fetched; rises when peers only hold a later one.
+    /// Returns the sequence number of the checkpoint being fetched. It increases if peers only have
+    /// a later checkpoint.
     #[must_use]
     pub fn checkpoint(&self) -> Sequence {
         self.required.sequence
     }
 
-    /// Buckets in place and buckets in all; `None` while the manifest is missing.
+    /// Returns the number of installed buckets and the total number of buckets, or `None` until the
+    /// manifest has arrived.
     #[must_use]
     pub fn progress(&self) -> Option<(usize, usize)> {
         let wanted: BTreeSet<u8> = self.wanted.iter().map(|piece| piece.bucket).collect();
         self.target.as_ref().map(|_| (STATE_BUCKETS - wanted.len(), STATE_BUCKETS))
     }
 
-    /// When to call [`on_tick`](Self::on_tick) next.
+    /// Returns the time at which [`on_tick`](Self::on_tick) should next be called.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         let first = self.peers.iter().filter_map(Peer::wake_at).min().filter(|_| !self.is_done);
         first.map(|at| at.plus(self.away_us))
     }
 
-    /// Time passed: gives up on peers that do not answer and asks others.
+    /// Times out peers that have not responded, and sends new requests.
     pub fn on_tick(&mut self, now: Instant) -> Vec<TransferOutput> {
         if self.is_done {
             return Vec::new();
@@ -170,11 +179,11 @@ impl Transfer {
         self.ask(now)
     }
 
-    /// A peer answered. The signatures in a manifest (certificate and header) were checked before,
-    /// as those of every message are; everything else is checked here.
+    /// Handles a peer's response. The caller must have verified the signatures in a manifest (its
+    /// certificate and header), as for any message. Everything else is checked here.
     ///
     /// # Errors
-    /// When our own database fails. What peers send is never an error.
+    /// Fails if the local database fails. Data from peers never causes an error.
     pub fn on_data(
         &mut self,
         executor: &mut Executor,
@@ -196,7 +205,7 @@ impl Transfer {
                 let is_asked =
                     self.target.as_ref().is_some_and(|target| target.certificate.sequence == checkpoint)
                         && self.peers[at].expects(bucket, &after);
-                // C10: what nobody asked for is dropped.
+                // C10: drop unsolicited chunks.
                 if is_asked {
                     self.on_bucket(executor, at, &pairs, last, now, &mut out)?;
                 } else {
@@ -220,7 +229,7 @@ impl Transfer {
         now: Instant,
         out: &mut Vec<TransferOutput>,
     ) -> Result<(), ExecutionError> {
-        // Once one of them is followed, the others' manifests are not needed any more.
+        // Ignore unsolicited manifests, and any that arrive after one has been accepted.
         if !self.peers[at].shows_manifest() || self.target.is_some() {
             return Ok(());
         }
@@ -228,16 +237,17 @@ impl Transfer {
             self.blame(at, why, out);
             return Ok(());
         }
-        // C11: who led nowhere is followed again only where nobody else may help.
+        // C11: if this peer's manifests have repeatedly led nowhere, accept another only if no
+        // other peer can help.
         let is_in_vain = self.peers[at].leads_nowhere() && !self.peers.iter().all(Peer::is_no_help);
-        // C8: a peer that has not come as far is no liar; it just cannot help yet.
+        // C8: a peer with an older checkpoint is not lying. It just cannot help yet.
         if manifest::is_too_old(&manifest, &self.required) || is_in_vain {
             self.peers[at].has_too_little(now);
             return Ok(());
         }
         let is_needless = executor.executed() >= manifest.certificate.sequence;
         if is_needless && self.purpose == Purpose::CatchUp && !self.is_begun {
-            // Blocks have brought us there in the meantime.
+            // Normal execution has reached the checkpoint in the meantime.
             self.give_up(out);
         } else {
             let wanted = executor.begin_install(&manifest.certificate, &manifest.buckets, self.purpose)?;
@@ -280,7 +290,7 @@ impl Transfer {
                 };
                 self.peers[at].misses = 0;
                 self.patience.on_piece(now);
-                // Those who race for it have lost.
+                // Cancel the other peers' downloads of the same piece.
                 self.peers
                     .iter_mut()
                     .filter(|peer| peer.piece() == Some(&assembly.piece))
@@ -293,12 +303,12 @@ impl Transfer {
         Ok(())
     }
 
-    /// C6: what came is certified.
+    /// C6: installs a piece that has been verified against the certificate.
     fn put_in_place(&mut self, executor: &mut Executor, assembly: Assembly) -> Result<(), ExecutionError> {
         self.wanted.remove(&assembly.piece);
         let bucket = assembly.piece.bucket;
         if !assembly.is_kept() {
-            // Too large to be held: it comes again in parts, which find the bucket empty.
+            // The bucket was too large to buffer. Empty it now, and download it again in parts.
             executor.install_bucket(bucket, Vec::new(), LtHash::default())?;
             self.wanted.extend(assembly.into_parts());
             return Ok(());

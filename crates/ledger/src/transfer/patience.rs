@@ -1,15 +1,16 @@
-//! How long a state is awaited from so few peers that all of them may be liars (C11).
+//! The overall timeout for a transfer that is served by so few peers that all of them may be liars
+//! (C11).
 
 use outvote_types::Instant;
 
-/// How long nothing need come, microseconds.
+/// The longest allowed time without progress, in microseconds.
 const PATIENCE_US: u64 = 20_000_000;
-/// What a piece that is in place adds, microseconds.
+/// The extra time granted for each installed piece, in microseconds.
 const PER_PIECE_US: u64 = 1_000_000;
-/// Bytes that add a second.
+/// The number of received bytes that grant one extra second.
 const BYTES_PER_SECOND: u64 = 262_144;
 
-/// Runs out unless the state comes at a pace.
+/// A deadline that expires unless the state arrives at a minimum rate.
 #[derive(Default)]
 pub(crate) struct Patience {
     until: Instant,
@@ -20,7 +21,8 @@ impl Patience {
         Self { until: now.plus(PATIENCE_US) }
     }
 
-    /// Whether it has run out. While so many serve that one of them is honest, it does not begin.
+    /// Returns true if the deadline has passed. The deadline keeps being reset while enough peers
+    /// are serving for one of them to be honest.
     pub(crate) fn is_over(&mut self, now: Instant, is_one_honest: bool) -> bool {
         if is_one_honest {
             *self = Self::begin(now);
@@ -28,18 +30,19 @@ impl Patience {
         self.until <= now
     }
 
-    /// A part of a piece came.
+    /// Extends the deadline for `bytes` of received data.
     pub(crate) fn on_bytes(&mut self, now: Instant, bytes: usize) {
         self.add(now, bytes as u64 * 1_000_000 / BYTES_PER_SECOND);
     }
 
-    /// A piece is in place.
+    /// Extends the deadline for an installed piece.
     pub(crate) fn on_piece(&mut self, now: Instant) {
         self.add(now, PER_PIECE_US);
     }
 
-    /// What comes faster saves up nothing for later. What comes when it has run out brings nothing
-    /// back: a liar would send a byte then, each time.
+    /// Extends the deadline, but never beyond `PATIENCE_US` from now, so that fast progress cannot
+    /// be saved up. An expired deadline is not extended, or a liar could keep reviving it with a
+    /// single byte.
     fn add(&mut self, now: Instant, us: u64) {
         if self.until > now {
             self.until = self.until.max(now).plus(us).min(now.plus(PATIENCE_US));

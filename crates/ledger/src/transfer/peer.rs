@@ -1,28 +1,29 @@
-//! What one peer was asked for, and how it behaves.
+//! Tracks one peer's outstanding request and its reliability during a state transfer.
 
 use super::bucket::{Assembly, Piece};
 use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::{Blob, Instant, ReplicaId};
 
-/// How long a peer may take for one chunk, microseconds.
+/// The initial timeout for one chunk, in microseconds.
 pub const CHUNK_TIMEOUT_US: u64 = 2_000_000;
-/// How long a peer may take whose answers came when they were not waited for any more: its link is
-/// slow, or several share ours.
+/// The maximum chunk timeout, for a peer whose responses have arrived late. Its connection may be
+/// slow, or several peers may be sharing ours.
 const SLOW_CHUNK_TIMEOUT_US: u64 = 8 * CHUNK_TIMEOUT_US;
-/// How long a peer that could not help is left alone, microseconds.
+/// How long to wait before asking a peer again after it could not help, in microseconds.
 pub const REST_US: u64 = 1_000_000;
-/// How long a bucket may take besides what its bytes are given, microseconds.
+/// The time allowed for a bucket in addition to the time granted for its bytes, in microseconds.
 const BUCKET_GRACE_US: u64 = 30_000_000;
-/// Bytes that a peer must deliver per second after the grace, so that none can hold a bucket up
-/// with tiny chunks.
+/// The minimum average rate in bytes per second after the grace period, so that a peer cannot stall
+/// a bucket by sending tiny chunks.
 const BYTES_PER_SECOND_MIN: u64 = 65_536;
 
-/// So many times in a row late, and a peer counts as having nothing.
+/// The number of consecutive timeouts after which a peer is considered unable to help.
 const MISSES_MAX: u32 = 3;
-/// So many times its manifest led to no state, and nothing more is expected of it.
+/// The number of times that a peer's manifest may be accepted without the transfer completing,
+/// before the peer is considered unable to help.
 const OFFERS_MAX: u32 = 3;
 
-/// The one thing that a peer is asked for at a time.
+/// The outstanding request to a peer. Each peer has at most one.
 pub(crate) enum Task {
     Manifest { deadline: Instant },
     Bucket { assembly: Box<Assembly>, since: Instant, deadline: Instant },
@@ -48,27 +49,27 @@ impl Task {
     }
 }
 
-/// One peer.
+/// The transfer's knowledge of one peer.
 pub(crate) struct Peer {
     pub(crate) id: ReplicaId,
     pub(crate) task: Option<Task>,
-    /// It sent something wrong and is not asked again.
+    /// Whether the peer has sent invalid data, in which case it is not asked again.
     pub(crate) is_liar: bool,
-    /// It does not have the checkpoint that is being fetched.
+    /// Whether the peer has reported that it does not have the checkpoint being fetched.
     pub(crate) is_gone: bool,
-    /// It said that it has no checkpoint which would do.
+    /// Whether the peer has reported that it has no acceptable checkpoint.
     has_none: bool,
-    /// How often it was late.
+    /// The peer's total number of timeouts.
     pub(crate) strikes: u32,
-    /// How often it was late since it last showed a manifest, or delivered a whole bucket.
+    /// The number of timeouts since the peer last delivered a manifest or a complete piece.
     pub(crate) misses: u32,
-    /// How often its manifest was followed.
+    /// The number of times that this peer's manifest was accepted.
     pub(crate) offers: u32,
-    /// How long it may take for one chunk, microseconds.
+    /// The peer's current timeout for one chunk, in microseconds.
     chunk_us: u64,
-    /// It was given up with a chunk that may still come.
+    /// Whether a request for a chunk timed out, so that its response may still arrive.
     is_overdue: bool,
-    /// The same with a manifest.
+    /// Whether a request for a manifest timed out, so that its response may still arrive.
     owes_manifest: bool,
     rest_until: Option<Instant>,
 }
@@ -91,7 +92,7 @@ impl Peer {
         }
     }
 
-    /// The part of the state that it was asked for.
+    /// Returns the piece that the peer is currently sending, if any.
     pub(crate) fn piece(&self) -> Option<&Piece> {
         match &self.task {
             Some(Task::Bucket { assembly, .. }) => Some(&assembly.piece),
@@ -99,7 +100,7 @@ impl Peer {
         }
     }
 
-    /// Whether this is the chunk that it was asked for.
+    /// Returns true if the peer's outstanding request is for this chunk.
     pub(crate) fn expects(&self, bucket: u16, after: &Blob<MAX_KEY_BYTES>) -> bool {
         match &self.task {
             Some(Task::Bucket { assembly, .. }) => {
@@ -136,7 +137,7 @@ impl Peer {
         }
     }
 
-    /// Asks it for this piece.
+    /// Assigns `piece` to this peer.
     pub(crate) fn begin(&mut self, piece: Piece, now: Instant) {
         self.task = Some(Task::bucket(piece, now, self.chunk_us));
     }
@@ -147,8 +148,9 @@ impl Peer {
         }
     }
 
-    /// Its manifest came: says whether it was asked for one. C10: also where it was given up
-    /// meanwhile. If each takes longer than that on this link, no transfer would ever begin.
+    /// Handles the arrival of a manifest, and returns true if one was requested from this peer.
+    /// C10: a late manifest counts too, because on a connection where every manifest is late, no
+    /// transfer could ever start otherwise.
     pub(crate) fn shows_manifest(&mut self) -> bool {
         let was_late = std::mem::take(&mut self.owes_manifest);
         let is_awaited = matches!(self.task, Some(Task::Manifest { .. }));
@@ -157,14 +159,16 @@ impl Peer {
         }
         let was_asked = is_awaited || was_late;
         if was_asked {
-            // It is there after all, and has as much time as any other to send what belongs to it.
+            // The peer is alive after all, so give it as many attempts as any other peer to send
+            // the buckets.
             self.misses = 0;
         }
         was_asked
     }
 
-    /// C10: a chunk came that is not waited for. If that is because it was given up, it gets more
-    /// time: it would be late for ever. Perhaps it was asked for something else meanwhile.
+    /// C10: handles an unexpected chunk. If an earlier request timed out, the peer's timeout is
+    /// doubled, because it would otherwise always be late. The peer may have been given another
+    /// request in the meantime.
     pub(crate) fn on_late_chunk(&mut self) {
         if std::mem::take(&mut self.is_overdue) {
             self.chunk_us = self.chunk_us.saturating_mul(2).min(SLOW_CHUNK_TIMEOUT_US);
@@ -172,7 +176,7 @@ impl Peer {
     }
 
     pub(crate) fn on_gone(&mut self, now: Instant) {
-        // Only an answer to something: an unasked GONE is no news.
+        // Ignore a GONE that does not answer an outstanding request.
         if self.task.is_some() {
             self.is_gone = self.piece().is_some();
             self.has_none = !self.is_gone;
@@ -180,24 +184,25 @@ impl Peer {
         }
     }
 
-    /// Its manifest is of a checkpoint that will not do.
+    /// Records that the peer's manifest is not acceptable, and backs off from the peer.
     pub(crate) fn has_too_little(&mut self, now: Instant) {
         self.has_none = true;
         self.rest(now);
     }
 
-    /// C11: a liar may show a true manifest again and again, and never send what belongs to it.
+    /// C11: returns true if the peer's manifests have repeatedly led nowhere. A liar could keep
+    /// sending a valid manifest and never send its buckets.
     pub(crate) fn leads_nowhere(&self) -> bool {
         self.offers >= OFFERS_MAX
     }
 
-    /// Whether it cannot be expected to help with any checkpoint.
+    /// Returns true if the peer is unlikely to help with any checkpoint.
     pub(crate) fn is_no_help(&self) -> bool {
         self.has_none || self.is_liar || self.misses >= MISSES_MAX || self.leads_nowhere()
     }
 
-    /// Whether it cannot be expected to help with this checkpoint: silence must not keep us waiting
-    /// for ever.
+    /// Returns true if the peer is unlikely to help with the current checkpoint. Repeated timeouts
+    /// count, so that a silent peer cannot stall the transfer forever.
     pub(crate) fn is_useless(&self) -> bool {
         self.is_gone || self.is_liar || self.misses >= MISSES_MAX
     }

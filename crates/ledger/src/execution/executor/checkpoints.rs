@@ -1,4 +1,4 @@
-//! Checkpoints on their way to the disk (C1, D5).
+//! Flushing checkpoints to disk and taking their snapshots (C1, D5).
 
 use super::Executor;
 use crate::error::ExecutionError;
@@ -8,12 +8,12 @@ use outvote_types::{Digest, Sequence};
 use std::sync::Arc;
 
 impl Executor {
-    /// Whether a checkpoint is due after the last block, and was not begun.
+    /// Returns true if a checkpoint is due at the last executed block and has not been started.
     pub(crate) const fn is_checkpoint_due(&self) -> bool {
         self.is_checkpoint_due
     }
 
-    /// Begins to make a checkpoint durable if one is due, and says its root.
+    /// If a checkpoint is due, starts flushing it and returns its state root.
     pub(crate) fn begin_checkpoint(&mut self) -> Result<Option<Digest>, ExecutionError> {
         if !std::mem::take(&mut self.is_checkpoint_due) {
             return Ok(None);
@@ -21,8 +21,8 @@ impl Executor {
         if !planted::is_on(Bug::SnapshotBeforeFlush) {
             self.begin_flush()?;
         }
-        // The overlay went into that flush, so the sums are those of the checkpoint until the next
-        // block.
+        // The flush took all changes from the overlay, so the bucket hashes match the checkpoint
+        // until the next block is executed.
         let due = self.due_here();
         let root = due.as_ref().map_or_else(|| self.store.root(), |due| due.state_root);
         if let Some(due) = due.as_ref().filter(|_| planted::is_on(Bug::CheckpointToldEarly)) {
@@ -32,29 +32,29 @@ impl Executor {
         if planted::is_on(Bug::SnapshotBeforeFlush) {
             self.take_due_snapshot()?;
         }
-        // Where the database is quick it is done already.
+        // With a fast database, the flush may already be complete.
         self.is_settled()?;
         Ok(Some(root))
     }
 
-    /// The state as it is now, if it is one after a block.
+    /// Describes the current state as a checkpoint. Returns `None` at genesis.
     fn due_here(&mut self) -> Option<Due> {
         let header = self.executed.header.clone()?;
         Some(Due { header, buckets: self.store.bucket_digests(), state_root: self.store.root() })
     }
 
-    /// Takes the snapshot of the state that is durable, which is the one after the last executed
+    /// Takes a snapshot of the durable state, which must be up to date with the last executed
     /// block.
     pub(crate) fn take_snapshot(&mut self) -> Result<(), ExecutionError> {
         self.due = self.due_here();
         self.take_due_snapshot()
     }
 
-    /// The state as it is now, made durable and to be read at leisure; `None` if this cluster has
-    /// executed nothing yet.
+    /// Flushes the current state and returns a snapshot of it that later blocks do not affect.
+    /// Returns `None` if this cluster has not executed any block yet.
     ///
     /// # Errors
-    /// When a state transfer is under way or the database fails, now or before.
+    /// Fails if a state transfer is in progress, or if the database fails or has failed before.
     pub fn freeze(&mut self) -> Result<Option<Arc<CheckpointState>>, ExecutionError> {
         self.refuse_if_unreadable()?;
         self.flush()?;
@@ -62,7 +62,8 @@ impl Executor {
         Ok(self.checkpoints.all().last().cloned())
     }
 
-    /// D5: what is due is durable, and nothing later is yet.
+    /// D5: takes the pending checkpoint's snapshot. Call this when the checkpoint is durable and no
+    /// later block is.
     pub(crate) fn take_due_snapshot(&mut self) -> Result<(), ExecutionError> {
         let Some(due) = self.due.take() else { return Ok(()) };
         let snapshot = self.store.backend().snapshot();
@@ -74,16 +75,19 @@ impl Executor {
         Ok(())
     }
 
-    /// D5: the checkpoints whose snapshots became durable since this was last asked for, with their
-    /// roots: only now may a replica vote for them. [`is_settled`](Self::is_settled) and the next
-    /// block find out. One at which the state was opened is among them, since the process may have
-    /// ended before it could vote.
+    /// D5: returns the sequence number and state root of each checkpoint whose snapshot has become
+    /// durable since the last call. A replica may only vote for a checkpoint after this has
+    /// reported it.
+    ///
+    /// Calling [`is_settled`](Self::is_settled) or executing a block detects completed flushes. If
+    /// the state was opened at a checkpoint, that checkpoint is reported too, because the previous
+    /// process may have exited before voting for it.
     pub fn new_checkpoints(&mut self) -> Vec<(Sequence, Digest)> {
         std::mem::take(&mut self.untold)
     }
 
-    /// How many blocks, and how many bytes of blocks, may follow before the next checkpoint is due
-    /// at the latest (C1).
+    /// Returns the number of blocks and the number of bytes until the next checkpoint, which is due
+    /// when either runs out (C1).
     #[must_use]
     pub const fn until_checkpoint(&self) -> (u64, u64) {
         let parameters = &self.config.parameters;
@@ -92,12 +96,12 @@ impl Executor {
         (blocks, parameters.checkpoint_bytes.saturating_sub(self.executed.bytes))
     }
 
-    /// The state's root at this checkpoint, if that is on its way to the disk.
+    /// Returns the state root of `checkpoint` if that checkpoint is currently being flushed.
     pub(crate) fn root_under_way(&self, checkpoint: Sequence) -> Option<Digest> {
         self.due.as_ref().filter(|due| due.sequence() == checkpoint).map(|due| due.state_root)
     }
 
-    /// Whether a checkpoint is on its way to the disk.
+    /// Returns true if a checkpoint is being flushed.
     #[must_use]
     pub const fn is_checkpoint_under_way(&self) -> bool {
         self.due.is_some()

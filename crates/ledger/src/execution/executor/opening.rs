@@ -1,4 +1,4 @@
-//! Opens what the backend holds: whose state it is, in which format, and how far it has come.
+//! Opens the state in a backend, and checks its cluster, format version and execution progress.
 
 use super::{Executed, Executor, ExecutorConfig};
 use crate::error::ExecutionError;
@@ -9,14 +9,15 @@ use borsh::BorshDeserialize;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence, decode, encode};
 
-/// The format of the state in the backend, and of what a node keeps beside it in the same database.
+/// The format version of the state, and of the other data that a node stores in the same database.
 pub(crate) const FORMAT: u32 = 3;
 
 impl Executor {
-    /// Opens a state, or begins one in an empty backend.
+    /// Opens the state in `backend`, or initialises a new state if the backend is empty.
     ///
     /// # Errors
-    /// When the backend fails, is damaged, or belongs to another cluster or a newer program.
+    /// Fails if the backend fails, is corrupt, belongs to another cluster or has an unsupported
+    /// format.
     pub fn open(
         backend: Box<dyn Backend>,
         application: Box<dyn Application>,
@@ -25,10 +26,11 @@ impl Executor {
         Self::open_with(backend, application, config, HashMemo::default())
     }
 
-    /// As [`open`](Self::open), and shares what is hashed with others in this process.
+    /// Like [`open`](Self::open), but shares a cache of hash results with other executors in this
+    /// process.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// Fails in the same cases as [`open`](Self::open).
     pub fn open_with(
         mut backend: Box<dyn Backend>,
         application: Box<dyn Application>,
@@ -42,7 +44,8 @@ impl Executor {
         let installed = backend.get(layout::INSTALLED)?;
         let mut executed = read_executed(&*backend, &config)?;
         let outvoted = match installed.as_deref() {
-            // An earlier program did not say; nothing is lost for good by taking it for wrong.
+            // Older versions did not record whether the replaced state was wrong. Assume that it
+            // was, which loses nothing permanently.
             Some([]) => Some(executed.sequence),
             _ => read(&*backend, layout::INSTALLED, "what a state transfer replaced")?.flatten(),
         };
@@ -81,7 +84,7 @@ impl Executor {
         Ok(executor)
     }
 
-    /// Goes on from what is durable.
+    /// Reloads the execution progress from the durable state.
     pub(crate) fn reread_executed(&mut self) -> Result<(), ExecutionError> {
         let executed = read_executed(self.store.backend(), &self.config)?;
         self.set_executed(executed);
@@ -95,8 +98,8 @@ fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<
     if let Some(found) = format.filter(|found| *found != FORMAT) {
         return Err(ExecutionError::NewerFormat { found, known: FORMAT });
     }
-    // A home without anything agreed is nobody's yet: a start with the wrong committee file does
-    // not spoil it.
+    // A replica directory without committed data is not tied to a cluster yet, so starting once
+    // with the wrong committee file does no harm.
     let is_blank = config.is_home_blank
         && backend.get(layout::ORIGIN)?.is_none()
         && backend.get(layout::EXECUTED)?.is_none()
@@ -111,9 +114,11 @@ fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<
     }
 }
 
-/// A cluster that went on from an earlier one's state numbers its blocks on, as the state says too.
-/// Where that state is lost and nothing was executed since, no block can be executed on what is
-/// left: it counts as a transfer that began, of whichever checkpoint is stable first.
+/// Checks that the state's block numbering offset matches the configured one.
+///
+/// If the cluster was started from a snapshot but the imported state has been lost, no block can be
+/// executed on the empty database. It is then marked as an interrupted state transfer, which
+/// accepts the first stable checkpoint.
 fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<(), ExecutionError> {
     let stored: Option<Origin> = read(backend, layout::ORIGIN, "where its numbers begin")?;
     let is_used = backend.get(layout::EXECUTED)?.is_some() || backend.get(layout::INSTALLING)?.is_some();
@@ -133,15 +138,15 @@ fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<()
     }
 }
 
-/// Goes back to the checkpoint that is marked; what followed it is executed again, from the log.
-/// Says whether a mark is left: that of a transfer under way.
+/// Rolls back to the checkpoint in the savepoint, so that later blocks are re-executed from the
+/// log. Returns true if a savepoint remains, which happens only during a state transfer.
 fn go_back_to_checkpoint(backend: &mut dyn Backend, is_installing: bool) -> Result<bool, BackendError> {
     let is_marked = backend.is_marked()?;
     if is_installing || !is_marked {
         return Ok(is_marked);
     }
     if backend.get(layout::INSTALLED)?.is_some() {
-        // The process died right after a transfer's last change.
+        // The process crashed just after finishing a state transfer, so the savepoint is obsolete.
         backend.unmark()?;
     } else {
         backend.go_back()?;
