@@ -1,49 +1,48 @@
-//! What a replica is told once, when it starts.
+//! A replica's configuration, which is fixed at startup.
 
 use outvote_types::{Base, Committee, ReplicaId};
 
-/// Who this replica is and how it is tuned.
+/// A replica's identity, committee and tuning.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The committee; all members hold the same.
+    /// The committee, which must be identical on all replicas.
     pub committee: Committee,
-    /// Where its epoch begins.
+    /// The block from which the committee's epoch starts.
     pub base: Base,
-    /// This replica's index in it.
+    /// This replica's index in the committee.
     pub me: ReplicaId,
-    /// Local tuning; no choice in it can break agreement.
+    /// Local tuning, which cannot affect safety.
     pub tunables: Tunables,
 }
 
-/// Local tuning. Members may differ in it: safety never depends on it.
+/// Local tuning. Replicas may use different values, because safety never depends on them.
 #[derive(Clone, Debug)]
 pub struct Tunables {
-    /// A batch is cut when it holds this many requests.
+    /// The number of requests at which a batch is full.
     pub batch_count_max: usize,
-    /// Under load a batch may hold so many times as much; 1 for never.
+    /// The factor by which a batch may exceed `batch_count_max` under load. 1 disables growth.
     pub batch_growth: usize,
-    /// A batch is cut when it holds this many bytes.
+    /// The size in bytes at which a batch is full.
     pub batch_bytes_max: usize,
-    /// A batch is cut when its oldest request waited this long and the pipeline is not idle,
-    /// microseconds.
+    /// How long a batch waits for more requests while other blocks are in flight, in microseconds.
     pub linger_us: u64,
-    /// Proposed and not yet committed blocks at most (K).
+    /// The maximum number of proposed but uncommitted blocks (K).
     pub in_flight_max: u64,
-    /// The base of the view timeout (T0), microseconds.
+    /// The initial view timeout (T0), in microseconds.
     pub timeout_base_us: u64,
-    /// The view timeout's ceiling, microseconds.
+    /// The maximum view timeout, in microseconds.
     pub timeout_max_us: u64,
-    /// Requests in the pool at most; more are refused as busy.
+    /// The maximum number of requests in the pool. Further requests are rejected as busy.
     pub pool_requests_max: usize,
-    /// Bytes in the pool at most.
+    /// The maximum total size of the requests in the pool.
     pub pool_bytes_max: usize,
-    /// Committed and not yet executed blocks at most before proposals pause (E).
+    /// Proposals pause when more than this many committed blocks are waiting for execution (E).
     pub execution_lag_max: u64,
-    /// The tolerance of a header's time into the past (D), microseconds.
+    /// How far a header's timestamp may be in the past (D), in microseconds.
     pub time_behind_us: u64,
-    /// The tolerance of a header's time into the future (P), microseconds.
+    /// How far a header's timestamp may be in the future (P), in microseconds.
     pub time_ahead_us: u64,
-    /// How far ahead of need the vote lease is extended (L).
+    /// The number of sequence numbers by which the voting lease is extended at a time (L).
     pub lease_slots: u64,
 }
 

@@ -1,86 +1,90 @@
-//! Whether an epoch is to be entered, and with which promise (H13, H14). Whoever has the disks asks
-//! here at every start, after each new border proof, and when its state has become durable.
+//! Decides whether a replica must enter a new epoch, and with which voting state (H13, H14).
+//!
+//! The code that owns the disks calls this at every startup, after each new proof of a membership
+//! change, and whenever the state has become durable.
 
 use crate::record::{Promise, Record, Recovered, Voting};
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Base, Committee, Epoch, PublicKey, ReplicaId, Sequence};
 
-/// What a home holds.
+/// The contents of a replica directory that determine its next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// Up to which block its state is durable.
+    /// The last block included in the durable state.
     pub state: Sequence,
-    /// The epoch of its newest log; that of a new home is 0.
+    /// The epoch of the newest log, which is 0 in a new replica directory.
     pub log: Option<Epoch>,
-    /// What [`may_vote`] says of that log.
+    /// The result of [`may_vote`] for the newest log.
     pub may_vote: bool,
 }
 
-/// What is to be done next.
+/// The next step for a replica directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry {
-    /// The newest log is of the present epoch. Each older one gets its [`closing`], durably; then
-    /// the replica starts.
+    /// The newest log belongs to the current epoch. Durably append the [`closing`] records to each
+    /// older log, and then start the replica.
     Run {
-        /// Its place in the committee.
+        /// The replica's index in the committee.
         me: ReplicaId,
     },
-    /// A log for the present epoch is to be made, whole or not at all. Then ask again.
+    /// Atomically create a log for the current epoch, and then call `entry` again.
     Enter {
-        /// The place in the committee.
+        /// The replica's index in the committee.
         me: ReplicaId,
-        /// All that the log holds; without one the replica follows as an observer.
+        /// The new log's only record. If it is `None`, the replica becomes an observer.
         promise: Option<Promise>,
     },
-    /// The state behind the border is to be made durable, or copied first. Then ask again. The
-    /// blocks up to the newest log's own border are to be executed from that log, if they are not
-    /// yet: it may hold their only copies.
+    /// Make the state after the previous epoch's final block durable, copying it from a peer if
+    /// necessary, and then call `entry` again. First execute any remaining blocks of the newest
+    /// log, because it may have their only copies.
     Copy,
-    /// This key is not one of the present committee. A former member executes its last blocks as
-    /// with [`Copy`](Self::Copy).
+    /// This key is not in the current committee. A former member still executes its last blocks, as
+    /// for [`Copy`](Self::Copy).
     Outside,
-    /// The log is of a later epoch than the proofs lead to: no replica may run.
+    /// The log belongs to a later epoch than the stored proofs reach, so the replica must not run.
     LacksProofs,
 }
 
-/// What the home with this consensus key is to do, where `present` is the latest committee that is
-/// proven, and begins at `base`.
+/// Returns the next step for the replica with consensus key `key`. `present` is the latest proven
+/// committee, and `base` is the block from which its epoch starts.
 #[must_use]
 pub fn entry(present: &Committee, base: &Base, key: &PublicKey, found: Found) -> Entry {
     let epoch = present.epoch();
     if found.log > Some(epoch) {
-        // H13: nothing of an old epoch leaves once a later one has a log.
+        // H13: never send messages in an old epoch once a later epoch has a log.
         return Entry::LacksProofs;
     }
     let mut places = (0..).map(ReplicaId).zip(&present.members);
     let Some((me, _)) = places.find(|(_, member)| member.consensus_key == *key) else {
         return Entry::Outside;
     };
-    // H13: no log of this epoch leads up to the border, and no replica of it can judge such blocks.
-    // That holds for a state that was lost later, too.
+    // H13: this epoch's replica can neither replay nor verify earlier blocks, so it needs the state
+    // at the epoch's start. This also applies if the state was lost later.
     if found.state < base.sequence && !planted::is_on(Bug::EntersBeforeState) {
         return Entry::Copy;
     }
     if found.log == Some(epoch) || epoch == Epoch(0) {
         return Entry::Run { me };
     }
-    // H14: each border would otherwise give a wiped member back a vote whose past is unknown.
+    // H14: otherwise every membership change would restore the vote of a wiped replica whose
+    // earlier votes are unknown.
     let is_whole = (found.log.is_some() && found.may_vote) || planted::is_on(Bug::BorderHealsLostDisk);
     Entry::Enter { me, promise: is_whole.then(|| Promise::first(epoch, base)) }
 }
 
-/// H14: whether the log of this epoch has its promises, and may vote by them.
+/// H14: returns true if the log has intact voting state that allows voting in `epoch`.
 #[must_use]
 pub fn may_vote(log: &Recovered, epoch: Epoch) -> bool {
-    // D19, D24: a promise to vote no more is of no committee's epoch.
+    // D19, D24: a retirement record has an epoch that matches no committee.
     !matches!(log.voting, Voting::Observer { .. })
         && !log.records.contains(&Record::Retired)
         && last_promise(log).is_some_and(|promise| promise.epoch == epoch)
 }
 
-/// H13, D24: the records with which an old log promises to vote no more; none if it has. Should the
-/// new log be lost, this one then gives no second first promise.
+/// H13, D24: returns the records that permanently end voting in an old log, or none if it is
+/// already closed. If the new log is lost, the old one then cannot grant a fresh voting state
+/// again.
 #[must_use]
 pub fn closing(log: &Recovered) -> Vec<Record> {
     let open =

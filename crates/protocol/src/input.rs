@@ -1,4 +1,4 @@
-//! Everything that can happen to a replica. What is not listed cannot affect one.
+//! The state machine's inputs. Nothing else can affect a replica.
 
 use crate::output::Ticket;
 use alloc::boxed::Box;
@@ -8,89 +8,87 @@ use outvote_types::{
     SignedHeader, Verified,
 };
 
-/// One event. Each comes with the monotonic time and the wall-clock time at which it happened.
+/// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A message whose every signature holds. `from` is the authenticated link on which it came;
-    /// our own messages come back through this door too (`from` is this replica), once what they
-    /// promise is durable and they are signed.
+    /// A message whose signatures have all been verified. The replica's own messages also return
+    /// through this input, with `from` set to itself, once they are signed and the state behind
+    /// them is durable.
     Message {
-        /// The link's other end, not necessarily the signer.
+        /// The peer on the authenticated connection, which need not be the signer.
         from: ReplicaId,
-        /// The message.
+        /// The verified message.
         message: Verified<Message>,
     },
-    /// Requests of our own clients that came together: what may be proposed is proposed once all of
-    /// them are here.
+    /// Requests that arrived together from this replica's clients. All are added before the leader
+    /// proposes.
     Requests(Vec<Verified<Request>>),
-    /// A batch with this digest holds a request that no rule allows (a bad signature, an empty
-    /// envelope). The leader that signed a header with it has misbehaved.
+    /// A batch contains an invalid request, such as one with a bad signature or no operations. A
+    /// leader that proposed the batch has misbehaved.
     InvalidBatch {
         /// The batch's digest.
         digest: Digest,
     },
-    /// The change of the members that is complete and may be ordered now, or that there is none any
-    /// more. The leader has been shown it.
+    /// The fully signed membership change that may now be proposed, or `None` if none is pending
+    /// any more. The leader has already been sent the change.
     Change(Option<Verified<Control>>),
-    /// A peer brought a header whose change does not hold (H5).
+    /// A peer sent a header with an invalid membership change (H5).
     InvalidChange {
-        /// The link's other end.
+        /// The peer that sent the header.
         from: ReplicaId,
     },
-    /// The records of this ticket, and of all earlier ones, are on disk.
+    /// The writes with this ticket and all earlier tickets are durable.
     Durable(Ticket),
-    /// The application executed a committed block. By then clients have this replica's word on it,
-    /// as far as [`may_reply`](crate::Replica::may_reply) allows that (R1).
+    /// The application has executed a committed block. Clients have already been sent their
+    /// replies, if [`may_reply`](crate::Replica::may_reply) allows it (R1).
     Executed {
-        /// The block's place.
+        /// The block's sequence number.
         sequence: Sequence,
-        /// The state's root after it, where a checkpoint is due.
+        /// The state root after the block, if a checkpoint is due.
         state_root: Option<Digest>,
     },
-    /// Requests that an executed block ordered, and that left their session as it was (E6, E9).
+    /// An executed block contained requests that were rejected without using up their nonces, so
+    /// they may be ordered again (E6, E9).
     PutOff {
-        /// The block's place.
+        /// The block's sequence number.
         sequence: Sequence,
-        /// The requests, by session and nonce.
+        /// The requests, identified by session and nonce.
         requests: Vec<(PublicKey, Nonce)>,
     },
-    /// The snapshot of a checkpoint, the state after an executed block where one is due, is
-    /// durable.
+    /// The state at a checkpoint is now durable, so the replica may vote for it.
     CheckpointTaken {
-        /// The block's place.
+        /// The checkpoint's sequence number.
         sequence: Sequence,
-        /// The state's root.
+        /// The state root at the checkpoint.
         state_root: Digest,
     },
-    /// A state fetched from peers is installed and durable; execution goes on above it.
+    /// A state fetched from peers is installed and durable, and execution continues from it.
     StateInstalled {
-        /// The checkpoint that proved it.
+        /// The checkpoint certificate that proves the state.
         certificate: CheckpointCertificate,
         /// The header of the checkpoint's block.
         header: Box<SignedHeader>,
     },
-    /// No state was fetched: no peer could send one to its end, or ours had come as far by itself;
-    /// execution goes on above our own one.
+    /// A state transfer ended without installing a state, because no peer could send all of it or
+    /// the local state caught up. Execution continues from the local state.
     StateKept {
-        /// The header of the last executed block; `None` at genesis.
+        /// The header of the last executed block, or `None` at genesis.
         header: Option<Box<SignedHeader>>,
     },
-    /// The process is about to stop in order; nothing more is asked of this replica but to say
-    /// farewell.
+    /// The process is shutting down cleanly, so the replica should notify its peers.
     Stopping,
-    /// The disk has not finished a write for so long that nothing may rest on it, or it has at last
-    /// (D28).
+    /// A disk write has been pending for too long, or has finally completed (D28).
     Disk {
-        /// Whether it is stuck.
+        /// Whether the disk is stuck.
         is_stuck: bool,
     },
-    /// A link went up or down.
+    /// The connection to a peer was established or lost.
     Link {
-        /// The other end.
+        /// The peer at the other end.
         peer: ReplicaId,
-        /// Whether it is usable.
+        /// Whether the connection is now usable.
         up: bool,
     },
-    /// Time passed.
+    /// Time has passed, so timers may have expired.
     Tick,
 }

@@ -1,15 +1,26 @@
-//! Ring 1: the rules of one replica. Pure: no bytes, no keys, no clock, no I/O.
+//! The BFT consensus protocol of one replica, as a deterministic state machine. This crate is
+//! internal to Outvote; applications should depend on `outvote` instead.
 //!
 //! Everything that can happen to a replica is an [`Input`]; everything that it can ask for is an
 //! [`Output`]. The rules carry the numbers of `docs/reference/protocol-rules.md`.
 //!
-//! Read `replica` first, then the rooms in this order: `agreement` and `durable` are all that can
-//! break safety; `leadership`, `requests` and `catch_up` cost time at most.
+//! If you are new to BFT, read `docs/bft.md` first. Then read `replica`, which dispatches the
+//! inputs, and these modules in order. Only the first two can break safety.
+//!
+//! 1. `agreement`: proposing, the two rounds of voting, and the view change.
+//!
+//! 2. `durable`: the state that must be on disk before a vote is sent, and crash recovery.
+//!
+//! 3. `leadership`: timeouts and other reasons to replace the leader.
+//!
+//! 4. `requests`: the pool of pending client requests.
+//!
+//! 5. `catch_up`: checkpoints, and fetching missing blocks or state.
 #![no_std]
 
 extern crate alloc;
 
-// The one door: what comes in, what goes out, and the replica behind it.
+// The public interface: the replica, its inputs and its outputs.
 mod config;
 mod entry;
 mod input;
@@ -27,7 +38,7 @@ mod requests;
 
 mod catch_up;
 
-// What all rooms share, and what others may see of a replica.
+// Shared helpers, and read-only views of a replica.
 mod invariants;
 mod limits;
 mod peer;

@@ -1,4 +1,4 @@
-//! Everything that a replica can ask for.
+//! The state machine's outputs: the actions that a replica asks its caller to perform.
 
 use crate::record::Record;
 use crate::suspicion::Suspicion;
@@ -13,209 +13,214 @@ use outvote_types::{
     TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
 };
 
-/// Names one group of records; tickets rise, and a later one is durable only after all earlier
-/// ones.
+/// The ID of one write to the log. Tickets increase, and writes become durable in ticket order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// To whom a message goes. Never to ourselves: our own copy comes back by itself.
+/// The peers to which a message is sent. The sender's own copy is looped back separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recipients {
-    /// All other members.
+    /// All other replicas.
     Others,
-    /// One of them.
+    /// A single peer.
     One(ReplicaId),
-    /// No peer: it is only signed and comes back to us.
+    /// No peer. The message is only signed and looped back to this replica.
     Myself,
 }
 
-/// What is to be sent. Ring 2 signs the bodies that are not signed yet. What is large is boxed: a
-/// draft is moved a few times on its way out.
+/// An outgoing message that the caller signs, unless it is already complete. Large fields are
+/// boxed, because a draft is moved several times.
 #[derive(Clone, Debug)]
 pub enum Draft {
-    /// Sign the header and our PREPARE for it; send both with the batches.
+    /// A proposal. Sign the header and a PREPARE for it, and send both with the batches.
     Propose {
-        /// The header.
+        /// The proposed block's header.
         header: Box<Header>,
-        /// Its batches, in its order.
+        /// The block's batches, in the header's order.
         batches: Vec<Sealed<Batch>>,
     },
-    /// Sign the vote; send it with the echo.
+    /// A first-round vote. Sign it and send it with the leader's header.
     Prepare {
-        /// The vote.
+        /// The unsigned vote.
         vote: Vote,
-        /// The header that it is for.
+        /// The leader-signed header of the block.
         header: Box<SignedHeader>,
     },
-    /// Sign the vote.
+    /// A second-round vote to sign.
     Commit(Vote),
-    /// Sign the suspicion.
+    /// A request for a new leader, to be signed.
     Suspect(Suspect),
-    /// Sign the head; send it with what it claims.
+    /// A VIEWCHANGE. Sign the head and send it with both certificates.
     ViewChange {
-        /// The head.
+        /// The part to sign, which names the new view and this replica's lock.
         head: ViewChangeHead,
-        /// The certificate that it names.
+        /// The lock's certificate.
         certificate: Option<Box<Certificate>>,
-        /// The right to be in this view.
+        /// The timeout certificate that justifies the new view.
         timeout: Box<TimeoutCertificate>,
     },
-    /// Sign the body; send it with its base's certificate.
+    /// A NEWVIEW. Sign the body and send it with the base block's certificate.
     NewView {
-        /// The body.
+        /// The part to sign, which contains a quorum of VIEWCHANGE heads.
         body: NewViewBody,
-        /// The base's certificate.
+        /// The certificate of the view's base block.
         certificate: Option<Box<Certificate>>,
     },
-    /// Sign the heartbeat.
+    /// A leader's heartbeat to sign.
     Heartbeat(Heartbeat),
-    /// Sign the status.
+    /// A progress report to sign.
     Status(outvote_types::Status),
-    /// Sign the checkpoint vote.
+    /// A checkpoint vote to sign.
     Checkpoint(CheckpointVote),
-    /// Sign the fetch.
+    /// A request for missing data, to be signed.
     Fetch(Fetch),
-    /// Already complete: a certificate, a retransmission, evidence, relayed requests, data.
+    /// A message that needs no new signature, such as a certificate, a retransmission, evidence,
+    /// relayed requests or data.
     Ready(Box<Message>),
 }
 
-/// One effect.
+/// An action for the caller to perform.
 #[derive(Clone, Debug)]
 pub enum Output {
-    /// Append these records as one group, and say [`crate::Input::Durable`] when they are on disk.
+    /// Append these records to the log as one group, and report [`crate::Input::Durable`] once they
+    /// are on disk.
     Persist {
         /// The records, in order.
         records: Vec<Record>,
-        /// The group's name.
+        /// The ticket to report when the write is durable.
         ticket: Ticket,
     },
-    /// Sign, feed back to us and send.
+    /// Sign a message, loop it back to this replica as an input, and send it.
     Send {
-        /// To whom.
+        /// The recipients.
         to: Recipients,
-        /// What.
+        /// The message to sign.
         draft: Draft,
-        /// Not before this is durable.
+        /// The write that must be durable before the message is signed and sent.
         after: Option<Ticket>,
     },
-    /// Execute and archive.
+    /// Execute and archive this committed block.
     Commit(Arc<Ordered>),
-    /// A later COMMIT certificate for already emitted blocks: archive it (receipts walk to it).
+    /// Archive this commit certificate, which arrived after its block was output. Receipts use it.
     Certified(Certificate),
-    /// The last block that was committed is the border, and the epoch is over. COMMITs in the proof
-    /// may be unchecked (M8); each further certificate brings another one.
+    /// The epoch has ended with the last committed block. In crash-tolerant mode, the proof's
+    /// COMMIT signatures may be unverified (M8), so each further certificate produces another
+    /// proof.
     Ended(Box<BorderProof>),
-    /// A peer asks for what only the archive or the executor holds: answer it from there.
+    /// Serve a peer's fetch from the archive or the executor, because this crate lacks the data.
     Serve {
-        /// Who asked.
+        /// The requesting peer.
         to: ReplicaId,
-        /// For what.
+        /// The requested data.
         fetch: Fetch,
     },
-    /// Fetch and install the state of this stable checkpoint; then say
-    /// [`crate::Input::StateInstalled`], or [`crate::Input::StateKept`] when it cannot be had.
+    /// Fetch and install the state of this stable checkpoint. Then report
+    /// [`crate::Input::StateInstalled`], or [`crate::Input::StateKept`] if the transfer fails.
     FetchState {
-        /// The proof that the state is the agreed one.
+        /// The certificate against which to verify the fetched state.
         certificate: CheckpointCertificate,
-        /// Whether ours is wrong (C4), and not just old.
+        /// Whether the local state is wrong (C4) rather than merely old.
         repair: bool,
     },
-    /// This checkpoint is stable: the log may drop what lies `retain_from` below, snapshots before
-    /// it may go.
+    /// A checkpoint is stable. Earlier snapshots and log records below `retain_from` may be
+    /// deleted.
     Stable {
-        /// The certificate.
+        /// The checkpoint's certificate.
         certificate: CheckpointCertificate,
-        /// The lowest sequence whose block must stay in the log.
+        /// The lowest sequence number whose block must stay in the log.
         retain_from: Sequence,
     },
-    /// A request of our client was refused: overload or a bad nonce; never the leader's fault.
+    /// Tell a client that its request was rejected because of overload or because it is malformed.
+    /// This is never the leader's fault.
     Refuse {
-        /// The session.
+        /// The client's session key.
         session: PublicKey,
-        /// Its nonce.
+        /// The rejected request's nonce.
         nonce: Nonce,
-        /// Whether trying again later may help.
+        /// Whether a later retry may succeed.
         busy: bool,
     },
-    /// Proof of misbehaviour was found (first time per accused and rule): keep it, show it.
+    /// Store and report this evidence of a lie. It is output once per accused replica and rule.
     Accuse(Box<Evidence>),
-    /// Something that people, tests and traces may want to know.
+    /// A diagnostic event for operators, tests and traces.
     Note(Note),
 }
 
-/// What a replica tells people and tests. Never acted upon.
+/// A diagnostic event for operators and tests. The protocol never depends on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
-    /// A message was ignored, for this reason (a rule's number and a word).
+    /// A message was ignored.
     Ignored {
-        /// From whom.
+        /// The message's sender.
         from: ReplicaId,
-        /// Why.
+        /// The rule number and a short explanation.
         why: &'static str,
     },
-    /// This replica suspects the leader.
+    /// This replica has started to suspect the leader.
     Suspected {
-        /// The view.
+        /// The suspected leader's view.
         view: View,
-        /// Why.
+        /// The reason for the suspicion.
         reason: Suspicion,
     },
-    /// This replica does not vote for a block of this view's leader because of its time (W5); said
-    /// once in a view.
+    /// This replica does not vote for a block because of its timestamp (W5). Reported once per
+    /// view.
     Untimely {
-        /// The leader.
+        /// The leader that proposed the block.
         leader: ReplicaId,
-        /// The block's time.
+        /// The block's timestamp.
         time: WallTime,
-        /// The own clock when its header came.
+        /// The local time at which the header arrived.
         received: WallTime,
     },
     /// This replica entered a view.
     Entered {
-        /// The view.
+        /// The new view.
         view: View,
-        /// Its leader.
+        /// The new view's leader.
         leader: ReplicaId,
     },
-    /// The view works: its NEWVIEW was accepted.
+    /// The view change has finished, and voting can start.
     Opened {
-        /// The view.
+        /// The new view.
         view: View,
     },
-    /// This replica votes again after sitting out.
+    /// This replica has stopped abstaining after a restart.
     VotesAgain {
-        /// The view.
+        /// The view in which it resumes voting.
         view: View,
     },
-    /// This replica's state is not the quorum's: it stopped answering and repairs itself.
+    /// This replica's state differs from its peers'. It has stopped answering clients and is
+    /// repairing its state.
     Diverged {
-        /// The checkpoint that showed it.
+        /// The checkpoint that revealed the difference.
         sequence: Sequence,
     },
-    /// The repair is done.
+    /// The diverged state has been replaced with a correct one.
     Repaired {
-        /// Up to here.
+        /// The sequence number of the installed checkpoint.
         sequence: Sequence,
     },
-    /// The disk has lost the proof of this replica's lock; until somebody sends it, or a higher
-    /// one, it takes part in no change of view (D23).
+    /// The disk lost the certificate of this replica's lock. The replica sends no VIEWCHANGE until
+    /// it receives that certificate or a higher one (D23).
     ProofMissing {
         /// The lock's rank.
         rank: Rank,
-        /// Its block.
+        /// The ID of the locked block.
         id: Digest,
     },
-    /// An agreed block was asked of all who are said to hold it, and none has sent it (D25).
-    /// Nothing from there on is committed here before it comes; it is asked for on and on.
+    /// No peer has supplied a committed block (D25). This replica keeps requesting it, and cannot
+    /// commit later blocks until it arrives.
     BlockMissing {
-        /// Its place.
+        /// The missing block's sequence number.
         sequence: Sequence,
-        /// The block, where it is known.
+        /// The missing block's ID, if known.
         id: Option<Digest>,
     },
-    /// This replica may never vote again with this key: its promises are lost or rolled back.
+    /// This replica must never vote with this key again, because its voting state was lost or
+    /// rolled back.
     Observer {
-        /// Why.
+        /// The rule number and a short explanation.
         why: &'static str,
     },
 }

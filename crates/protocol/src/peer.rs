@@ -1,4 +1,4 @@
-//! What is remembered of each other member.
+//! Per-peer state: connection status, last contact and fetch rate limits.
 
 use crate::durable::{HighestStatements, Shown};
 use crate::limits::{PERFORMANCE_PERIOD_US, SILENT_LEADER_US};
@@ -6,35 +6,34 @@ use crate::output::Recipients;
 use crate::replica::Replica;
 use outvote_types::{Instant, ReplicaId, Status};
 
-/// What is asked for. Each kind has an allowance of its own: a laggard that asks for each
-/// proposal's missing pieces must not use up what the range or the state takes that would end its
-/// lagging.
+/// The kinds of fetch, each with its own rate limit. A lagging replica's requests for single blocks
+/// must not use up the allowance for the ranges or state that would let it catch up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FetchKind {
-    /// One block, or batches of one.
+    /// One block, or some of its batches.
     Piece,
-    /// Many blocks, or a part of the state.
+    /// A range of blocks, or a part of the state.
     Stretch,
 }
 
-/// One other member as this replica sees it.
+/// This replica's knowledge of one peer.
 #[derive(Debug)]
 pub(crate) struct Peer {
-    /// Whether the authenticated link works.
+    /// Whether the authenticated connection is up.
     pub(crate) up: bool,
-    /// Since when it does not, if it ever did.
+    /// When the connection was lost, if it was up before.
     pub(crate) down_since: Option<Instant>,
-    /// When anything was last heard from it; the start, if nothing was.
+    /// When the peer's last message arrived, or the startup time if none has.
     pub(crate) heard: Instant,
-    /// Whether anything ever was.
+    /// Whether any message has arrived from the peer.
     pub(crate) has_spoken: bool,
-    /// Its latest STATUS. A hint, never believed without certificates (C8).
+    /// The peer's latest STATUS. It is only a hint, and is not trusted without certificates (C8).
     pub(crate) status: Option<Status>,
-    /// When its STATUS was last answered.
+    /// When this replica last responded to the peer's STATUS.
     pub(crate) answered: Option<Instant>,
-    /// What it has signed and must not forget (D22).
+    /// The peer's highest signed statements, for reminders (D22).
     pub(crate) statements: HighestStatements,
-    /// What of it was shown when the link came up.
+    /// The reminder that was sent when the peer connected.
     pub(crate) shown: Shown,
     fetch_period: Instant,
     fetches: [u32; 2],
@@ -56,18 +55,18 @@ impl Peer {
         }
     }
 
-    /// Whether it takes part, as far as this replica can tell.
+    /// Returns true if the peer is connected or has recently sent a message.
     pub(crate) const fn is_reachable(&self, now: Instant) -> bool {
         self.up || (self.has_spoken && now.since(self.heard) < SILENT_LEADER_US)
     }
 
-    /// T2: whether nothing has come from it for long, or at all since this process began, and it
-    /// has no link.
+    /// T2: returns true if the peer has long been silent, or is disconnected and has sent nothing
+    /// since startup.
     pub(crate) const fn is_silent(&self, now: Instant) -> bool {
         now.since(self.heard) >= SILENT_LEADER_US || !(self.up || self.has_spoken)
     }
 
-    /// Counts a fetch; whether it is still within the second's allowance of its kind.
+    /// Counts a fetch, and returns true if it is within this second's rate limit for its kind.
     pub(crate) const fn may_fetch(&mut self, now: Instant, kind: FetchKind, most: u32) -> bool {
         if now.since(self.fetch_period) >= PERFORMANCE_PERIOD_US {
             self.fetch_period = now;
@@ -80,10 +79,10 @@ impl Peer {
 }
 
 impl Replica {
-    /// Notes since when a quorum is within reach.
+    /// Updates the time since which a quorum has been reachable.
     pub(crate) fn note_reach(&mut self) {
         let needed = self.quorum.quorum().saturating_sub(1);
-        // Who else can be reached does not matter.
+        // Stop counting as soon as a quorum is reached.
         let has_reach = self.linked >= needed
             || self.peers.iter().filter(|peer| peer.is_reachable(self.now)).take(needed).count() == needed;
         let since = self.view_change.reachable_since;
@@ -96,7 +95,7 @@ impl Replica {
         if up {
             state.down_since = None;
             self.remind(peer);
-            // T3, T6: what was lost with the old link is sent again.
+            // T3, T6: resend the messages that may have been lost with the old connection.
             self.send_status(Recipients::One(peer));
             self.resend_to(Recipients::One(peer));
             self.show_evidence(peer);

@@ -1,4 +1,4 @@
-//! What must survive a crash (D rules).
+//! The records of the write-ahead log, which hold the state that must survive a crash (D rules).
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -9,21 +9,21 @@ use outvote_types::{
     SignedHeader, TimeoutCertificate, View,
 };
 
-/// What let this replica enter its view; sent again to replicas that lag.
+/// The proof that allowed a replica to enter its view. It is forwarded to lagging replicas.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Justification {
-    /// View 0 needs none.
+    /// View 0 needs no proof.
     Genesis,
-    /// A quorum suspected the view before.
+    /// A quorum suspected the previous view's leader.
     Timeout(TimeoutCertificate),
-    /// The view's leader opened it.
+    /// The view's leader sent a valid NEWVIEW.
     NewView(Box<NewView>),
-    /// A quorum voted in it.
+    /// A quorum has already voted in the view.
     Certificate(Certificate),
 }
 
 impl Justification {
-    /// The view that it lets into (V12).
+    /// Returns the view that this proof allows a replica to enter (V12).
     #[must_use]
     pub const fn view(&self) -> View {
         match self {
@@ -35,29 +35,31 @@ impl Justification {
     }
 }
 
-/// The promises: small, counted, written twice in one write. They cannot be fetched from anybody.
+/// The persisted voting state, comparable to Raft's `currentTerm` and `votedFor`. Each record is
+/// stored twice within one write, because no peer can restore it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Promise {
-    /// Rises with each promise; a lower one than shown before is a rolled-back disk.
+    /// Increases with each record. A counter lower than one seen before indicates a rolled-back
+    /// disk.
     pub counter: u64,
-    /// The committee's term.
+    /// The epoch of the committee in which the replica votes.
     pub epoch: Epoch,
-    /// The view that this replica entered.
+    /// The highest view that the replica has entered.
     pub view: View,
-    /// The vote lease: in this view it may have prepared up to here.
+    /// The lease: the highest sequence number that the replica may have prepared in this view.
     pub lease: Sequence,
-    /// The rank of the highest certificate (the lock).
+    /// The rank of the lock, which is the replica's highest certificate.
     pub high_rank: Rank,
-    /// Its block.
+    /// The ID of the locked block.
     pub high_id: Digest,
 }
 
-/// The term in which a key votes that votes no more (D24): no committee has it.
+/// The epoch that marks a key as retired from voting (D24). No committee has this epoch.
 const NEVER: Epoch = Epoch(u64::MAX);
 
 impl Promise {
-    /// What a log has promised in which nothing was voted for yet. H15: nothing of an earlier epoch
-    /// counts.
+    /// Returns the voting state of a log without any votes. H15: nothing carries over from an
+    /// earlier epoch.
     pub(crate) fn first(epoch: Epoch, base: &Base) -> Self {
         Self {
             counter: 0,
@@ -69,7 +71,7 @@ impl Promise {
         }
     }
 
-    /// The promise to vote nowhere any more.
+    /// Returns a voting state that forbids all further voting.
     pub(crate) const fn retired(self) -> Self {
         Self { counter: self.counter.saturating_add(1), epoch: NEVER, ..self }
     }
@@ -79,38 +81,38 @@ impl Promise {
     }
 }
 
-/// One record of the log. What is large and rare is boxed: a log holds hundreds of small ones.
+/// A record of the write-ahead log. Large, rare variants are boxed, because most records are small.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Record {
-    /// The promises; ring 3 writes these twice, into different sectors of the same write.
+    /// The voting state. The storage layer writes it twice, to different sectors within one write.
     Promise(Promise),
-    /// What let this replica enter the promised view; precedes the promise in the same group.
+    /// The proof for entering a view. It precedes that view's voting state in the same group.
     Justification(Justification),
-    /// A block, with its batches. Shared: it is in memory for other reasons, too.
+    /// A block with its batches. The `Arc` avoids copying a block that is in memory anyway.
     Block(Arc<Block>),
-    /// A PREPARE or COMMIT certificate.
+    /// A prepare or commit certificate.
     Certificate(Certificate),
-    /// A stable checkpoint.
+    /// The certificate of a stable checkpoint.
     Stable(CheckpointCertificate),
-    /// Proof of misbehaviour.
+    /// Evidence that a replica lied.
     Evidence(Box<Evidence>),
-    /// A state was installed: the log goes on above this checkpoint.
+    /// A fetched state was installed, and the log continues after its checkpoint.
     Installed {
-        /// The proof.
+        /// The checkpoint certificate that proves the state.
         certificate: CheckpointCertificate,
-        /// The block to go on from.
+        /// The header of the checkpoint's block.
         header: Box<SignedHeader>,
     },
-    /// This key has signed what this disk knows nothing of: it never votes again (D18).
+    /// This key must never vote again, for example because the disk is an old copy (D18).
     Retired,
 }
 
-/// How an encoded [`Record::Block`] begins.
+/// The first byte of an encoded [`Record::Block`].
 const BLOCK_TAG: u8 = 2;
 
 impl Record {
-    /// The place of the block in an encoded record, read from its header alone: what was executed
-    /// long ago is not worth decoding. `None` for any other record.
+    /// Returns the sequence number of an encoded block record, or `None` for other records. Only
+    /// the header is decoded, so that recovery can cheaply skip blocks executed long ago.
     #[must_use]
     pub fn block_sequence(encoded: &[u8]) -> Option<Sequence> {
         let (tag, mut header) = encoded.split_first()?;
@@ -119,41 +121,42 @@ impl Record {
     }
 }
 
-/// Whether this replica may vote.
+/// Whether a replica may vote, judging by the voting state on its disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Voting {
-    /// Its promises are intact.
+    /// The voting state is intact.
     Allowed,
-    /// So are they, but records before the last promise in that same, unfinished write may be gone.
-    /// Nothing was ever sent under that promise (D13), so a lock that it names and the disk lacks
-    /// was never acted upon.
+    /// The voting state is intact, but earlier records of the same unfinished write may be missing.
+    /// No message depended on that write (D13), so a lock whose certificate is missing can be
+    /// ignored.
     AllowedAfterGap {
-        /// The last promise before the gap, which names the lock that was.
+        /// The last voting state before the gap, which names the previous lock.
         before: Promise,
     },
-    /// So are they, and the key is known to sign in another process as well: what others show of it
-    /// is no news, and D18 is not asked. No replica that means well starts like this; the
-    /// simulator's twins do.
+    /// The voting state is intact, but another process deliberately uses the same key, so rollback
+    /// detection (D18) is disabled. Only the simulator uses this, to model a liar.
     Twin,
-    /// Its promises are lost or foreign: it follows and serves, and never votes with this key.
+    /// The voting state is lost or belongs to another replica or epoch. The replica follows the log
+    /// and serves data, but never votes with this key.
     Observer {
-        /// Why.
+        /// The rule number and a short explanation.
         why: &'static str,
     },
 }
 
-/// What ring 3 found on disk.
+/// The data that the storage layer found on disk at startup.
 #[derive(Clone, Debug)]
 pub struct Recovered {
-    /// The log's intact records in order, the latest promise among them.
+    /// The log's intact records in order, including the latest voting state.
     pub records: Vec<Record>,
-    /// The executed state's place and the identity of the block there (genesis: 0 and the genesis
-    /// identity).
+    /// The sequence number and ID of the last executed block. At genesis, these are 0 and the
+    /// genesis ID.
     pub executed: (Sequence, Digest),
-    /// The header of that block, unless it is genesis.
+    /// The header of the last executed block, or `None` at genesis.
     pub executed_header: Option<SignedHeader>,
-    /// Whether the promises are intact.
+    /// Whether the voting state allows voting.
     pub voting: Voting,
-    /// Whether this is the very first start after `init` (nothing was ever sent): no sitting out.
+    /// Whether this is the first start after `init`. The replica has then never voted and need not
+    /// abstain.
     pub first_start: bool,
 }

@@ -1,4 +1,4 @@
-//! One replica: its state, and the one door through which things happen to it.
+//! The replica's state, and the `step` function that dispatches every input.
 
 use crate::agreement::{Chain, Charges, CurrentView, Ending, Mode, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
@@ -15,20 +15,20 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Message, Quorum, Rank, ReplicaId, Sequence, View, WallTime};
 
-/// The rules of one replica.
+/// The consensus state machine of one replica.
 #[derive(Debug)]
 pub struct Replica {
     pub(crate) config: Config,
     pub(crate) quorum: Quorum,
-    /// The monotonic time of this step; never goes back.
+    /// The monotonic time of the current step, which never decreases.
     pub(crate) now: Instant,
-    /// The wall-clock time of this step; may go anywhere.
+    /// The wall-clock time of the current step, which may jump in either direction.
     pub(crate) wall: WallTime,
-    /// What this step has asked for so far.
+    /// The outputs of the current step so far.
     pub(crate) out: VecDeque<Output>,
     /// Whether this key may still vote.
     pub(crate) voting: Voting,
-    /// What may have been signed with it (D18).
+    /// Bounds on what this key has signed, for rollback detection (D18).
     pub(crate) own_statements: OwnStatements,
     pub(crate) current: CurrentView,
     pub(crate) disk: Disk,
@@ -47,42 +47,40 @@ pub struct Replica {
     pub(crate) tenure: Tenure,
     pub(crate) checkpoints: Checkpoints,
     pub(crate) charges: Charges,
-    /// While it waits for others before its first vote of the epoch (H16).
+    /// `Some` while the replica waits for its peers before its first vote in an epoch (H16).
     pub(crate) entering: Option<Entering>,
     pub(crate) ending: Ending,
-    /// One per member, in order; our own place stays unused.
+    /// Per-peer state, indexed by replica. This replica's own entry is unused.
     pub(crate) peers: Vec<Peer>,
-    /// How many of them have a link that works: each step asks for it.
+    /// The number of connected peers, cached because every step reads it.
     pub(crate) linked: usize,
-    /// Since when any does.
+    /// The time since which at least one peer has been connected.
     pub(crate) linked_since: Instant,
     pub(crate) timers: Timers,
-    /// The process is about to stop: nothing new is led any more (D10).
+    /// Whether the process is shutting down, in which case it stops leading (D10).
     pub(crate) is_leaving: bool,
-    /// The disk finishes nothing: nothing new is led meanwhile (D28).
+    /// Whether the disk is stuck, in which case the replica does not lead until it recovers (D28).
     pub(crate) is_disk_stuck: bool,
 }
 
 impl Replica {
-    /// Takes one input; never fails and never waits.
+    /// Processes one input and returns the resulting actions. It never fails or blocks.
     #[must_use]
     pub fn step(&mut self, now: Instant, wall: WallTime, input: Input) -> Vec<Output> {
         self.on_input(now, wall, input);
         core::mem::take(&mut self.out).into()
     }
 
-    /// The same for callers that take one step after the other: what the replica asks for is added
-    /// to
-    /// `work`, and no step needs memory of its own for it.
+    /// Like `step`, but appends the outputs to `work`, which avoids an allocation per step.
     pub fn step_into(&mut self, now: Instant, wall: WallTime, input: Input, work: &mut VecDeque<Output>) {
-        // Straight into it: nothing is moved once more.
+        // Swap the buffers, so that outputs are written directly into `work`.
         core::mem::swap(&mut self.out, work);
         self.on_input(now, wall, input);
         core::mem::swap(&mut self.out, work);
     }
 
     fn on_input(&mut self, now: Instant, wall: WallTime, input: Input) {
-        // T7: a monotonic clock that seems to go back is held still.
+        // T7: never let the monotonic time go backwards.
         self.now = self.now.max(now);
         self.wall = wall;
         match input {
@@ -112,8 +110,8 @@ impl Replica {
         }
     }
 
-    /// What follows from any input: votes and proposals that became possible, and clocks that ran
-    /// out.
+    /// Runs after every input: casts the votes and makes the proposals that are now possible, and
+    /// handles expired timers.
     pub(crate) fn settle(&mut self) {
         if self.entering.is_some() {
             self.try_enter();
@@ -132,7 +130,8 @@ impl Replica {
             if !self.quorum.has(from) {
                 return self.ignore(from, "M4 stranger");
             }
-            // D18: what peers show of our own key may prove that our disk is an old copy.
+            // D18: a forgotten signature of this replica's own key proves that its disk is an old
+            // copy.
             self.notice_own_signatures(&message);
             self.remember_statements(&message);
             self.on_heard(from, &message);
@@ -148,8 +147,8 @@ impl Replica {
     }
 
     pub(crate) fn act_on(&mut self, from: ReplicaId, message: Message) {
-        // M8, B4: every signature holds, and nothing in here can do more than be ignored, counted,
-        // or held against its signer.
+        // M8, B4: all signatures are verified. A hostile message can only be ignored, counted, or
+        // used as evidence against its signer.
         match message {
             Message::Propose(propose) => self.on_propose(from, propose),
             Message::Prepare(prepare) => self.on_prepare(from, prepare),
@@ -167,18 +166,18 @@ impl Replica {
             Message::Relay(requests) => self.on_relay(from, requests.into_inner()),
             Message::Fetch(fetch) => self.on_fetch(from, fetch.body),
             Message::Data(data) => self.on_data(from, data),
-            // D22: all that it can mean was noticed above.
+            // D22: `notice_own_signatures` has already handled the reminder.
             Message::Reminder(_) => {}
         }
     }
 
-    /// When the replica wants an [`Input::Tick`], if nothing else comes before.
+    /// Returns when the replica needs an [`Input::Tick`] if no other input arrives first.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.next_deadline()
     }
 
-    /// What people and tests may see.
+    /// Returns a summary of the replica's state for monitoring and tests.
     #[must_use]
     pub fn status(&self) -> Status {
         Status {
@@ -203,48 +202,50 @@ impl Replica {
         }
     }
 
-    /// P2: what peers relay to the next leader is theirs to see to. One liar could otherwise make
-    /// it look as if nothing commits there.
+    /// P2: returns the number of pending requests. A follower excludes those that peers relayed to
+    /// it, because one liar could otherwise make the view look stalled.
     pub(crate) fn pending(&self) -> usize {
         self.pool.len().saturating_sub(if self.is_leader() { 0 } else { self.pool.relayed() })
     }
 
-    /// What other members last said of themselves in STATUS, in their order. Hints, never believed
+    /// Iterates over the peers' latest STATUS messages in replica order. They are unproven hints
     /// (C8).
     pub fn peer_statuses(&self) -> impl Iterator<Item = &outvote_types::Status> {
         self.peers.iter().filter_map(|peer| peer.status.as_ref())
     }
 
-    /// Whether this may still be signed. What waits for the disk leaves later than it was wanted,
-    /// and this key may have lost its vote meanwhile.
+    /// Returns true if the draft may still be signed. The replica may have become an observer while
+    /// the draft was waiting for the disk.
     #[must_use]
     pub fn may_sign(&self, draft: &Draft) -> bool {
-        // D17, D18: the others are not binding, and observers send them as well.
+        // D17, D18: these messages need no right to vote, so observers send them too.
         let is_free = matches!(draft, Draft::Status(_) | Draft::Fetch(_) | Draft::Ready(_));
         is_free || self.may_vote()
     }
 
-    /// Whether clients may be given this replica's word on what it executes.
+    /// Returns true if this replica may send clients signed replies for the blocks that it
+    /// executes.
     #[must_use]
     pub fn may_reply(&self) -> bool {
-        // C4, D17: not from a diverged state or with a lost key.
+        // C4, D17: neither a diverged replica nor an observer may reply.
         !self.checkpoints.diverged && self.may_vote()
     }
 
-    /// R9: no final block that this replica has voted COMMIT for lies beyond this one.
+    /// R9: returns an upper bound on the sequence numbers of the committed blocks for which this
+    /// replica has voted COMMIT.
     #[must_use]
     pub fn locked(&self) -> outvote_types::Sequence {
         self.lock.rank.sequence.max(self.chain.committed)
     }
 
-    /// Whether this replica's state is known to be wrong and not repaired yet: then it answers no
-    /// question either (C4).
+    /// Returns true if the state is known to be wrong and is not repaired yet. The replica must
+    /// then not answer queries either (C4).
     #[must_use]
     pub const fn is_diverged(&self) -> bool {
         self.checkpoints.diverged
     }
 
-    /// Who leads the current view.
+    /// Returns the leader of the current view.
     pub(crate) const fn leader(&self) -> ReplicaId {
         self.current.leader
     }
@@ -257,31 +258,30 @@ impl Replica {
         self.voting == Voting::Allowed
     }
 
-    /// The highest sequence that the window above the stable checkpoint admits (N7).
+    /// Returns the highest sequence number allowed above the stable checkpoint (N7).
     pub(crate) fn window_end(&self) -> Sequence {
         let window = self.checkpoint_interval().saturating_mul(crate::limits::WINDOW_INTERVALS);
-        // H15: until a checkpoint of this epoch is stable, it counts from the border.
+        // H15: until this epoch has a stable checkpoint, count from the epoch's starting block.
         self.checkpoints.stable_sequence().max(self.config.base.sequence).plus(window)
     }
 
-    /// The highest slot that may be proposed or prepared before something more is committed (N1,
-    /// N7).
+    /// Returns the highest sequence number that may be proposed or prepared before the next commit
+    /// (N1, N7).
     pub(crate) fn slots_end(&self) -> Sequence {
         let most = self.config.tunables.in_flight_max.max(1);
         let end = self.chain.committed.plus(most).min(self.window_end());
-        // A view may begin on a certified block that lies K slots above the committed one already.
-        // Old blocks are never voted for again (N10), so only a block on top commits them: there is
-        // always room for one.
+        // Always allow one block above the view's base, which may already be K slots ahead. Old
+        // blocks are never voted for again (N10), so only a new block on top can commit them.
         end.max(self.current.base.next())
     }
 
-    /// How many of the given view may be counted: this view, the one before (late votes) and the
-    /// next (N15).
+    /// Returns true if messages of `view` are kept: the current view, the previous one for late
+    /// votes, or the next one (N15).
     pub(crate) fn is_near(&self, view: View) -> bool {
         view.0.saturating_add(1) >= self.current.view.0 && view <= self.current.view.next()
     }
 
-    /// B2: whether headers and votes of this slot are kept.
+    /// B2: returns true if headers and votes for this slot should be stored.
     pub(crate) fn keeps(&self, rank: Rank) -> bool {
         Slots::is_kept(rank, &self.current, self.chain.committed)
     }

@@ -1,61 +1,60 @@
-//! How full the tables are, for tests and the simulator (B1, B2).
+//! Reports table sizes, so that tests and the simulator can check memory limits (B1, B2).
 
 use crate::replica::Replica;
 
-/// The sizes of a replica's tables. Only lengths that are known without counting are in here, so it
-/// can be read after every step.
+/// The sizes of a replica's tables. They are cheap enough to read after every step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sizes {
-    /// Slots with votes or headers, of all views.
+    /// Slots with votes or headers, across all views.
     pub slots: usize,
-    /// Blocks and headers above the committed one.
+    /// Uncommitted blocks and headers.
     pub uncommitted: usize,
-    /// Bytes of their batches that are here.
+    /// The total size of the stored uncommitted batches.
     pub uncommitted_bytes: usize,
-    /// Identities of committed blocks.
+    /// Remembered IDs of committed blocks.
     pub committed_ids: usize,
-    /// Committed blocks that are kept for peers.
+    /// Committed blocks cached for peers.
     pub cached_blocks: usize,
-    /// Their bytes.
+    /// The total size of the cached blocks.
     pub cached_bytes: usize,
-    /// Blocks that are being obtained.
+    /// Blocks that are being fetched.
     pub needs: usize,
-    /// Pieces of them that were asked for.
+    /// Outstanding fetches for pieces of those blocks.
     pub asked: usize,
-    /// Members who said that our next block is gone.
+    /// Peers that have discarded the block that this replica needs next.
     pub gone: usize,
-    /// Batches that were found invalid.
+    /// Remembered digests of invalid batches.
     pub invalid_batches: usize,
-    /// Members with a SUSPECT.
+    /// Replicas whose SUSPECT is stored.
     pub suspects: usize,
-    /// Members with a VIEWCHANGE.
+    /// Replicas whose VIEWCHANGE is stored.
     pub view_changes: usize,
     /// Pieces of evidence.
     pub evidence: usize,
-    /// The most checkpoint votes of one member.
+    /// The highest number of checkpoint votes stored for any one replica.
     pub checkpoint_votes: usize,
-    /// Our own states' roots.
+    /// This replica's remembered state roots.
     pub own_roots: usize,
-    /// Relays outstanding on the link to the leader.
+    /// Outstanding requests relayed to the leader.
     pub relays: usize,
-    /// Requests of our own clients that wait.
+    /// Pending requests from this replica's own clients.
     pub own_requests: usize,
-    /// Their bytes.
+    /// The total size of those requests.
     pub own_request_bytes: usize,
-    /// The most of them of one session, if one of those is in no proposal.
+    /// The highest number of own requests in any session that has an unproposed one.
     pub own_requests_of_one: usize,
-    /// The most places that one peer's relays hold.
+    /// The highest number of unproposed requests relayed by any one peer.
     pub relayed_of_one: usize,
-    /// Requests that are watched for a relay.
+    /// Entries in the queue of requests that may need relaying.
     pub watched: usize,
-    /// Sessions whose ordered nonces are remembered.
+    /// Sessions whose committed nonces are remembered.
     pub sessions_remembered: usize,
-    /// Sessions of which a refused request is remembered.
+    /// Sessions for which a rejected request is remembered.
     pub refusals: usize,
 }
 
 impl Replica {
-    /// How full the tables are. Nothing is decided from it.
+    /// Returns the sizes of the replica's tables. The protocol never depends on them.
     #[must_use]
     pub fn sizes(&self) -> Sizes {
         let mut sizes = Sizes {

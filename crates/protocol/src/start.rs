@@ -1,4 +1,5 @@
-//! A replica as it comes back from its disk. This and `replica` are all that knows every room.
+//! Constructs a replica from the data on its disk. Only this module and `replica` depend on all
+//! others.
 
 use crate::agreement::{Chain, Charges, CurrentView, Ending, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
@@ -15,11 +16,11 @@ use alloc::vec::Vec;
 use outvote_types::{Instant, Quorum, Sequence, WallTime};
 
 impl Replica {
-    /// A replica as it comes back from its disk, and what it asks for at once.
+    /// Recovers a replica from its disk, and returns it with its initial outputs.
     ///
     /// # Panics
-    /// When the committee is too small or too large for its mode, or `me` is no member: the caller
-    /// checks its configuration first.
+    /// Panics if the committee is too small or too large for its mode, or if `me` is not a member.
+    /// The caller must validate the configuration first.
     #[must_use]
     pub fn recover(
         config: Config,
@@ -28,7 +29,7 @@ impl Replica {
         wall: WallTime,
     ) -> (Self, Vec<Output>) {
         let Ok(quorum) = config.committee.quorum() else {
-            // Q3: committees that are too small are refused long before.
+            // Q3: the configuration check has already rejected committees that are too small.
             panic!("the caller checks the committee's size before it starts a replica");
         };
         assert!(quorum.has(config.me), "the caller checks that this replica is a member before it starts");
@@ -44,7 +45,7 @@ impl Replica {
         let header = header.map(|header| header.body).filter(|header| header.id() == id);
         let time = header.as_ref().map_or(WallTime(0), |header| header.time);
         replica.chain = Chain::new(sequence, id, genesis, time);
-        // H9: the state may have come to the border before the proof was kept.
+        // H9: the epoch's final block may have been executed before its proof was saved.
         let epoch = replica.config.committee.epoch();
         replica.chain.border = header.filter(|last| last.is_change() && last.epoch == epoch).map(Into::into);
         replica.go_on_from_log(found, recovered.voting, recovered.first_start);
@@ -53,7 +54,7 @@ impl Replica {
         (replica, outputs.into())
     }
 
-    /// One that knows nothing but its last promise.
+    /// Creates a replica that has only its latest voting state.
     fn blank(
         config: Config,
         quorum: Quorum,
@@ -76,8 +77,7 @@ impl Replica {
                 Justification::Genesis,
                 now,
             ),
-            // D18: the promises as this process found them are all that its earlier lives may have
-            // acted upon.
+            // D18: earlier processes can only have signed what the voting state at startup covers.
             own_statements: OwnStatements::since(promise, found.retired || promise.is_retired()),
             disk: Disk::new(promise),
             lock: Lock::on_base(&config.base),

@@ -1,44 +1,44 @@
-//! What a replica shows of itself, for people and tests.
+//! A summary of a replica's state, for monitoring and tests.
 
 use outvote_types::{Digest, Rank, ReplicaId, Sequence, View, WallTime};
 
-/// A replica's state in brief.
+/// A summary of a replica's consensus state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Status {
     /// The current view.
     pub view: View,
-    /// Its leader.
+    /// The current view's leader.
     pub leader: ReplicaId,
-    /// Whether the view is open: NEWVIEW accepted, votes possible.
+    /// Whether the view change has finished, so that voting is possible.
     pub normal: bool,
-    /// Whether this replica may not prepare in this view.
+    /// Whether this replica abstains from PREPARE votes because it restarted in this view.
     pub sitting_out: bool,
-    /// Whether it may never vote.
+    /// Whether this replica is an observer, which never votes.
     pub observer: bool,
-    /// Whether it waits for others to speak before it votes in its epoch (H16).
+    /// Whether this replica is waiting for its peers before its first vote in the epoch (H16).
     pub entering: bool,
-    /// The highest certificate's rank.
+    /// The rank of the lock, which is the highest certificate.
     pub high_rank: Rank,
-    /// Highest proposed or voted sequence.
+    /// The highest sequence number proposed or voted for.
     pub voted: Sequence,
-    /// Highest committed sequence.
+    /// The highest committed sequence number.
     pub committed: Sequence,
-    /// The block there.
+    /// The ID of the highest committed block.
     pub committed_id: Digest,
-    /// Its time. It may lie ahead of all clocks, if they stepped back (W3).
+    /// That block's timestamp. It may be ahead of all clocks if they were set back (W3).
     pub committed_time: WallTime,
-    /// Highest executed sequence.
+    /// The highest executed sequence number.
     pub executed: Sequence,
-    /// Latest stable checkpoint.
+    /// The sequence number of the latest stable checkpoint.
     pub stable: Sequence,
-    /// The current view timeout, microseconds.
+    /// The current view timeout, in microseconds.
     pub timeout_us: u64,
-    /// Requests that wait for their order and that this replica sees to.
+    /// The number of pending requests for which this replica is responsible.
     pub pending: usize,
-    /// Whether so many wait that some will soon be refused (P5).
+    /// Whether so many requests are pending that some will soon be rejected (P5).
     pub crowded: bool,
-    /// Views entered since the start.
+    /// The number of views entered since startup.
     pub view_changes: u64,
-    /// Whether the state was found to differ from the quorum's and is being repaired.
+    /// Whether the state differs from the other replicas' and is being repaired.
     pub diverged: bool,
 }

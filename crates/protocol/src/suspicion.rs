@@ -1,51 +1,51 @@
-//! Why a replica wants another leader (V1 to V9).
+//! The reasons for which a replica asks for a new leader (V1 to V9).
 
 use core::fmt;
 
 /// A reason to replace a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Suspicion {
-    /// V1: no message of the leader came, and no vote for a new block.
+    /// V1: neither a message from the leader nor a vote for a new block arrived in time.
     LeaderSilent,
-    /// V2: it orders others' requests and leaves out one that it was given.
+    /// V2: the leader skips a relayed request while it orders others.
     RequestBypassed,
-    /// V3: a block that this replica voted for is not agreed on in time.
+    /// V3: a block that this replica voted for was not committed in time.
     BlockStuck,
-    /// V4: it signed what no rule allows.
+    /// V4: the leader signed a message that breaks the rules.
     LeaderMisbehaved,
-    /// V4, D10: it asks to be replaced itself.
+    /// V4, D10: the leader asked to be replaced.
     LeaderResigned,
-    /// V5: it proposes what it is given much later than its peers vote.
+    /// V5: the leader proposes much more slowly than its peers vote.
     LeaderSlow,
-    /// V6: nothing was agreed on under it in time.
+    /// V6: nothing was committed in this view in time.
     ViewStuck,
-    /// V7: too many replicas may not vote under it any more.
+    /// V7: too many replicas abstain in this view to form a quorum.
     TooManySitOut,
-    /// V8: others suspect it, and nothing is agreed on here either.
+    /// V8: other replicas suspect the leader, and this replica sees no commits either.
     OthersSuspect,
-    /// V9: its authenticated link is down.
+    /// V9: the authenticated connection to the leader is down.
     LinkDown,
-    /// D10, D28: this replica leads and cannot go on.
+    /// D10, D28: this replica is the leader and cannot continue.
     HandingOver,
-    /// P12: it has had its turn.
+    /// P12: the leader's scheduled turn is over.
     TenureOver,
-    /// H7: it does not order a change of the members that is complete.
+    /// H7: the leader does not propose a fully signed membership change.
     ChangeHeldBack,
 }
 
 impl Suspicion {
-    /// V10: whether a sign of life of the leader resolves it.
+    /// V10: returns true if any sign of life from the leader resolves this suspicion.
     pub(crate) const fn ends_with_a_sign_of_life(self) -> bool {
         matches!(self, Self::LeaderSilent | Self::LinkDown)
     }
 
-    /// V10: whether a commit resolves it.
+    /// V10: returns true if a commit resolves this suspicion.
     pub(crate) const fn ends_with_a_commit(self) -> bool {
         let is_about_commits = matches!(self, Self::BlockStuck | Self::ViewStuck | Self::OthersSuspect);
         is_about_commits || self.ends_with_a_sign_of_life()
     }
 
-    /// V10: whether nothing resolves it but the end of the view.
+    /// V10: returns true if this suspicion lasts until the view ends.
     pub(crate) const fn is_final(self) -> bool {
         matches!(self, Self::LeaderMisbehaved | Self::LeaderResigned | Self::HandingOver)
     }

@@ -1,5 +1,4 @@
-//! What is worth having its signatures checked: a cheap look before the expensive one (N16, Q7,
-//! B3).
+//! A cheap filter that drops useless messages before their signatures are verified (N16, Q7, B3).
 
 use crate::replica::Replica;
 use outvote_types::{
@@ -7,13 +6,15 @@ use outvote_types::{
 };
 
 impl Replica {
-    /// Whether a message from `from` could still change anything. A `false` never costs safety:
-    /// what it drops is known already, or is of a view that is over, and [`Replica::step`] would
-    /// ignore it as well; but for a certificate below the lock, whose votes come one by one (N12).
+    /// Returns true if a message from `from` could still affect this replica.
+    ///
+    /// Dropping the others is safe, because they are duplicates or belong to an old view, and
+    /// [`Replica::step`] would ignore them too. The exception is a certificate below the lock,
+    /// whose votes still arrive individually (N12).
     #[must_use]
     pub fn is_worth_verifying(&self, from: ReplicaId, message: &Message) -> bool {
         if from != self.config.me && self.may_vote() && self.shows_old_copy(message) {
-            // D18: our own key, shown by somebody else.
+            // D18: a peer claims a signature by this key that this replica has forgotten.
             return true;
         }
         let view = self.current.view;
@@ -22,7 +23,8 @@ impl Replica {
             Message::Prepare(prepare) => self.is_vote_news(&prepare.vote.body),
             Message::Commit(vote) => self.is_vote_news(&vote.body),
             Message::Certificate(certificate) => self.is_certificate_news(certificate),
-            // P11: that it is said again says that it still holds.
+            // P11: a repeated SUSPECT is new information, because it shows that the suspicion
+            // persists.
             Message::Suspect(suspect) => {
                 let is_again = suspect.body.view == view && suspect.body.replica == from;
                 is_again || self.view_change.is_news(&suspect.body, view)
@@ -51,13 +53,13 @@ impl Replica {
             Message::Relay(_) => self.takes_relays(),
             Message::Fetch(fetch) => fetch.body.signer() == from,
             Message::Data(data) => self.is_data_awaited(from, data),
-            // D22: statements that we may have signed need no check.
+            // D22: the check above found nothing forgotten in this reminder.
             Message::Reminder(_) => false,
         }
     }
 
-    /// N16: nothing more is verified for a slot after q valid votes, unless it says something else:
-    /// that is evidence.
+    /// N16: returns true if a vote is worth verifying. Once a slot has q votes, only a conflicting
+    /// vote is, because it may be evidence.
     fn is_vote_news(&self, vote: &Vote) -> bool {
         if !self.is_near(vote.view) || !self.keeps(vote.rank()) {
             return false;
@@ -69,13 +71,14 @@ impl Replica {
             Phase::Commit => slot.is_committed,
         };
         match votes.get(&vote.replica) {
-            // X1: a second, different vote is evidence; the same one again is nothing.
+            // X1: a second, different vote is evidence, but a duplicate is useless.
             Some((id, _)) => *id != vote.id,
             None => !is_decided || votes.iter().all(|(_, (id, _))| *id != vote.id),
         }
     }
 
-    /// Q7: a certificate that ranks no higher than what is held is not verified at all.
+    /// Q7: returns true if a certificate is worth verifying. One that ranks no higher than the
+    /// stored certificates usually is not.
     fn is_certificate_news(&self, certificate: &Certificate) -> bool {
         let raises = certificate.rank() > self.lock.rank || self.lock.lacks(certificate);
         if certificate.view > self.current.view || raises {
@@ -84,11 +87,11 @@ impl Replica {
         match certificate.phase {
             Phase::Prepare => false,
             Phase::Commit if certificate.sequence > self.chain.committed => true,
-            // H10: a start may find the border executed, and no proof of it.
+            // H10: after a restart, the epoch's final block may be executed but lack its proof.
             Phase::Commit if self.chain.border.is_some() && certificate.id == self.chain.committed_id => true,
             Phase::Commit => {
-                // X5: it contradicts a committed block. Or it shortens the receipts of one that
-                // lacks its own.
+                // X5: an old certificate matters if it reveals a fork. It also shortens the
+                // receipts of a block that has no certificate of its own.
                 let held = self.chain.ids.get(certificate.sequence);
                 let cached = self.chain.cache.get(certificate.sequence);
                 held.is_some_and(|id| *id != certificate.id)
@@ -98,27 +101,26 @@ impl Replica {
     }
 
     fn is_data_awaited(&self, from: ReplicaId, data: &Data) -> bool {
-        // C10: answers without a question are dropped.
+        // C10: drop responses that were not requested.
         match data {
             Data::Batches(batches) => self.are_batches_awaited(batches),
             Data::Block(block) => self.catch_up.is_needed(&block.header.body.id()),
             Data::Range { .. } => self.awaits_range(from),
             Data::Gone { .. } => !self.catch_up.needs.is_empty(),
-            // These belong to the state transfer.
+            // The state transfer code checks these itself.
             Data::Manifest(_) | Data::Bucket { .. } => true,
         }
     }
 
-    /// B3: a batch may hold thousands of signatures. They are checked where one of these is
-    /// missing, and headers that are known here name all of them.
+    /// B3: returns true if at least one batch is missing and known headers list all of them. The
+    /// check is strict because a batch can contain thousands of signatures.
     fn are_batches_awaited(&self, batches: &[Sealed<Batch>]) -> bool {
         let entries = || self.chain.entries.values();
         let is_missing = |digest: Digest| entries().any(|entry| entry.missing().contains(&digest));
         let names = |header: &SignedHeader, digest: Digest| {
             header.body.batches.iter().any(|named| named.digest == digest)
         };
-        // What was missing when it was asked for may have come meanwhile, and its block may be
-        // committed.
+        // A requested batch may have arrived from elsewhere since, and its block may be committed.
         let is_named = |digest: Digest| {
             entries().any(|entry| names(&entry.header, digest))
                 || self.chain.cache.values().any(|(block, _)| names(&block.block.header, digest))

@@ -1,4 +1,7 @@
-//! Wall-clock time: when a header counts as timely (W rules).
+//! Agreed time: checks a block's timestamp before voting for the block (W rules).
+//!
+//! The leader chooses the timestamp that the application sees. Replicas compare it with their own
+//! clocks, because a lying leader could otherwise choose any time.
 
 use crate::limits::{TOLERANCE_STEPS_MAX, TRUSTED_STEPS_MAX, TRUSTED_TIME_US};
 use crate::output::Note;
@@ -7,48 +10,48 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Certificate, Digest, Phase, Rank, Sequence, WallTime};
 
 impl Replica {
-    /// Whether a header with this time, after a parent with that time, was timely when it was first
-    /// received.
+    /// Returns true if a header's `time` is acceptable, given its parent's time and the local time
+    /// at which the header was first `received`.
     pub(crate) fn is_timely(&self, time: WallTime, parent: WallTime, received: WallTime) -> bool {
-        // W1: later than the parent.
+        // W1: a block's time must be later than its parent's.
         if time <= parent {
             return false;
         }
         if planted::is_on(Bug::TimestampUnchecked) {
             return true;
         }
-        // W3: one microsecond after a parent that lies ahead of the own clock, so that the log
-        // outlives clocks that step back together.
+        // W3: if the parent is ahead of the local clock, accept exactly one microsecond later. The
+        // log then keeps growing even if all clocks are set back together.
         if parent > received && time == parent.next() {
             return true;
         }
-        // W2: neither too old nor too new at first receipt.
+        // W2: the time must be close to the local clock when the header first arrived.
         let ahead = self.config.tunables.time_ahead_us;
         let behind = self.time_behind_us().saturating_add(ahead);
         time <= received.plus(ahead) && time.0.saturating_add(behind) >= received.0
     }
 
-    /// Says once in a view that a header's time does not fit the own clock: its vote is missing,
-    /// and nothing else would tell people why.
+    /// Reports, once per view, that a header's time disagrees with the local clock. Without this
+    /// note, the operator could not tell why this replica does not vote.
     pub(crate) fn note_untimely(&mut self, time: WallTime, parent: WallTime, received: WallTime) {
-        // A time that is not later than the parent's is no matter of clocks (N3).
+        // A time at or before the parent's breaks N3 and does not indicate a clock problem.
         if time > parent && !self.current.is_untimely_said {
             self.current.is_untimely_said = true;
             self.note(Note::Untimely { leader: self.current.leader, time, received });
         }
     }
 
-    /// W4: the tolerance into the past, a tenth wider with each view that failed since the last
-    /// commit, and as long as the window at least: what a leader proposes may be on its way for
-    /// most of that, or be sent again (T6).
+    /// W4: returns how far a header's time may be in the past. The tolerance grows by a tenth for
+    /// each failed view since the last commit. It is at least the view timeout, because a proposal
+    /// may be in transit for most of that time, or be retransmitted (T6).
     fn time_behind_us(&self) -> u64 {
         let behind = self.config.tunables.time_behind_us;
         let steps = self.timers.failed_views.min(TOLERANCE_STEPS_MAX);
         (0..steps).fold(behind, |us, _| us.saturating_add(us / 10)).max(self.window_us())
     }
 
-    /// W7: whether the leader, by whose word alone this block is certified, seems to have a clock
-    /// that is far off. What it has agreed on with others shows it that itself.
+    /// W7: in crash-tolerant mode, returns true if only the leader vouches for this block and the
+    /// leader's clock seems far off. The leader checks its own blocks against the last agreed time.
     pub(super) fn doubts_time(&mut self, certificate: &Certificate) -> bool {
         let is_alone = certificate.phase == Phase::Prepare && self.quorum.doubts_leaders_clock();
         if !is_alone || self.quorum.quorum() == 1 {
@@ -77,9 +80,9 @@ impl Replica {
         };
         let steps = self.timers.failed_views.min(TOLERANCE_STEPS_MAX);
         let most_us = |steps| (0..steps).fold(TRUSTED_TIME_US, |us: u64, _| us.saturating_mul(2));
-        // W3: clocks that step back together stop nothing.
+        // W3: keep making progress even if all clocks are set back together.
         let counts_on = parent > expected && time == parent.next();
-        // What is late does no lasting harm, so in the end it is taken from anybody.
+        // A time in the past does no lasting harm, so that tolerance may grow much further.
         let is_off = (time.since(expected) > most_us(steps.min(TRUSTED_STEPS_MAX)) && !counts_on)
             || expected.since(time) > most_us(steps);
         if is_off && !is_own {
@@ -88,7 +91,7 @@ impl Replica {
         is_off || is_parent_doubted
     }
 
-    /// W7: another member has voted for this block.
+    /// W7: accepts a block with a doubtful timestamp, because another replica has voted for it.
     pub(super) fn trust_time(&mut self, rank: Rank, id: Digest) {
         let doubted = self.slots.at(rank).doubted.take_if(|certificate| certificate.id == id);
         if let Some(certificate) = doubted {
@@ -96,7 +99,7 @@ impl Replica {
         }
     }
 
-    /// N3: the time of the next header.
+    /// N3: returns the timestamp for the next header.
     pub(crate) fn next_time(&self, parent: WallTime) -> WallTime {
         if planted::is_on(Bug::ProposesOwnClock) { self.wall } else { parent.next().max(self.wall) }
     }

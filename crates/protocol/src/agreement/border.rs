@@ -1,4 +1,7 @@
-//! Ordering a change of the members, and the end of the epoch (H7 to H10).
+//! Membership change: orders the change and ends the epoch (H7 to H10).
+//!
+//! The change goes through consensus like any other block, so that all replicas switch committees
+//! at the same point in the log. That final block of the epoch is called the border.
 
 use crate::agreement::current_view::Above;
 use crate::limits::CHANGE_PATIENCE_US;
@@ -14,12 +17,12 @@ use outvote_types::{
     WallTime,
 };
 
-/// What is known of the change that ends this epoch.
+/// The progress of the membership change that ends this epoch.
 #[derive(Debug, Default)]
 pub(crate) struct Ending {
-    /// The complete change that waits to be ordered.
+    /// The fully signed change that is waiting to be proposed.
     wanted: Option<Box<Wanted>>,
-    /// The last certificate that a proof was made of.
+    /// The most recent certificate from which a border proof was built.
     proven: Option<Box<Certificate>>,
 }
 
@@ -27,7 +30,7 @@ pub(crate) struct Ending {
 struct Wanted {
     control: Blob<MAX_CONTROL_BYTES>,
     expires: WallTime,
-    /// Since when any change has waited, without a break.
+    /// The time since which some change has been pending without interruption.
     since: Instant,
 }
 
@@ -39,45 +42,48 @@ impl Replica {
         });
     }
 
-    /// H5: no correct member passes on a header whose change it has not checked.
+    /// H5: handles a header with an invalid change. An honest replica verifies a change before
+    /// forwarding its header, so the sender is faulty.
     pub(crate) fn on_invalid_change(&mut self, from: ReplicaId) {
         if from == self.leader() {
             self.suspect(Suspicion::LeaderMisbehaved);
         }
     }
 
-    /// H7: the change that a block of this time is to carry.
+    /// H7: returns the pending change for a block with this timestamp, unless it has expired.
     pub(super) fn change_for(&self, time: WallTime) -> Option<&Blob<MAX_CONTROL_BYTES>> {
         let wanted = self.ending.wanted.as_ref().filter(|wanted| time <= wanted.expires)?;
         Some(&wanted.control)
     }
 
-    /// H8: what may stand on this block, which is held with all its ancestors. `if_closed` is the
-    /// answer where one of them is a change of this epoch.
+    /// H8: returns which blocks may extend block `id`, which must be stored with all its ancestors.
+    /// Returns `if_closed` if that chain contains a membership change of this epoch.
     pub(crate) fn above_held(&self, id: Digest, if_closed: Above) -> Above {
         let is_base_a_change = planted::is_on(Bug::BorderClosesNextEpoch) && self.config.base.sequence.0 > 0;
         if self.chain.has_change_up_to(id) || is_base_a_change { if_closed } else { Above::Anything }
     }
 
-    /// H8: whether the chain that is voted on takes no payload any more.
+    /// H8: returns true if the chain contains a membership change and so takes no more requests.
     pub(crate) fn is_closing(&self) -> bool {
         self.chain.border.is_some() || self.current.voted.is_some_and(|tip| tip.above != Above::Anything)
     }
 
-    /// H7: when the leader has held back a change for too long.
+    /// H7: returns the deadline after which the leader is suspected of delaying a change.
     pub(crate) fn change_overdue_at(&self) -> Option<Instant> {
         let since = if self.chain.border.is_some() {
-            // H10: this run goes on only for want of a good proof, and the next view makes another.
+            // H10: the border is committed, so only a valid border proof is missing. The next view
+            // will produce another proof.
             self.timers.committed_at
         } else {
             let wanted = self.ending.wanted.as_ref().filter(|wanted| self.wall <= wanted.expires)?;
             (!self.is_leader() && !self.is_closing()).then_some(wanted.since)?
         };
-        // By the age of the change alone each new leader would be suspected at once.
+        // Restart the wait in each view, or every new leader would be suspected immediately.
         Some(since.max(self.current.entered_at).plus(CHANGE_PATIENCE_US))
     }
 
-    /// H10: the border is committed, and this certificate is for it or for a held block above it.
+    /// H10: outputs a border proof if the border is committed. `certificate` must be for the border
+    /// or for a stored descendant of it.
     pub(crate) fn try_end(&mut self, certificate: &Certificate) {
         let Some(border) = self.chain.border.as_deref() else { return };
         if certificate.sequence < border.sequence || self.ending.proven.as_deref() == Some(certificate) {
@@ -89,7 +95,7 @@ impl Replica {
         headers.reverse();
         let Some(headers) = BoundedVec::new(headers) else { return };
         if self.ending.proven.replace(certificate.clone().into()).is_none() {
-            // This run ends now, and with it all that would be sent again (T5, T6).
+            // The epoch's retransmissions (T5, T6) end now, so broadcast the certificate.
             self.send_ready(Recipients::Others, Message::Certificate(certificate.clone()));
         }
         self.out

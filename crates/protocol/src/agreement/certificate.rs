@@ -1,4 +1,11 @@
-//! What a certificate does: it raises the lock, lets votes go on, and COMMIT leave (N11 to N14).
+//! Step 3, COMMIT: locks a prepared block and casts the second vote (N11 to N14).
+//!
+//! A quorum of PREPARE votes forms a prepare certificate. A replica that has one stores it as its
+//! *lock*, waits until the lock and the block are on disk, and then votes COMMIT.
+//!
+//! This second round lets a decision survive a leader change. A COMMIT vote promises to show the
+//! lock to every future leader. Once a quorum has promised that, every new leader hears of the
+//! block from at least one honest replica.
 
 use crate::agreement::chain::Missing;
 use crate::agreement::current_view::{Above, Mode, Tip};
@@ -10,17 +17,17 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Certificate, Phase, ReplicaId};
 
 impl Replica {
-    /// A certificate, formed here or shown by a peer. Its signatures hold.
+    /// Handles a certificate with valid signatures, formed locally or received from a peer.
     pub(crate) fn on_certificate(&mut self, certificate: Certificate, from: Option<ReplicaId>) {
         if !certificate.is_well_formed(self.quorum) {
-            // Q4: the verifier should have refused it already.
+            // Q4: the verifier should already have rejected this certificate.
             return;
         }
         self.complete_lock(&certificate);
         if certificate.phase == Phase::Commit && certificate.sequence <= self.chain.committed {
             return self.on_late_commit(certificate);
         }
-        // Q7: what ranks no higher than what is held changes nothing.
+        // Q7: a prepare certificate that ranks no higher than the lock cannot raise it.
         let is_news = match certificate.phase {
             Phase::Commit => true,
             Phase::Prepare => certificate.rank() > self.lock.rank || planted::is_on(Bug::LockGoesDown),
@@ -32,12 +39,12 @@ impl Replica {
             return self.vote_commit_late(&certificate);
         }
         if certificate.view > self.current.view {
-            // V12: a certificate of a view is the right to be in it.
+            // V12: a certificate from a later view justifies entering that view.
             self.enter(certificate.view, Justification::Certificate(certificate.clone()));
         }
         match self.chain.missing(certificate.id, certificate.sequence) {
             Missing::Nothing => self.accept(certificate),
-            // N14, C9: nothing follows from it before its data is here.
+            // N14, C9: the certificate takes effect only once its blocks have been fetched.
             Missing::Block(..) | Missing::Batches(_) => {
                 self.need_certified(&certificate, from);
                 self.slots.keep_early(&certificate);
@@ -47,35 +54,35 @@ impl Replica {
         }
     }
 
-    /// D23: takes the proof of a lock that was lost from the disk.
+    /// D23: restores the lock's certificate if it was lost through disk damage.
     fn complete_lock(&mut self, certificate: &Certificate) {
         if !self.lock.lacks(certificate) {
             return;
         }
         self.lock.certificate = Some(certificate.clone());
-        // D2: what names this lock waits for its proof as it does for its promise.
+        // D2: messages that name this lock must wait until the certificate is durable too.
         self.disk.promise_ticket = self.persist(alloc::vec![Record::Certificate(certificate.clone())]);
         self.refetch_lock();
         if certificate.view == self.current.view && self.chain.holds(certificate.id, certificate.sequence) {
-            // D9: as at a restart that finds it on the disk.
+            // D9: fast-forward, as a restart would if it found the certificate on disk.
             self.fast_forward(certificate);
         }
         if let Justification::Timeout(timeout) = &self.current.justification
             && self.current.mode == Mode::Changing
         {
-            // V14: what could not be told before.
+            // V14: the VIEWCHANGE could not be sent without this certificate.
             self.send_view_change(timeout.clone());
         }
     }
 
-    /// A certificate whose block and ancestors are held.
+    /// Acts on a certificate whose block and ancestors are all stored.
     fn accept(&mut self, certificate: Certificate) {
         self.raise_lock(&certificate);
         if certificate.view == self.current.view {
             if self.current.lacks_justification() {
                 self.complete_justification(Justification::Certificate(certificate.clone()));
             }
-            // N13: the others may lack this very vote.
+            // N13: prepare before skipping ahead, because other replicas may need this vote.
             self.try_prepare(Some(certificate.sequence));
             self.fast_forward(&certificate);
             self.vote_commit(&certificate);
@@ -87,16 +94,17 @@ impl Replica {
         if certificate.phase == Phase::Commit || is_hasty {
             self.commit(certificate);
         } else if certificate.view == self.current.view {
-            // P7: a block of an earlier view that is certified late may lie beside this view's
-            // base; its requests still wait.
+            // P7: mark requests as ordered only for the current view. A late certificate from an
+            // earlier view may be for a dropped block, whose requests are still pending.
             self.on_ordered(certificate.id);
         }
     }
 
-    /// N13: votes go on from a certified block above the last prepared one.
+    /// N13: skips ahead to a certified block above the last prepared one, and resumes voting from
+    /// there.
     pub(crate) fn fast_forward(&mut self, certificate: &Certificate) {
         let behind = self.current.voted.is_none_or(|tip| tip.sequence < certificate.sequence);
-        // D9: while sitting out, only a block at or above the lease ends it.
+        // D9: an abstaining replica may resume voting only from a block at or above its lease.
         let below_lease = self.current.sitting_out
             && certificate.sequence < self.disk.promise.lease
             && self.may_vote()
@@ -109,33 +117,35 @@ impl Replica {
         self.current.voted = Some(Tip { sequence: certificate.sequence, id: certificate.id, time, above });
         self.current.base = certificate.sequence;
         let view = self.current.view;
-        // D18: a replica that was retired while it sat out follows on, and casts no vote.
+        // D18: a replica that became an observer while abstaining follows the log but does not
+        // vote.
         if core::mem::take(&mut self.current.sitting_out) && self.may_vote() {
             self.note(Note::VotesAgain { view });
         }
         if self.current.mode == Mode::Changing {
-            // N13: this sets normal mode by itself; a NEWVIEW of this view means nothing any more
-            // (V21).
+            // N13: fast-forwarding enters normal mode, so this view's NEWVIEW is now ignored (V21).
             self.current.mode = Mode::Normal;
             self.note(Note::Opened { view });
         }
     }
 
-    /// N11: COMMIT once the lock, the block and all ancestors are durable.
+    /// N11: votes COMMIT. The vote is sent once the lock, the block and all its ancestors are
+    /// durable.
     fn vote_commit(&mut self, certificate: &Certificate) {
-        // N12: a later slot covers the earlier ones.
+        // N12: a COMMIT for a later slot also covers the earlier slots.
         if self.may_vote() && certificate.sequence > self.current.committed_vote {
             self.current.committed_vote = certificate.sequence;
             if self.quorum.prepares_alone() {
-                // N18: this is the one vote, and so what the clocks run from (V3).
+                // N18: COMMIT is the only vote in this mode, so it starts the commit timer (V3).
                 self.slots.at(certificate.rank()).voted_at.get_or_insert(self.now);
             }
             self.send_commit(certificate);
         }
     }
 
-    /// N18: whether this is the lock that an earlier life may have died with before it could vote.
-    /// No other round would show the leader that it is here.
+    /// N18: returns true if this certificate is the lock and this process has not voted for it. The
+    /// replica may have crashed between storing the lock and voting. In crash-tolerant mode, no
+    /// other vote would tell the leader that this replica has the block.
     fn is_lock_unsaid(&mut self, certificate: &Certificate) -> bool {
         self.quorum.prepares_alone()
             && certificate.rank() == self.lock.rank
@@ -144,8 +154,8 @@ impl Replica {
             && self.chain.holds(certificate.id, certificate.sequence)
     }
 
-    /// N12: a slot that was certified after a later one. The others may lack the later certificate,
-    /// or this very vote.
+    /// N12: votes COMMIT for a slot that was certified after a later slot. Other replicas may lack
+    /// the later certificate, or need this vote for a quorum.
     fn vote_commit_late(&mut self, certificate: &Certificate) {
         let rank = certificate.rank();
         let is_covered =
@@ -159,22 +169,23 @@ impl Replica {
             && self.chain.holds(certificate.id, certificate.sequence)
         {
             self.slots.at(rank).is_committed_late = true;
-            // D1: the lock covers it, and stays. This certificate is written as any other is that a
-            // COMMIT rests on.
+            // D1: the lock already covers this slot and is unchanged. Persist the certificate
+            // anyway, as before every COMMIT.
             self.persist(alloc::vec![Record::Certificate(certificate.clone())]);
             self.send_commit(certificate);
         }
     }
 
-    /// N12: certificates that were complete before their blocks take effect one by one as these
-    /// come, and not the highest alone: that may be another one each time.
+    /// N12: applies certificates that arrived before their blocks, one by one as the blocks arrive.
+    /// Waiting for the highest certificate alone could take forever, because higher ones keep
+    /// arriving.
     pub(crate) fn accept_early(&mut self) {
         while let Some(certificate) = self.next_early() {
             self.on_certificate(*certificate, None);
         }
     }
 
-    /// The lowest of them above the lock, if its block is here.
+    /// Takes the lowest waiting prepare certificate above the lock, if its block has arrived.
     fn next_early(&mut self) -> Option<Box<Certificate>> {
         let next = self
             .slots
@@ -182,15 +193,14 @@ impl Replica {
             .filter_map(|slot| slot.early.as_deref())
             .find(|early| early.rank() > self.lock.rank)?;
         let rank = next.rank();
-        // D18: the first COMMIT since the start is for the highest one, as it would be without
-        // these.
+        // D18: after a restart, the first COMMIT must be for the highest certificate.
         let is_due =
             self.own_statements.has_committed_below(rank) && self.chain.holds(next.id, next.sequence);
         self.slots.at(rank).early.take_if(|_| is_due)
     }
 
-    /// N14: the same for commit certificates. The highest whose block is here is enough for all
-    /// below it.
+    /// N14: applies commit certificates that arrived before their blocks. The highest one whose
+    /// block is stored suffices, because it commits all ancestors.
     pub(crate) fn commit_early(&mut self) {
         let agreed = self.agreed();
         let chain = &mut self.chain;
@@ -198,8 +208,8 @@ impl Replica {
         let early =
             self.slots.above(self.current.view, agreed).filter_map(|slot| slot.early_commit.as_deref());
         let Some(rank) = early.take_while(is_here).last().map(Certificate::rank) else { return };
-        // D18: as above. An observer sends no COMMIT, and would otherwise wait for its first one
-        // for ever.
+        // D18: as in `next_early`. An observer is exempt, because it never sends a first COMMIT and
+        // would wait forever.
         if (!self.may_vote() || self.own_statements.has_committed_below(rank))
             && let Some(certificate) = self.slots.at(rank).early_commit.take()
         {
@@ -209,9 +219,9 @@ impl Replica {
 
     fn send_commit(&mut self, certificate: &Certificate) {
         let vote = self.vote(Phase::Commit, certificate.rank(), certificate.id);
-        // D1, D2: the last promise names this lock or a higher one of this view, and the view
-        // itself. Where a lock that was there already got its block back (C7, D23), the block was
-        // handed to the disk after that promise.
+        // D1, D2: the latest voting state record names this view, and this lock or a higher one.
+        // Wait for the latest write of any kind, because a refetched block (C7, D23) may have been
+        // written after that record.
         let gate = self.disk.gate(self.disk.last).filter(|_| !planted::is_on(Bug::CommitBeforeLock));
         self.send(self.awaits_commit(), Draft::Commit(vote), gate);
     }

@@ -1,4 +1,7 @@
-//! Blocks that are not committed yet, and the committed end of the chain.
+//! The block store: uncommitted blocks, and the most recent committed blocks.
+//!
+//! A replica may vote for a block only if it has the block and all its ancestors. This module
+//! tracks which blocks are complete and which data is still missing.
 
 mod entry;
 
@@ -16,21 +19,21 @@ use outvote_types::{
 
 pub(crate) use entry::HeldBlock;
 
-/// What a block lacks before it and its ancestors are held.
+/// The data that is missing from a block or its ancestors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
-    /// Nothing.
+    /// The block and all its ancestors are stored.
     Nothing,
-    /// This block's header.
+    /// The header of this block is missing.
     Block(Digest, Sequence),
-    /// Batches of this known header.
+    /// The header of this block is known, but some of its batches are missing.
     Batches(Digest),
-    /// It does not extend the committed chain, or a block in it is invalid.
+    /// The chain does not extend the committed block, or contains an invalid block.
     Impossible,
 }
 
 impl Missing {
-    /// The block that is missing or incomplete.
+    /// Returns the ID of the missing or incomplete block.
     pub(crate) const fn piece(self) -> Option<Digest> {
         match self {
             Self::Block(id, _) | Self::Batches(id) => Some(id),
@@ -39,12 +42,12 @@ impl Missing {
     }
 }
 
-/// What the blocks above the committed one hold, counted.
+/// Running totals over the uncommitted blocks.
 #[derive(Debug, Default)]
 struct Held {
-    /// Bytes of the batches in them.
+    /// The total size of their stored batches.
     bytes: usize,
-    /// How many of them are not whole.
+    /// The number of blocks that are not complete.
     incomplete: usize,
 }
 
@@ -60,36 +63,39 @@ impl Held {
     }
 }
 
-/// The chain as this replica holds it.
+/// This replica's copy of the chain of blocks.
 #[derive(Debug)]
 pub(crate) struct Chain {
     genesis: Digest,
-    /// Blocks above the committed one, by identity.
+    /// The uncommitted blocks, by block ID.
     pub(crate) entries: BTreeMap<Digest, Box<HeldBlock>>,
     held: Held,
-    /// The highest committed block. Never goes down but to a state that a quorum proved (C4).
+    /// The highest committed sequence number. It decreases only when a certified checkpoint
+    /// replaces the state (C4).
     pub(crate) committed: Sequence,
     pub(crate) committed_id: Digest,
     pub(crate) committed_time: WallTime,
-    /// That block, if it is a change of this epoch: then none is committed after it (H9).
+    /// The highest committed block's header, if it is this epoch's membership change. No block is
+    /// committed after it (H9).
     pub(crate) border: Option<Box<Header>>,
-    /// Whether any header with a change was ever kept. As a rule none was, and none is looked for.
+    /// Whether any stored header has ever contained a membership change. Usually none has, so the
+    /// search for one can be skipped.
     has_seen_change: bool,
-    /// When the last of the committed blocks became whole.
+    /// The latest time at which a committed block's data became complete.
     committed_whole_at: Instant,
-    /// Identities of the latest committed blocks.
+    /// The IDs of the most recent committed blocks.
     pub(crate) ids: SequentialMap<Sequence, Digest>,
-    /// The latest committed blocks themselves, each with the bytes of its batches: one that leaves
-    /// was not looked at for long.
+    /// The most recent committed blocks, each with the size of its batches. The size is cached so
+    /// that eviction need not read a block that has not been accessed for a long time.
     pub(crate) cache: SequentialMap<Sequence, (Arc<Ordered>, usize)>,
     cache_bytes: usize,
-    /// The highest executed block.
+    /// The sequence number of the highest executed block.
     pub(crate) executed: Sequence,
-    /// The highest commit certificate (C3: never dropped).
+    /// The highest commit certificate, which is never discarded (C3).
     pub(crate) last_commit: Option<Certificate>,
-    /// Commit certificates of blocks that are still to be handed out: the log had them, or
-    /// execution has no room (E10). Each goes out with its block, since a range for a laggard ends
-    /// with one (C5).
+    /// Commit certificates for blocks not yet passed to execution, because they were read from the
+    /// log or the execution queue is full (E10). Each is output with its block, because a range
+    /// served to a lagging replica must end with a certificate (C5).
     pub(crate) replayed: BTreeMap<Sequence, Certificate>,
 }
 
@@ -116,17 +122,17 @@ impl Chain {
         }
     }
 
-    /// The identity of the block before the first one.
+    /// Returns the ID that the first block names as its parent.
     pub(crate) const fn genesis(&self) -> Digest {
         self.genesis
     }
 
-    /// Whether the block and all its ancestors are held.
+    /// Returns true if the block and all its ancestors are stored.
     pub(crate) fn holds(&mut self, id: Digest, sequence: Sequence) -> bool {
         self.missing(id, sequence) == Missing::Nothing
     }
 
-    /// What is missing first, from the block downwards.
+    /// Returns the first missing piece, searching from the block towards its ancestors.
     pub(crate) fn missing(&mut self, id: Digest, sequence: Sequence) -> Missing {
         let missing = self.find_missing(id, sequence);
         if missing == Missing::Nothing {
@@ -155,7 +161,7 @@ impl Chain {
         }
     }
 
-    /// The block and all its ancestors are held: the next question need not go all the way.
+    /// Records that the block and all its ancestors are stored, so later searches can stop early.
     fn attach(&mut self, mut id: Digest, mut height: Sequence) {
         while height > self.committed
             && let Some(entry) = self.entries.get_mut(&id).filter(|entry| !entry.attached)
@@ -166,7 +172,8 @@ impl Chain {
         }
     }
 
-    /// Whether this piece, which was missing, still is: cheaper than to walk the whole way again.
+    /// Returns true if a previously missing piece is still missing. This is cheaper than walking
+    /// the chain again.
     pub(crate) fn still_lacks(&self, missing: Missing) -> bool {
         match missing {
             Missing::Block(id, _) => !self.entries.contains_key(&id),
@@ -181,13 +188,13 @@ impl Chain {
         if self.ids.get(sequence) == Some(&id) { Missing::Nothing } else { Missing::Impossible }
     }
 
-    /// Bytes of the batches in this uncommitted block and in those below it.
+    /// Returns the total size of the batches in this block and its uncommitted ancestors.
     pub(crate) fn bytes_up_to(&self, id: Digest) -> usize {
         self.way_down(id).fold(0, |bytes: usize, (_, entry)| bytes.saturating_add(entry.held()))
     }
 
-    /// Whether a change of this epoch lies on the way to this block, which is held with all its
-    /// ancestors.
+    /// Returns true if this block or an ancestor is a membership change of this epoch. The block
+    /// and all its ancestors must be stored.
     pub(crate) fn has_change_up_to(&self, id: Digest) -> bool {
         let depth = if planted::is_on(Bug::ChangeBelowUnseen) { 1 } else { usize::MAX };
         self.border.is_some()
@@ -195,13 +202,14 @@ impl Chain {
                 && self.way_down(id).take(depth).any(|(_, held)| held.header.body.is_change()))
     }
 
-    /// The uncommitted blocks from `id` down to the committed one; only those that are known.
+    /// Iterates over block `id` and its uncommitted ancestors, stopping at the first unknown block.
     pub(crate) fn way_down(&self, id: Digest) -> impl Iterator<Item = (Digest, &HeldBlock)> {
         let mut next = Some(id);
         core::iter::from_fn(move || {
             let id = next.take()?;
             let entry = self.entries.get(&id)?;
-            // Each step goes one sequence down, so this ends even for a malformed chain.
+            // Parent links are hashes and cannot form a cycle, so this ends even for a malformed
+            // chain.
             if entry.header.body.sequence > self.committed.next() {
                 next = Some(entry.header.body.parent);
             }
@@ -209,27 +217,28 @@ impl Chain {
         })
     }
 
-    /// Those of the uncommitted blocks from the committed one up to `id` that are meant, lowest
-    /// first; only those that are known.
+    /// Returns the known uncommitted blocks up to `id` that satisfy `is_meant`, lowest first.
     pub(crate) fn path_to(
         &self,
         id: Digest,
         is_meant: fn(&HeldBlock) -> bool,
     ) -> impl Iterator<Item = Digest> + use<> {
         let mut path = self.way_down(id).filter(|(_, entry)| is_meant(entry)).map(|(id, _)| id);
-        // There is no other as a rule, and then this takes no memory.
+        // Usually there is only one block, and then this does not allocate.
         let last = path.next();
         let others: Vec<Digest> = path.collect();
         others.into_iter().rev().chain(last)
     }
 
-    /// Since when this uncommitted block and all its ancestors are here; `None` if they are not.
+    /// Returns the time since which this uncommitted block and all its ancestors have been
+    /// complete, or `None` if data is missing.
     pub(crate) fn held_since(&self, id: Digest) -> Option<Instant> {
         let (mut at, mut latest) = (id, self.committed_whole_at);
         loop {
             let entry = self.entries.get(&at).filter(|entry| entry.block.is_some())?;
             latest = latest.max(entry.whole_at);
-            // Each step goes one sequence down, so this ends even for a malformed chain.
+            // Parent links are hashes and cannot form a cycle, so this ends even for a malformed
+            // chain.
             if entry.header.body.sequence.0 <= self.committed.0.saturating_add(1) {
                 return Some(latest);
             }
@@ -237,7 +246,7 @@ impl Chain {
         }
     }
 
-    /// The agreed time of a held block.
+    /// Returns the timestamp of a stored block.
     pub(crate) fn time_of(&self, id: Digest, sequence: Sequence) -> Option<WallTime> {
         if id == self.committed_id {
             return Some(self.committed_time);
@@ -247,12 +256,12 @@ impl Chain {
         entry.or_else(|| cached.map(|(block, _)| block.block.header.body.time))
     }
 
-    /// B2: whether so many more bytes of batches may wait above the committed block.
+    /// B2: returns true if `bytes` more bytes fit into the budget for uncommitted batches.
     pub(crate) fn has_room_for(&self, bytes: usize) -> bool {
         self.held.bytes.saturating_add(bytes) <= UNCERTIFIED_BYTES_MAX
     }
 
-    /// Adds a header or block, or puts it in the place of the one with this identity.
+    /// Stores a header or block, replacing any entry with the same ID.
     pub(crate) fn put(&mut self, id: Digest, entry: HeldBlock) {
         self.held.add(&entry);
         self.has_seen_change |= entry.header.body.is_change();
@@ -261,13 +270,13 @@ impl Chain {
         }
     }
 
-    /// Whether any block above the committed one is not whole. As a rule none is, and the search
-    /// can be left out.
+    /// Returns true if any uncommitted block is incomplete. Usually none is, so callers can skip
+    /// searching for one.
     pub(crate) const fn has_incomplete(&self) -> bool {
         self.held.incomplete > 0
     }
 
-    /// Puts a batch where this block lacks it.
+    /// Adds a batch to block `id` if the block is missing it.
     pub(crate) fn fill(&mut self, id: &Digest, batch: &Sealed<Batch>, now: Instant) {
         let Some(entry) = self.entries.get_mut(id) else { return };
         self.held.remove(entry);
@@ -275,7 +284,7 @@ impl Chain {
         self.held.add(entry);
     }
 
-    /// Takes the next block of the chain as committed.
+    /// Marks the next block of the chain as committed.
     pub(crate) fn advance(&mut self, block: Arc<Ordered>) {
         let header = &block.block.header.body;
         self.committed = header.sequence;
@@ -302,21 +311,21 @@ impl Chain {
         }
     }
 
-    /// Goes on from a state that a quorum proved.
+    /// Resets the chain to a certified checkpoint after a state transfer.
     pub(crate) fn restart_at(&mut self, sequence: Sequence, id: Digest, time: WallTime) {
         self.committed = sequence;
         self.committed_id = id;
         self.committed_time = time;
         self.border.take_if(|border| border.sequence != sequence);
-        // C7: what lay above is agreed on once more. The lowest give way first, so it would push
-        // out each block that is.
+        // C7: the blocks above the checkpoint will be committed again. Drop their old IDs, or
+        // eviction (lowest first) would remove each newly committed ID instead.
         self.ids.retain(|at| at <= sequence);
         self.ids.insert(sequence, id);
         self.executed = sequence;
         self.forget_below();
     }
 
-    /// Drops what the committed chain has passed or contradicts.
+    /// Discards all entries at or below the committed sequence number.
     pub(crate) fn forget_below(&mut self) {
         let committed = self.committed;
         self.retain(|_, entry| entry.header.body.sequence > committed);
@@ -325,8 +334,8 @@ impl Chain {
         }
     }
 
-    /// Drops the others. What those that stay were attached to may be gone: a dropped block may
-    /// have had children.
+    /// Keeps only the entries that satisfy `stays`. Clears their `attached` flags, because a
+    /// discarded block may have been their ancestor.
     fn retain(&mut self, stays: impl Fn(&Digest, &HeldBlock) -> bool) {
         let mut held = Held::default();
         self.entries.retain(|id, entry| {
@@ -348,30 +357,31 @@ impl Chain {
         sizes.cached_bytes = self.cache_bytes;
     }
 
-    /// B2: drops blocks of the views before this one, but for those on the way to `wanted`, and
-    /// those that came from the log and lie no higher than `proven`, or for which there is room.
+    /// B2: discards blocks from views before `view`, except the `wanted` blocks and their
+    /// ancestors. Blocks read from the log are also kept if they are at or below `proven`, or if
+    /// the memory budget allows.
     pub(crate) fn forget_views_before(&mut self, view: View, wanted: &[Digest], proven: Sequence) {
         let ways = wanted.iter().flat_map(|id| self.way_down(*id));
         let kept: BTreeSet<Digest> = ways.map(|(id, _)| id).collect();
         let has_room = self.has_room_for(0);
         self.retain(|id, entry| {
             let header = &entry.header.body;
-            // D23, D25: it may be the last copy, although nothing wanted leads to it: a hole in the
-            // log may lie between, or others are locked on it, and their certificate comes later
-            // than the right to enter this view.
+            // D23, D25: this may be the last copy, even if no wanted block descends from it. A gap
+            // in the log may hide the link, or other replicas may be locked on the block and their
+            // certificate has not arrived yet.
             let may_be_last = entry.from_log && (header.sequence <= proven || has_room);
             header.view >= view || kept.contains(id) || may_be_last
         });
     }
 
-    /// A block in memory, committed or not.
+    /// Looks up a block in memory, whether committed or not.
     pub(crate) fn block(&self, id: &Digest) -> Option<&Block> {
         let entry = self.entries.get(id).and_then(|entry| entry.block.as_deref());
         let cached = || self.cache.values().rev().find(|(block, _)| block.id == *id);
         entry.or_else(|| cached().map(|(block, _)| &*block.block))
     }
 
-    /// A batch of a block in memory.
+    /// Looks up a batch among the blocks in memory.
     pub(crate) fn batch(&self, digest: &Digest) -> Option<&Sealed<Batch>> {
         let entries = self.entries.values().filter_map(|entry| entry.block.as_deref());
         let cached = self.cache.values().rev().map(|(block, _)| &*block.block);
@@ -382,7 +392,7 @@ impl Chain {
     }
 }
 
-/// Bytes of a block's batches.
+/// Returns the total size of a block's batches.
 pub(crate) fn bytes_of(block: &Block) -> usize {
     let header = &block.header.body;
     header.batches.iter().map(|batch| usize::try_from(batch.bytes).unwrap_or(usize::MAX)).sum()

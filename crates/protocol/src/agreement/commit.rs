@@ -1,4 +1,8 @@
-//! Committing: blocks are final, and are handed to execution as it has room (N14, E10).
+//! Step 4, execute: commits certified blocks and passes them to execution (N14, E10).
+//!
+//! A quorum of COMMIT votes forms a commit certificate, which makes its block and all ancestors
+//! final: no later leader can drop them. Blocks are output in order, so every replica reaches the
+//! same state. They wait here while the execution queue is full.
 
 use crate::agreement::slot::Votes;
 use crate::limits::SLOTS_AHEAD;
@@ -10,11 +14,12 @@ use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Block, Certificate, Digest, Evidence, Ordered, Phase, Sequence, Signed};
 
-/// Of so many blocks that wait for execution one goes on at a time, and one at least.
+/// Blocks waiting for execution are released in groups. A group is the number of waiting blocks
+/// divided by this constant, and at least one block.
 const GO_ON_TOGETHER: u64 = 16;
 
 impl Replica {
-    /// N14: the block and all its ancestors are final.
+    /// N14: commits the certificate's block and all its ancestors.
     pub(super) fn commit(&mut self, certificate: Certificate) {
         let view = certificate.view;
         let is_full = self.chain.committed >= self.execution_end() || self.backlog.is_full();
@@ -41,34 +46,35 @@ impl Replica {
         );
     }
 
-    /// E10: this block and those before it wait until execution has room. Says whether it is the
-    /// highest that does.
+    /// E10: defers this block and its ancestors until the execution queue has room. Returns true if
+    /// it is the highest deferred block.
     fn withhold(&mut self, certificate: &Certificate) -> bool {
-        // C5, R5: a later certificate may hand it out, and at a replica that is always full each
-        // block would be left without its own.
+        // C5, R5: keep the certificate, because a later one may release this block. On a replica
+        // that is always backlogged, no block would otherwise keep its own certificate.
         self.chain.replayed.insert(certificate.sequence, certificate.clone());
         self.catch_up.withhold(certificate)
     }
 
-    /// How far blocks may be handed to execution.
+    /// Returns the highest sequence number that may be passed to execution now.
     pub(crate) fn execution_end(&self) -> Sequence {
-        // E10: the slots in flight when the leader pauses still fit.
+        // E10: leave room for the slots that are in flight when the leader pauses.
         let tunables = &self.config.tunables;
         self.chain.executed.plus(tunables.execution_lag_max.saturating_add(tunables.in_flight_max).max(1))
     }
 
-    /// The highest block that is known to be final together with its ancestors, all of them held.
+    /// Returns the highest final sequence number up to which all blocks are stored. This includes
+    /// blocks that are waiting for room in the execution queue.
     pub(crate) fn agreed(&self) -> Sequence {
         let withheld = self.catch_up.withheld.as_ref().map(|certificate| certificate.sequence);
         withheld.map_or(self.chain.committed, |sequence| sequence.max(self.chain.committed))
     }
 
-    /// Commits the held block and its ancestors, as many as execution may be given.
+    /// Commits a stored block and its ancestors, as far as the execution queue has room.
     pub(crate) fn hand_out(&mut self, certificate: &Certificate) {
         let end = self.execution_end();
         for id in self.chain.path_to(certificate.id, |_| true) {
             if self.chain.border.is_some() && !planted::is_on(Bug::CommitsAboveBorder) {
-                // H9: the next epoch uses these sequences anew.
+                // H9: the next epoch reuses the sequence numbers above the border.
                 break;
             }
             if id != certificate.id && planted::is_on(Bug::AncestorsNotCommitted) {
@@ -77,7 +83,7 @@ impl Replica {
             let Some(entry) = self.chain.entries.get(&id) else { return };
             let Some(block) = entry.block.clone() else { return };
             if block.header.body.sequence > end || self.backlog.is_full() {
-                // E10: the rest waits in its place.
+                // E10: the remaining blocks wait until the execution queue has room.
                 self.withhold(certificate);
                 return;
             }
@@ -90,8 +96,9 @@ impl Replica {
         self.try_end(certificate);
     }
 
-    /// Execution has room again. A single block goes on at once, since others may wait for our vote
-    /// on the next one (N7). Of thousands, as after a restart, many go on together.
+    /// Releases deferred blocks once the execution queue has room. A single block is released
+    /// immediately, because other replicas may need this replica's vote on the next one (N7). A
+    /// long backlog, as after a restart, is released in groups.
     pub(crate) fn on_execution_room(&mut self) {
         let waiting = self.agreed().since(self.chain.committed);
         let more = (waiting / GO_ON_TOGETHER).min(self.config.tunables.execution_lag_max / 2);
@@ -126,7 +133,7 @@ impl Replica {
         self.on_block_held();
     }
 
-    /// A commit certificate for what is committed already.
+    /// Handles a commit certificate for a sequence number that is already committed.
     pub(super) fn on_late_commit(&mut self, certificate: Certificate) {
         match self.chain.ids.get(certificate.sequence) {
             Some(id) if *id != certificate.id => self.on_fork(&certificate),
@@ -136,8 +143,8 @@ impl Replica {
                     return;
                 };
                 if cached.certificate.is_none() {
-                    // Its block was committed through a descendant; receipts are shorter with its
-                    // own certificate.
+                    // The block was committed through a descendant. Its own certificate makes
+                    // receipts shorter.
                     let block = Ordered { certificate: Some(certificate.clone()), ..(**cached).clone() };
                     *cached = Arc::new(block);
                     self.out.push_back(Output::Certified(certificate));
@@ -151,13 +158,13 @@ impl Replica {
         if certificate.phase == Phase::Commit
             && certificate.sequence.since(self.chain.committed) <= SLOTS_AHEAD
         {
-            // A commit certificate above the committed block that does not extend it.
+            // A later block was committed that does not extend this replica's committed chain.
             self.on_fork(certificate);
         }
     }
 
-    /// X5: two final blocks in one place mean more liars than any protocol survives. Name them, and
-    /// stop.
+    /// X5: handles a fork. Two conflicting committed blocks prove that more than `f` replicas lied,
+    /// so this replica records evidence against them and stops voting.
     fn on_fork(&mut self, certificate: &Certificate) {
         let rank = certificate.rank();
         if let Some(slot) = self.slots.get(rank) {
@@ -170,14 +177,15 @@ impl Replica {
 
     pub(crate) fn become_observer(&mut self, why: &'static str) {
         if self.may_vote() {
-            // D17: nothing is voted with this key any more.
+            // D17: this key must never vote again.
             self.voting = Voting::Observer { why };
             self.note(Note::Observer { why });
         }
     }
 }
 
-/// The votes in a certificate that contradict what the same signers voted before.
+/// Returns evidence against each signer of `certificate` who earlier voted for a different block in
+/// the same slot.
 fn contradictions(votes: &Votes, certificate: &Certificate) -> Vec<Evidence> {
     let pairs = certificate.votes.iter().filter_map(|(replica, signature)| {
         let (id, first) = votes.get(replica).filter(|(id, _)| *id != certificate.id)?;

@@ -1,4 +1,6 @@
-//! What belongs to the current view and is forgotten with it.
+//! Per-view state, which is reset at every view change.
+//!
+//! A view is a numbered period with one leader, like a term in Raft.
 
 use crate::agreement::shared_commits::Unshared;
 use crate::record::Justification;
@@ -7,98 +9,103 @@ use outvote_types::{
     Digest, Header, Instant, NewView, ReplicaId, Sequence, TimeoutCertificate, View, WallTime,
 };
 
-/// Whether a view works yet.
+/// Whether the view change into this view has finished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// Entered; its base is not known yet.
+    /// The replica has entered the view but does not know its base block yet.
     Changing,
-    /// Its base is known: votes are possible.
+    /// The base block is known, so the replica can vote.
     Normal,
 }
 
-/// What may be proposed and prepared on a block in the current view (H8).
+/// Which blocks may be proposed and prepared on top of a block in the current view (H8).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Above {
-    /// No change of the members lies on the way to it.
+    /// Any block, because the chain contains no membership change.
     Anything,
-    /// One does, and the view begins here: only a block on top can commit it (N10).
+    /// Only an empty block. The chain has a membership change from an earlier view, and only a new
+    /// block on top can commit it (N10).
     EmptyBlock,
-    /// One does, and it is a block of this view.
+    /// No block. The chain has a membership change, and a block of this view can already commit it.
     Nothing,
 }
 
 impl Above {
-    /// What may stand on this header in turn; `None` if it may not stand here itself.
+    /// Returns which blocks may follow `header`, or `None` if `header` itself is not allowed here.
     pub(crate) fn after(self, header: &Header) -> Option<Self> {
         match self {
             _ if planted::is_on(Bug::AnythingAboveChange) => Some(Self::Anything),
             Self::Anything => Some(if header.is_change() { Self::Nothing } else { Self::Anything }),
-            // Payload there would be certified and never executed.
+            // Requests after a membership change would be certified but never executed.
             Self::EmptyBlock => (header.batches.is_empty() && !header.is_change()).then_some(Self::Nothing),
             Self::Nothing => None,
         }
     }
 }
 
-/// A block as the end of a chain.
+/// The last block of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Tip {
     pub(crate) sequence: Sequence,
     pub(crate) id: Digest,
     pub(crate) time: WallTime,
-    /// Worked out while the block and all its ancestors were held, so it outlasts their loss (C7).
+    /// Computed while the block and all its ancestors were stored, so it stays correct if they are
+    /// later discarded (C7).
     pub(crate) above: Above,
 }
 
-/// The current view as this replica lives it.
+/// This replica's state in the current view.
 #[derive(Debug)]
 pub(crate) struct CurrentView {
-    /// Never goes down (D21).
+    /// The view number, which never decreases (D21).
     pub(crate) view: View,
-    /// Who leads it (Q6).
+    /// The view's leader (Q6).
     pub(crate) leader: ReplicaId,
     pub(crate) mode: Mode,
-    /// What let us in; sent again to replicas that lag (T4). [`Justification::Genesis`] in a later
-    /// view: the disk has lost it (D26).
+    /// The proof that allowed entering this view, which is forwarded to lagging replicas (T4).
+    /// [`Justification::Genesis`] in a view above 0 means that the disk lost the proof (D26).
     pub(crate) justification: Justification,
-    /// Whether this very process entered the view. A NEWVIEW is acted upon only then (V21).
+    /// Whether the running process entered the view, as opposed to restarting in it. Only then does
+    /// the replica act on a NEWVIEW (V21).
     pub(crate) entered_here: bool,
-    /// Whether this process may propose here: it sent the NEWVIEW, or it is the first start of view
-    /// 0 (D7).
+    /// Whether this process may propose in this view, because it sent the NEWVIEW or is starting
+    /// view 0 for the first time (D7).
     pub(crate) leads: bool,
-    /// Restarted in this view: nothing is prepared at or below the lease (D7).
+    /// Whether the replica abstains because it restarted in this view. It then prepares no block at
+    /// or below its lease (D7).
     pub(crate) sitting_out: bool,
-    /// The last header prepared here, or the base or certified block from which votes go on. Only
-    /// rises (N10).
+    /// The block whose child may be prepared next: the last prepared header, the view's base, or a
+    /// certified block. Its sequence number only increases (N10).
     pub(crate) voted: Option<Tip>,
-    /// Where votes began here: the base, or the first certified block that was jumped to.
-    /// Certified, like all below it.
+    /// The block from which voting started in this view: the view's base, or the certified block
+    /// that the replica fast-forwarded to. That block and its ancestors are certified.
     pub(crate) base: Sequence,
-    /// The highest slot for which COMMIT was asked for here (N12).
+    /// The highest sequence number for which this replica has queued a COMMIT in this view (N12).
     pub(crate) committed_vote: Sequence,
-    /// The COMMIT that the leader alone has heard (N19).
+    /// This replica's COMMIT that only the leader has received so far (N19).
     pub(crate) unshared: Option<Unshared>,
-    /// Whether this leader has proposed here.
+    /// Whether this replica has proposed a block in this view.
     pub(crate) proposed: bool,
-    /// The NEWVIEW of this view, once seen: acted upon, kept for laggards and for evidence.
+    /// This view's NEWVIEW, once received. It is kept for lagging replicas and as possible
+    /// evidence.
     pub(crate) new_view: Option<NewView>,
-    /// When the view was entered.
+    /// When the replica entered the view.
     pub(crate) entered_at: Instant,
-    /// Whether a block of this view was committed.
+    /// Whether a block of this view has been committed.
     pub(crate) has_committed: bool,
-    /// When the leader was last heard, or a vote for a new slot came.
+    /// When the last message from the leader, or the last vote for a new slot, arrived.
     pub(crate) leader_heard: Instant,
-    /// The highest slot of this view for which any vote was seen.
+    /// The highest sequence number for which a vote was seen in this view.
     pub(crate) highest_slot: Sequence,
-    /// A shorter first window for a leader that has long been silent (T2), microseconds.
+    /// A shorter first view timeout in microseconds, for a leader that has long been silent (T2).
     pub(crate) first_window_us: Option<u64>,
-    /// Whether it was said that a block of this leader came with a time that does not fit the own
-    /// clock.
+    /// Whether the replica has already reported that this leader's timestamps disagree with the
+    /// local clock.
     pub(crate) is_untimely_said: bool,
 }
 
 impl CurrentView {
-    /// A view that begins now.
+    /// Creates the state for a view that starts at `now`.
     pub(crate) const fn begin(
         view: View,
         leader: ReplicaId,
@@ -128,12 +135,12 @@ impl CurrentView {
         }
     }
 
-    /// D26: the disk has lost what let us in.
+    /// D26: returns true if the disk lost the proof that justified entering this view.
     pub(crate) fn lacks_justification(&self) -> bool {
         self.justification.view() != self.view
     }
 
-    /// D26: whether this is what let us in, and lost.
+    /// D26: returns true if the view's justification was lost and `timeout` can replace it.
     pub(crate) fn lacks_timeout(&self, timeout: &TimeoutCertificate) -> bool {
         self.lacks_justification() && timeout.view.next() == self.view
     }

@@ -1,4 +1,8 @@
-//! Headers and the batches that they name, as they come in (N4, N8, N9).
+//! Receiving a proposal: validates and stores block headers and their batches (N4, N8, N9).
+//!
+//! A header arrives in the leader's PROPOSE and again in every PREPARE. If the leader sends
+//! different blocks to different replicas, a replica therefore sees both signed headers here and
+//! can prove the lie.
 
 use crate::agreement::chain::HeldBlock;
 use crate::limits::INVALID_BATCHES_MAX;
@@ -9,20 +13,20 @@ use outvote_types::evidence::is_header_allowed;
 use outvote_types::{Batch, Digest, Evidence, Rank, Sealed, Sequence, SignedHeader};
 
 impl Replica {
-    /// Takes note of a leader-signed header, and says whether it is kept. `id` is what the PREPARE
-    /// beside it names.
+    /// Handles a leader-signed header and returns true if it is stored. `id` is the block ID from
+    /// the accompanying PREPARE.
     pub(super) fn on_header(&mut self, id: Digest, header: &SignedHeader) -> bool {
         let body = &header.body;
-        // N4, M8: a PREPARE is vouched for only beside its own header, so that need not be hashed
-        // again.
+        // N4, M8: the verifier has checked that the PREPARE matches its header, so the header need
+        // not be hashed again.
         debug_assert_eq!(id, body.id(), "a PREPARE for another header was vouched for");
         let rank = body.rank();
         if self.slots.get(rank).and_then(|slot| slot.first.as_ref()).is_some_and(|(first, _)| *first == id) {
-            // The usual case: the echo of a known header.
+            // The common case: a PREPARE repeats a header that is already known.
             return self.chain.entries.contains_key(&id) || self.keep(id, header);
         }
         if !is_header_allowed(body, self.quorum, self.config.committee.epoch()) {
-            // V4, X1: a signed header that no rule allows convicts its leader.
+            // V4, X1: a signed header that breaks the rules is evidence against its leader.
             self.convict(Evidence::Header(header.clone().into()));
             return false;
         }
@@ -31,7 +35,7 @@ impl Replica {
         }
         let slot = self.slots.at(rank);
         if let Some((_, first)) = &slot.first {
-            // X1: two different headers for one slot.
+            // X1: the leader equivocated by signing two different headers for one slot.
             let first = first.clone();
             self.convict(Evidence::Headers(first.into(), header.clone().into()));
             if !self.catch_up.is_needed(&id) {
@@ -44,8 +48,8 @@ impl Replica {
         self.keep(id, header)
     }
 
-    /// An honest leader builds on its own header of the slot before, so a stray parent shows two of
-    /// them.
+    /// Suspects the leader if this header does not extend the leader's header for the previous
+    /// slot. A different parent implies two headers for that slot.
     fn check_parent(&mut self, header: &SignedHeader) {
         let body = &header.body;
         let before = Rank { view: body.view, sequence: Sequence(body.sequence.0.saturating_sub(1)) };
@@ -55,13 +59,13 @@ impl Replica {
             .and_then(|slot| slot.first.as_ref())
             .is_some_and(|(id, _)| *id != body.parent);
         if strays && body.view == self.current.view {
-            // V4: a leader-signed message that no rule allows.
+            // V4: the leader signed a message that breaks the rules.
             self.suspect(Suspicion::LeaderMisbehaved);
         }
     }
 
-    /// B2: keeps a header as an entry, if it lies above the committed block and near enough; says
-    /// whether it does.
+    /// B2: stores a header if it is above the committed block and not too far ahead. Returns true
+    /// if it is stored.
     fn keep(&mut self, id: Digest, header: &SignedHeader) -> bool {
         if header.body.sequence <= self.chain.committed || !self.keeps(header.body.rank()) {
             return false;
@@ -82,20 +86,20 @@ impl Replica {
         true
     }
 
-    /// Puts a batch where it is missing.
+    /// Adds a batch to block `id`, if the memory budget allows.
     pub(crate) fn fill(&mut self, id: Digest, batch: &Sealed<Batch>) {
         let Some(entry) = self.chain.entries.get(&id) else { return };
         let header = &entry.header.body;
-        // B2: beyond the budget only headers are kept; the batches are fetched when their turn
-        // comes. It has come for what may be voted for next, however much a leader before has left
-        // here.
+        // B2: beyond the budget, keep only headers and fetch their batches later. Blocks that may
+        // be voted for next are exempt, so that an earlier leader's leftover blocks cannot stop
+        // progress.
         let is_next = header.view == self.current.view && header.sequence <= self.slots_end();
         if is_next || self.catch_up.is_needed(&id) || self.chain.has_room_for(batch.encoded_bytes()) {
             self.chain.fill(&id, batch, self.now);
         }
     }
 
-    /// Looks at a block whose data may just have become whole.
+    /// Continues processing a block that may have just become complete.
     pub(crate) fn after_data(&mut self, id: Digest) {
         let Some(entry) = self.chain.entries.get(&id) else { return };
         if entry.invalid {
@@ -105,19 +109,19 @@ impl Replica {
             return;
         }
         let header = &entry.header.body;
-        // B2: of the views beside ours one leader could have us write the longest block for each
-        // slot.
+        // B2: do not write unneeded blocks from other views. A lying leader could otherwise make
+        // this replica write a maximum-size block for every slot.
         let is_wanted = header.view == self.current.view
             || header.leader == self.config.me
             || self.catch_up.is_needed(&id);
         if is_wanted {
-            // D6: the data goes to the disk now, so that the flush before COMMIT is small.
+            // D6: write the block now, so that the flush before COMMIT is small.
             self.write_block(id);
         }
         self.on_block_held();
     }
 
-    /// Hands a block to the disk, if that has not been done yet.
+    /// Queues a block for writing to the log, unless it is already queued.
     pub(super) fn write_block(&mut self, id: Digest) {
         if let Some(entry) = self.chain.entries.get_mut(&id).filter(|entry| !entry.written)
             && let Some(block) = entry.block.clone()
@@ -127,7 +131,8 @@ impl Replica {
         }
     }
 
-    /// A batch breaks a rule, so the leader that signed a header with it has misbehaved.
+    /// Marks a batch as invalid, along with every block that lists it. The leader that proposed
+    /// such a block has misbehaved.
     pub(crate) fn on_invalid_batch(&mut self, digest: Digest) {
         let bad = &mut self.catch_up.invalid_batches;
         while bad.len() >= INVALID_BATCHES_MAX {
@@ -152,7 +157,7 @@ impl Replica {
     fn on_invalid_block(&mut self, id: Digest) {
         let view = self.chain.entries.get(&id).map(|entry| entry.header.body.view);
         if view == Some(self.current.view) {
-            // V4: the leader signed what no rule allows.
+            // V4: the leader signed an invalid block.
             self.suspect(Suspicion::LeaderMisbehaved);
         }
     }

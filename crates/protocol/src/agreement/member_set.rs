@@ -1,9 +1,9 @@
-//! A set of members that takes no memory of its own.
+//! A set of replicas that needs no heap allocation.
 
 use outvote_types::ReplicaId;
 use outvote_types::limits::MAX_REPLICAS;
 
-/// One bit for each member.
+/// A bit set with one bit per replica.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct MemberSet(u128);
 
@@ -11,7 +11,7 @@ const _: () = assert!(MAX_REPLICAS <= u128::BITS as usize, "each member has a bi
 
 impl MemberSet {
     pub(crate) fn insert(&mut self, member: ReplicaId) {
-        // There is none for a stranger.
+        // An out-of-range ID has no bit and is ignored.
         self.0 |= 1u128.checked_shl(u32::from(member.0)).unwrap_or(0);
     }
 

@@ -1,7 +1,22 @@
-//! What can break safety: the chain, votes, certificates and the change of view.
+//! The BFT agreement algorithm. Only bugs here or in `durable` can break safety.
 //!
-//! Read in this order: `propose`, `header`, `prepare`, `certificate`, `commit`. A view that fails
-//! is left by `view_change`, and `new_view` opens the next one. `border` ends the epoch.
+//! The examples assume four replicas, of which one may lie and any three are a quorum. Any two
+//! quorums then share an honest replica, which never signs two contradictory votes. `docs/bft.md`
+//! introduces the algorithm, and `docs/protocol.md` has the safety argument.
+//!
+//! A block is committed in four steps. Read the modules in this order:
+//!
+//! 1. `propose`: the leader signs a block of requests. `header` receives it.
+//!
+//! 2. `prepare`: replicas vote PREPARE, so that at most one block per slot is certified.
+//!
+//! 3. `certificate`: replicas lock that block and vote COMMIT, so that it survives a leader change.
+//!
+//! 4. `commit`: a quorum of COMMIT votes makes the block final, and it is executed.
+//!
+//! If the leader fails, `view_change` moves to the next leader, and `new_view` checks that this
+//! leader keeps every committed block. `evidence` catches liars, and `border` ends the epoch at a
+//! membership change.
 
 mod chain;
 mod current_view;

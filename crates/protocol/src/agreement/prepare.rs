@@ -1,4 +1,9 @@
-//! Checks proposals, sends PREPAREs, and counts all votes (N5 to N10, N16).
+//! Step 2, PREPARE: validates a proposal, casts the first vote, and counts the votes of both rounds
+//! (N5 to N10, N16).
+//!
+//! This round stops a lying leader from getting two different blocks accepted for one slot. An
+//! honest replica prepares only one block per slot, and any two quorums share an honest replica. At
+//! most one block can therefore collect a quorum of PREPARE votes.
 
 use crate::agreement::current_view::{Mode, Tip};
 use crate::agreement::slot::Counted;
@@ -17,7 +22,7 @@ impl Replica {
         let is_kept = self.on_header(id, &propose.header);
         if is_kept {
             if let Some(entry) = self.chain.entries.get_mut(&id) {
-                // M8: a leader that is trusted has compared them.
+                // M8: in crash-tolerant mode, trust the leader that its header matches the batches.
                 let is_trusted = self.quorum.takes_members_word() && from == propose.header.body.leader;
                 entry.is_compared = from == self.config.me || is_trusted;
             }
@@ -32,15 +37,15 @@ impl Replica {
     }
 
     pub(crate) fn on_prepare(&mut self, from: ReplicaId, prepare: Box<Prepare>) {
-        // N4: a header counts the same from the leader and from any PREPARE.
+        // N4: treat a header inside any PREPARE as if it came from the leader.
         let is_kept = self.on_header(prepare.vote.body.id, &prepare.header);
         let vote = prepare.vote.clone();
         let mine = self.is_own(from, &vote.body).then_some(prepare);
         self.on_vote_with_header(from, vote, is_kept, mine);
     }
 
-    /// A PREPARE, whose header was taken note of, and is kept or not; `mine` is the message, if it
-    /// is our own one.
+    /// Handles a PREPARE after its header has been processed. `is_kept` says whether the header was
+    /// stored, and `mine` holds the message if this replica sent it.
     fn on_vote_with_header(
         &mut self,
         from: ReplicaId,
@@ -51,8 +56,8 @@ impl Replica {
         if vote.body.phase != Phase::Prepare {
             return self.ignore(from, "N4 not a PREPARE");
         }
-        // N9: a replica that prepared a block holds its batches. That matters while any block lacks
-        // some.
+        // N9: a replica that prepared a block has its batches, so remember it as a source. Sources
+        // are needed only while some block is incomplete.
         if is_kept
             && self.chain.has_incomplete()
             && let Some(entry) = self.chain.entries.get_mut(&vote.body.id)
@@ -60,7 +65,7 @@ impl Replica {
             entry.echoers.insert(vote.body.replica);
         }
         if mine.is_some() {
-            // T6: kept for sending again, without the batches.
+            // T6: keep this replica's PREPARE, without the batches, for retransmission.
             self.slots.at(vote.body.rank()).my_prepare = mine;
         }
         self.count(vote);
@@ -77,7 +82,8 @@ impl Replica {
         self.count(vote);
     }
 
-    /// Whether this is our own vote coming back, and still of use.
+    /// Returns true if this is the replica's own vote, looped back after signing, for a slot that
+    /// is still tracked.
     fn is_own(&self, from: ReplicaId, vote: &Vote) -> bool {
         from == self.config.me
             && vote.replica == self.config.me
@@ -85,7 +91,7 @@ impl Replica {
             && self.keeps(vote.rank())
     }
 
-    /// N16: counts a vote; acts on the certificate that it may complete.
+    /// N16: counts a vote, and acts on the certificate if the vote completes one.
     fn count(&mut self, vote: Signed<Vote>) {
         let Vote { phase, view, sequence, id, replica } = vote.body;
         if !self.quorum.has(replica) || !self.is_near(view) || !self.keeps(vote.body.rank()) {
@@ -123,8 +129,9 @@ impl Replica {
         }
     }
 
-    /// N18: a peer has voted for another block than the one that is here. No PREPARE of its own has
-    /// shown which, so it is shown ours: two headers under one signature name the leader (X1).
+    /// N18: sends this replica's header to a peer that voted for a different block. In
+    /// crash-tolerant mode the peer's vote includes no header, so only the peer can combine the two
+    /// headers into evidence against the leader (X1).
     fn show_header(&mut self, rank: Rank, peer: ReplicaId) {
         let Some(slot) = self.slots.get(rank) else { return };
         let Some((id, header)) = &slot.first else { return };
@@ -143,8 +150,8 @@ impl Replica {
         self.send_ready(Recipients::One(peer), Message::Prepare(Box::new(shown)));
     }
 
-    /// C9, Q2: f + 1 PREPAREs for a block whose header is unknown: one honest replica at least
-    /// holds it, so it is pulled from them.
+    /// C9, Q2: fetches an unknown block from its voters once `f + 1` replicas have prepared it. At
+    /// least one of them is honest and has the block.
     fn pull_if_weak_quorum(&mut self, rank: Rank, id: Digest) {
         if rank.view != self.current.view || rank.sequence <= self.chain.committed {
             return;
@@ -156,27 +163,33 @@ impl Replica {
         }
     }
 
-    /// Prepares the children of the last prepared header as far as the rules allow; if a
-    /// certificate has overtaken us, only those up to its slot. Of a leader that equivocates they
-    /// may be other blocks than the certified ones: none of them is ever certified.
+    /// Votes PREPARE for successive children of the last prepared header, as far as the rules
+    /// allow.
+    ///
+    /// If a certificate arrived first, `certified` limits the votes to its sequence number. With an
+    /// equivocating leader these blocks may differ from the certified ones, which is harmless
+    /// because they can never be certified.
     pub(crate) fn try_prepare(&mut self, certified: Option<Sequence>) {
         if self.quorum.prepares_alone() {
-            // N18: nobody prepares but the leader, by its proposal.
+            // N18: in crash-tolerant mode only the leader prepares, as part of its proposal.
             return;
         }
         let is_meant = |tip: &Tip| certified.is_none_or(|last| tip.sequence <= last);
         while let Some(tip) = self.next_to_prepare().filter(is_meant) {
             let Some(entry) = self.chain.entries.get(&tip.id) else { return };
             let header = Box::new(entry.header.clone());
-            // C9: each voter can be asked for the block; it may have come before its view.
+            // C9: every voter must be able to serve the block. It may not be written yet if it
+            // arrived before this view started.
             self.write_block(tip.id);
-            // D3: under a durable lease of this view; the vote itself needs no flush.
+            // D3: the vote waits for a durable lease in this view, but is not itself written to
+            // disk.
             let gate = self.lease_gate(tip.sequence);
-            // N10: from here on nothing else is prepared in this slot.
+            // N10: this ensures that no other block is ever prepared in this slot.
             self.current.voted = Some(tip);
             let rank = header.body.rank();
             if certified.is_none() {
-                // N13: a late vote starts no clock (V3) and measures no replica (P11).
+                // N13: a late vote must not start the commit timer (V3) or a speed measurement
+                // (P11).
                 self.slots.at(rank).voted_at = Some(self.now);
                 self.on_ordered(tip.id);
             }
@@ -189,38 +202,38 @@ impl Replica {
         Vote { phase, view: rank.view, sequence: rank.sequence, id, replica: self.config.me }
     }
 
-    /// The child of the last prepared header, if every condition of a PREPARE holds for it.
+    /// Returns the child of the last prepared header, if it meets every condition for a PREPARE.
     fn next_to_prepare(&mut self) -> Option<Tip> {
-        // N5, D7, D17: only in normal mode, while not sitting out, with intact promises.
+        // N5, D7, D17: vote only in normal mode, when not abstaining, and with intact voting state.
         if self.current.mode != Mode::Normal || self.current.sitting_out || !self.may_vote() {
             return None;
         }
         let last = self.current.voted?;
         let sequence = last.sequence.next();
-        // As a rule there is none yet.
+        // Usually the next header has not arrived yet.
         let (id, _) = self.slots.get(Rank { view: self.current.view, sequence })?.first.as_ref()?;
-        // N7: above the window it waits; no fault of the leader.
+        // N7: a header that is too far ahead waits, and the leader is not blamed.
         if sequence > self.slots_end() {
             return None;
         }
         let entry = self.chain.entries.get(id)?;
         let header = &entry.header.body;
-        // N6: the child of the last header that was prepared here. N9: with every batch held, and
-        // valid (N8).
+        // N6: the block must extend the last prepared header. N9: all its batches must be stored,
+        // and it must be valid (N8).
         if (header.parent != last.id && !planted::is_on(Bug::ParentUnchecked))
             || entry.invalid
             || entry.block.is_none()
         {
             return None;
         }
-        // N7: views that fail would otherwise fill all memory with a liar's blocks.
+        // N7: without this limit, repeated failed views could fill memory with a liar's blocks.
         if !header.batches.is_empty() && self.is_laden(&last, UNCERTIFIED_BYTES_MAX) {
             return None;
         }
-        // H8: above a change only an empty block, the first of its view.
+        // H8: after a membership change, only an empty first block of a view is allowed.
         let above = last.above.after(header)?;
         let (tip, received) = (Tip { sequence, id: *id, time: header.time, above }, entry.received_wall);
-        // W5: an untimely header is not prepared, and nothing else follows from that.
+        // W5: the only consequence of a bad timestamp is that the block is not prepared.
         if !self.is_timely(tip.time, last.time, received) {
             self.note_untimely(tip.time, last.time, received);
             return None;
@@ -228,7 +241,7 @@ impl Replica {
         Some(tip)
     }
 
-    /// A vote for a slot shows that the leader works (V1).
+    /// Treats a vote for a new slot as a sign that the leader is alive (V1).
     fn on_new_slot(&mut self, sequence: Sequence) {
         if sequence > self.current.highest_slot {
             self.current.highest_slot = sequence;

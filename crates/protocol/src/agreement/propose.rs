@@ -1,4 +1,8 @@
-//! The leader's part: cutting batches and proposing them.
+//! Step 1, PROPOSE: the leader collects pending requests into a block and signs it (N1 to N3).
+//!
+//! Replicas receive requests in different orders, so one leader picks an order and the others only
+//! vote on it. Two techniques keep this fast. *Batching* shares one round of votes among many
+//! requests. *Pipelining* proposes the next block before the previous one is committed.
 
 use crate::agreement::current_view::{Above, Mode, Tip};
 use crate::limits::UNCERTIFIED_BYTES_MAX;
@@ -9,18 +13,20 @@ use outvote_types::block::{BATCH_FRAME_BYTES, payload_leaves};
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
 use outvote_types::{Batch, BatchRef, BoundedVec, Header, Instant, Request, Sealed, Signable, merkle};
 
-/// N2: so many usual commits after the last one a session is expected back at most.
+/// N2: a client that got a reply is expected to send its next request within this many typical
+/// commit times.
 const RETURN_COMMITS: u64 = 2;
-/// N2: so many quick commits it is waited for.
+/// N2: how long the leader waits for such clients, in multiples of the fastest commit time.
 const GATHER_COMMITS: u64 = 2;
-/// N2: with so many usual batches at hand it is not: a round of votes hardly counts among them, and
-/// the processors may have nothing to do meanwhile.
+/// N2: the leader stops waiting once this many full batches are pending. Voting is then a small
+/// share of the cost, and waiting could leave the processors idle.
 const GATHER_BATCHES: usize = 2;
-/// N2: the same where one round of votes is enough: it ends before as many are back.
+/// N2: `GATHER_BATCHES` for crash-tolerant mode, whose single round of voting finishes before as
+/// many clients have sent again.
 const GATHER_BATCHES_ONE_ROUND: usize = 6;
 
 impl Replica {
-    /// Proposes as much as the rules allow.
+    /// Proposes as many blocks as the rules allow.
     pub(crate) fn try_propose(&mut self) {
         while self.may_propose() {
             let Some(tip) = self.current.voted else { return };
@@ -28,9 +34,10 @@ impl Replica {
         }
     }
 
-    /// Whether this replica may ever propose in this view.
+    /// Returns true if this replica is the leader and is allowed to propose in this view.
     pub(crate) fn is_proposer(&self) -> bool {
-        // N1, D7: in normal mode, as the process that opened the view, never after a restart in it.
+        // N1, D7: only the process that started the view may propose, never one that restarted in
+        // it.
         self.is_leader()
             && self.current.leads
             && self.current.mode == Mode::Normal
@@ -40,53 +47,56 @@ impl Replica {
             && self.may_vote()
     }
 
-    /// Whether the next block is due, and may be proposed.
+    /// Returns true if the next block is due and may be proposed now.
     fn may_propose(&self) -> bool {
         let Some(tip) = self.current.voted.filter(|_| self.is_proposer()) else { return false };
-        // N1, W2: what waits for links grows too old to be voted for.
+        // N1, W2: a block proposed before peers connect would arrive too old to be voted for.
         if !self.current.proposed && self.waits_for_links() {
             return false;
         }
-        // N1: fewer than K in flight, and inside the window.
-        // H8: nothing more in the view of a change, or of the empty block above it.
+        // N1: keep fewer than K slots in flight, and stay near the stable checkpoint. H8: propose
+        // nothing more in this view after a membership change or the empty block that commits it.
         if tip.sequence >= self.slots_end() || tip.above == Above::Nothing {
             return false;
         }
-        // N1: a view's first block is proposed even if it is empty; it shows that the view works
-        // and commits what the view before has prepared.
+        // N1: propose a view's first block even if it is empty. It shows that the view works, and
+        // it commits the blocks prepared in the previous view.
         if !self.current.proposed {
             return true;
         }
-        // P12: its turn is over, so that the slots in flight come to an end.
+        // P12: this leader's turn is over, so let the slots in flight finish.
         if self.is_tenure_over(tip.sequence) {
             return false;
         }
-        // H7: a change goes at once. E10: where execution lags too far, no payload for now.
+        // H7: propose a membership change immediately. E10: propose no requests while execution is
+        // too far behind.
         self.change_for(self.next_time(tip.time)).is_some()
             || (!self.is_execution_behind() && self.is_batch_due())
     }
 
-    /// Whether a quorum is still to come within reach. Not for long once anybody has: members that
-    /// we cannot reach may hear of a block from others.
+    /// Returns true while the leader waits for connections to a quorum. Once any peer is connected,
+    /// the wait is limited, because unreachable replicas may learn of a block from that peer.
     fn waits_for_links(&self) -> bool {
         let has_waited = self.linked > 0 && self.now.since(self.linked_since) >= self.window_us();
         self.view_change.reachable_since.is_none() && !has_waited
     }
 
-    /// N7: whether this leader may propose nothing more, although nothing is in flight.
+    /// N7: returns true if this leader has nothing in flight but is too far ahead of the stable
+    /// checkpoint to propose.
     pub(crate) fn is_window_full(&self) -> bool {
         let Some(tip) = self.current.voted.filter(|_| self.is_proposer()) else { return false };
         tip.sequence <= self.chain.committed && tip.sequence >= self.slots_end()
     }
 
-    /// N7, B2: whether so many bytes are not agreed on up to this block that the slot above it,
-    /// which is open as the first of its view and for no other reason, takes no payload.
+    /// N7, B2: returns true if the block after `tip` must be empty. That is the case when the
+    /// pipeline is full, so that the slot is allowed only as the first of its view, and at least
+    /// `bytes` bytes are uncommitted.
     pub(crate) fn is_laden(&self, tip: &Tip, bytes: usize) -> bool {
         let in_flight = tip.sequence.since(self.chain.committed);
         in_flight >= self.config.tunables.in_flight_max.max(1) && self.chain.bytes_up_to(tip.id) >= bytes
     }
 
-    /// Whether committed blocks wait too long for execution (E10).
+    /// Returns true if too many committed blocks are waiting for execution (E10).
     pub(crate) fn is_execution_behind(&self) -> bool {
         self.catch_up.withheld.is_some()
             || self.backlog.is_behind()
@@ -94,28 +104,29 @@ impl Replica {
     }
 
     fn is_batch_due(&self) -> bool {
-        // N2: when it is full or has waited long enough.
+        // N2: a batch is due when it is full or has waited long enough.
         self.batch_deadline().is_some_and(|due| due <= self.now)
             || self.pool.unproposed() >= self.batch_count()
             || self.pool.unproposed_bytes() >= self.config.tunables.batch_bytes_max
     }
 
-    /// When the batch that waits has waited long enough, if there is one.
+    /// Returns when the pending requests must be proposed, or `None` if there are none.
     pub(crate) fn batch_deadline(&self) -> Option<Instant> {
         let since = self.pool.oldest_unproposed()?;
         let is_idle = self.current.voted.is_none_or(|tip| tip.sequence <= self.chain.committed);
         Some(if is_idle { self.gathers_until(since) } else { since.plus(self.linger_us()) })
     }
 
-    /// N2: with nothing in flight a batch waits only for sessions that were answered just now: most
-    /// of them have more to ask, and would pay for a round of votes of their own.
+    /// N2: returns the batch deadline when no slot is in flight. The leader waits only for clients
+    /// that just got a reply, because most will send another request, which would otherwise need
+    /// its own round of votes.
     fn gathers_until(&self, since: Instant) -> Instant {
         let committed_at = self.timers.committed_at;
         let is_late = since.since(committed_at) > self.timers.commit_time_us.saturating_mul(RETURN_COMMITS);
         let is_one_round = self.quorum.prepares_alone();
         let batches = if is_one_round { GATHER_BATCHES_ONE_ROUND } else { GATHER_BATCHES };
         let many = self.config.tunables.batch_count_max.saturating_mul(batches);
-        // P10: what peers relay waits for nobody.
+        // P10: never delay requests that peers have relayed.
         let waits_for_nobody = !self.returning.is_expected() || self.pool.relayed() > 0;
         if waits_for_nobody || is_late || self.pool.unproposed() >= many {
             return self.now;
@@ -125,8 +136,8 @@ impl Replica {
         since.max(committed_at).plus(rounds_us.min(self.window_us() / 16))
     }
 
-    /// N2: how many requests make a batch full. A slot in flight says that the cluster is busy, and
-    /// a busy cluster is better served by fewer rounds of votes, as long as commits stay quick.
+    /// N2: returns the number of requests in a full batch. The limit grows under load while commits
+    /// stay fast, because a busy cluster benefits from fewer rounds of votes.
     fn batch_count(&self) -> usize {
         let tunables = &self.config.tunables;
         let times = self.batch_size.times(tunables.batch_growth);
@@ -134,28 +145,29 @@ impl Replica {
         most.min(MAX_REQUESTS_PER_BATCH)
     }
 
-    /// How many bytes of requests a batch may hold. N8: one byte too many, and its header convicts
-    /// its leader.
+    /// Returns the maximum size of a batch's requests. N8: exceeding the limit by even one byte
+    /// would make the header evidence against this leader.
     fn batch_bytes(&self) -> usize {
         self.config.tunables.batch_bytes_max.min(MAX_BATCH_BYTES).saturating_sub(BATCH_FRAME_BYTES)
     }
 
-    /// N2: how long a batch waits for more while others are under way.
+    /// N2: returns how long a batch waits for more requests while other slots are in flight.
     fn linger_us(&self) -> u64 {
         let tunables = &self.config.tunables;
         let busy = if tunables.batch_growth > 1 { self.timers.commit_time_us } else { 0 };
-        // A leader that lingers must not look like one that is slow on purpose.
+        // Cap the wait, so that peers do not suspect the leader of being deliberately slow.
         tunables.linger_us.saturating_add(busy.min(self.window_us() / 16))
     }
 
     fn propose_on(&mut self, tip: Tip) {
         let sequence = tip.sequence.next();
-        // W6: the only time that applications ever see.
+        // W6: this timestamp is the only time that the application ever sees.
         let time = self.next_time(tip.time);
-        // H7, H8: one change on a chain, and no payload in it or above it.
+        // H7, H8: a chain has at most one membership change, with no requests in or after it.
         let is_open = tip.above == Above::Anything;
         let control = self.change_for(time).filter(|_| is_open).cloned();
-        // N7: well before others refuse it, who may not know yet that some of it is agreed on.
+        // N7: stop at half the limit at which followers refuse to vote, because they may not know
+        // yet that some of these blocks are committed.
         let is_full = self.is_execution_behind() || self.is_laden(&tip, UNCERTIFIED_BYTES_MAX / 2);
         let requests = if is_full || !is_open || control.is_some() {
             Vec::new()
@@ -180,17 +192,17 @@ impl Replica {
             new_view_digest: opening.filter(|_| first),
             control,
         };
-        // D3: a proposal carries our PREPARE, so it needs the lease as well.
+        // D3: a proposal includes the leader's PREPARE, so it also needs a durable lease.
         let gate = self.lease_gate(sequence);
         self.current.proposed = true;
-        // N3, N10: the tip moves on with the draft; nothing else is ever proposed or prepared in
-        // this slot.
+        // N3, N10: advance the tip now, so that no other block is ever proposed or prepared in this
+        // slot.
         let above = tip.above.after(&header).unwrap_or(Above::Nothing);
         self.current.voted = Some(Tip { sequence, id: header.id(), time, above });
         self.slots.at(header.rank()).voted_at = Some(self.now);
         self.timers.proposed_at = self.now;
         self.send(Recipients::Others, Draft::Propose { header: header.into(), batches }, gate);
-        // N19: both leave together.
+        // N19: send the pending COMMIT together with the proposal.
         self.share_commit();
     }
 

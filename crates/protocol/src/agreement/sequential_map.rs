@@ -1,13 +1,13 @@
-//! A map for what comes one after the other and leaves in the same order, as slots and committed
-//! blocks do.
+//! An ordered map optimised for keys that are inserted and removed in ascending order, such as
+//! slots and committed blocks.
 
 use alloc::collections::VecDeque;
 use outvote_types::{Rank, Sequence};
 
-/// A key that others follow.
+/// A key type with consecutive values.
 pub(crate) trait SequentialKey: Copy + Ord {
-    /// How many places before `later` it lies in a row without gaps; `None` where that cannot be
-    /// said.
+    /// Returns the number of consecutive steps from `self` to `later`, or `None` if it is
+    /// undefined.
     fn before(self, later: Self) -> Option<u64>;
 }
 
@@ -23,8 +23,7 @@ impl SequentialKey for Rank {
     }
 }
 
-/// Entries in the order of their keys: the next one goes to the end and the oldest leaves at the
-/// front, and neither moves the others.
+/// A deque sorted by key. Appending the highest key and removing the lowest take constant time.
 #[derive(Debug)]
 pub(crate) struct SequentialMap<K, T>(VecDeque<(K, T)>);
 
@@ -35,13 +34,13 @@ impl<K, T> Default for SequentialMap<K, T> {
 }
 
 impl<K: SequentialKey, T> SequentialMap<K, T> {
-    /// Where the entry is, or belongs.
+    /// Returns the key's index, or in `Err` the index at which to insert it.
     fn find(&self, key: K) -> Result<usize, usize> {
         let Some((last, _)) = self.0.back() else { return Err(0) };
         if key > *last {
             return Err(self.0.len());
         }
-        // As a rule none is missing between it and the last one, and then that says where it is.
+        // Keys are usually consecutive, so the distance from the last key gives the index.
         let before = key.before(*last).and_then(|places| usize::try_from(places).ok());
         let guess = before.and_then(|places| self.0.len().checked_sub(places.saturating_add(1)));
         match guess {
@@ -63,7 +62,7 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         self.0.get_mut(at).map(|(_, value)| value)
     }
 
-    /// What is there, or what is put there now.
+    /// Returns the value for `key`, inserting one if there is none.
     pub(crate) fn get_or_insert_with(&mut self, key: K, make: impl FnOnce() -> T) -> &mut T {
         let place = self.find(key);
         let at = place.unwrap_or_else(|at| {
@@ -73,7 +72,7 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         &mut self.0[at].1
     }
 
-    /// Gives back what was there.
+    /// Inserts a value and returns the previous value for `key`.
     pub(crate) fn insert(&mut self, key: K, value: T) -> Option<T> {
         match self.find(key) {
             Ok(at) => Some(core::mem::replace(&mut self.0[at].1, value)),
@@ -88,15 +87,15 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         self.0.pop_front().map(|(_, value)| value)
     }
 
-    /// Takes the first one out, if it goes.
+    /// Removes and returns the first entry if its key satisfies `goes`.
     pub(crate) fn pop_first_if(&mut self, goes: impl Fn(K) -> bool) -> Option<T> {
         self.0.pop_front_if(|(key, _)| goes(*key)).map(|(_, value)| value)
     }
 
-    /// Drops the others. Where two that stay could lie in a row without gaps, so must all between
-    /// them.
+    /// Keeps only the keys that satisfy `stays`. If two kept keys are in one consecutive series,
+    /// `stays` must also accept every key between them.
     pub(crate) fn retain(&mut self, stays: impl Fn(K) -> bool) {
-        // As a rule what goes lies at the front, and the others need no look.
+        // Usually only entries at the front are removed, so the rest need not be checked.
         while self.pop_first_if(|key| !stays(key)).is_some() {}
         let is_stretch = self
             .0
@@ -108,12 +107,12 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         }
     }
 
-    /// In the order of the keys.
+    /// Iterates over the values in key order.
     pub(crate) fn values(&self) -> impl DoubleEndedIterator<Item = &T> {
         self.0.iter().map(|(_, value)| value)
     }
 
-    /// Those with this key or a higher one, in their order.
+    /// Iterates in order over the entries whose key is at least `first`.
     pub(crate) fn onwards(&self, first: K) -> impl Iterator<Item = (K, &T)> {
         let (Ok(at) | Err(at)) = self.find(first);
         self.0.range(at..).map(|(key, value)| (*key, value))

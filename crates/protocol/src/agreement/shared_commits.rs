@@ -1,20 +1,23 @@
-//! Who hears a COMMIT, and when (N19).
+//! Delayed COMMIT broadcasts in small crash-tolerant clusters (N19).
+//!
+//! With two or three replicas, a follower first sends its COMMIT only to the leader. The remaining
+//! messages are delayed, so that one later COMMIT can replace several earlier ones.
 
 use crate::limits::{FOLLOWER_SHARES_US, LEADER_SHARES_US};
 use crate::output::Recipients;
 use crate::replica::Replica;
 use outvote_types::{Instant, Message, Signed, Vote};
 
-/// Our highest COMMIT of which not all others have heard.
+/// This replica's highest COMMIT that has not been sent to all peers yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Unshared {
     vote: Signed<Vote>,
-    /// When they hear of it, whatever happens.
+    /// The deadline for sending the vote to the remaining peers.
     pub(crate) due: Instant,
 }
 
 impl Replica {
-    /// N19: to whom a COMMIT goes at once.
+    /// N19: returns the replicas that receive a COMMIT immediately.
     pub(super) fn awaits_commit(&self) -> Recipients {
         match (self.quorum.commits_through_leader(), self.is_leader()) {
             (false, _) => Recipients::Others,
@@ -23,7 +26,7 @@ impl Replica {
         }
     }
 
-    /// N19: this COMMIT of ours is signed.
+    /// N19: schedules this replica's newly signed COMMIT for the remaining peers.
     pub(super) fn share_later(&mut self, vote: &Signed<Vote>) {
         if !self.quorum.commits_through_leader() || vote.body.view != self.current.view {
             return;
@@ -36,10 +39,10 @@ impl Replica {
         }
     }
 
-    /// N19, N12: the highest one speaks for those before it.
+    /// N19, N12: sends the highest delayed COMMIT, which also covers the earlier slots.
     pub(crate) fn share_commit(&mut self) {
         let Some(Unshared { vote, .. }) = self.current.unshared.take() else { return };
-        // D17: a key that votes no more does not repeat its votes either.
+        // D17: an observer must not repeat its earlier votes either.
         if !self.may_vote() {
             return;
         }

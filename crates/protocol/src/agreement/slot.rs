@@ -1,4 +1,7 @@
-//! Votes per slot: one place per signer and round.
+//! Vote counting: collects the votes for each slot until they form a certificate.
+//!
+//! A slot is a pair of view and sequence number. Each replica counts once per slot and round, so a
+//! liar cannot reach a quorum by voting repeatedly.
 
 use crate::agreement::current_view::CurrentView;
 use crate::agreement::sequential_map::SequentialMap;
@@ -10,12 +13,12 @@ use outvote_types::{
     Signed, SignedHeader, View, Vote,
 };
 
-/// The first vote of each signer in one round, by signer: a handful in one piece of memory.
+/// Each signer's first vote in one round, sorted by signer. There are few, so a `Vec` suffices.
 #[derive(Debug, Default)]
 pub(crate) struct Votes(Vec<(ReplicaId, (Digest, Signature))>);
 
 impl Votes {
-    /// Where the signer's vote is, or belongs.
+    /// Returns the index of the signer's vote, or in `Err` the index at which to insert it.
     fn find(&self, signer: ReplicaId) -> Result<usize, usize> {
         self.0.binary_search_by_key(&signer, |(known, _)| *known)
     }
@@ -29,46 +32,48 @@ impl Votes {
     }
 }
 
-/// What is known of one (view, sequence).
+/// The header and votes received for one slot (view and sequence number).
 #[derive(Debug, Default)]
 pub(crate) struct Slot {
-    /// The first leader-signed header and its identity.
+    /// The block ID and the first leader-signed header received for this slot.
     pub(crate) first: Option<(Digest, SignedHeader)>,
     pub(crate) prepares: Votes,
     pub(crate) commits: Votes,
-    /// Whether the certificates were formed.
+    /// Whether the prepare certificate has been formed. `is_committed` is the same for COMMIT.
     pub(crate) is_prepared: bool,
     pub(crate) is_committed: bool,
-    /// Our own votes as they went out, for sending again (T6).
+    /// This replica's own signed votes, kept for retransmission (T6).
     pub(crate) my_prepare: Option<Box<Prepare>>,
     pub(crate) my_commit: Option<Signed<Vote>>,
-    /// N12: whether that vote comes after one for a later slot. It may still wait for the disk.
+    /// N12: whether this replica queued its COMMIT here after one for a later slot. The vote may
+    /// still be waiting for the disk.
     pub(crate) is_committed_late: bool,
-    /// N12: the certificate of its PREPAREs, if that was complete before the block was here. Taken
-    /// out when it takes effect.
+    /// N12: the prepare certificate, if it was complete before the block arrived. It is removed
+    /// when it takes effect.
     pub(crate) early: Option<Box<Certificate>>,
-    /// N14: the same of its COMMITs.
+    /// N14: the commit certificate, if it was complete before the block arrived.
     pub(crate) early_commit: Option<Box<Certificate>>,
-    /// W7: its certificate while its time is doubted.
+    /// W7: the prepare certificate, while it is held back because the block's timestamp is
+    /// doubtful.
     pub(crate) doubted: Option<Box<Certificate>>,
-    /// When we prepared it.
+    /// When this replica voted for the slot.
     pub(crate) voted_at: Option<Instant>,
 }
 
-/// What a vote did.
+/// The result of counting a vote.
 pub(crate) enum Counted {
-    /// It is the signer's first for this slot and completes no certificate.
+    /// The vote is the signer's first for this slot, and completes no certificate.
     New,
-    /// It completes this certificate.
+    /// The vote completes this certificate.
     Completes(Certificate),
-    /// The signer's first vote, which differs: both together are evidence.
+    /// The vote contradicts this earlier vote by the same signer. The pair is evidence of a lie.
     Contradicts(Signed<Vote>),
-    /// Nothing new.
+    /// The vote is a duplicate.
     Known,
 }
 
 impl Slot {
-    /// As new, but for the memory of its votes.
+    /// Resets the slot but keeps the allocations for its votes.
     fn clear(&mut self) {
         let (mut prepares, mut commits) =
             (core::mem::take(&mut self.prepares), core::mem::take(&mut self.commits));
@@ -84,7 +89,7 @@ impl Slot {
         }
     }
 
-    /// N16: counts the first vote of a signer for the slot.
+    /// N16: counts a vote. Only a signer's first vote for the slot counts.
     pub(crate) fn count(&mut self, vote: &Signed<Vote>, quorum: Quorum) -> Counted {
         let body = vote.body;
         let (votes, done) = match body.phase {
@@ -101,7 +106,8 @@ impl Slot {
             }
             Err(place) => votes.0.insert(place, (body.replica, (body.id, vote.signature))),
         }
-        // N18: where members trust each other, the leader's own PREPARE is enough, and no other is.
+        // N18: in crash-tolerant mode, the leader's PREPARE alone is the certificate, and no other
+        // PREPARE counts.
         let is_alone = body.phase == Phase::Prepare && quorum.prepares_alone();
         if *done || (is_alone && body.replica != quorum.leader(body.view)) {
             return Counted::New;
@@ -109,7 +115,7 @@ impl Slot {
         let counts = |(replica, (id, _)): &(&ReplicaId, &(Digest, Signature))| {
             *id == body.id && (!is_alone || **replica == body.replica)
         };
-        // Q4: q votes of different members over the same words.
+        // Q4: a certificate needs q votes from different replicas for the same block.
         let count = votes.iter().filter(counts).count();
         if count < quorum.quorum() && !is_alone {
             return Counted::New;
@@ -127,30 +133,31 @@ impl Slot {
         })
     }
 
-    /// Who prepared this block.
+    /// Returns the replicas that voted PREPARE for block `id`.
     pub(crate) fn preparers(&self, id: Digest) -> Vec<ReplicaId> {
         self.prepares.iter().filter(|(_, (voted, _))| *voted == id).map(|(replica, _)| *replica).collect()
     }
 }
 
-/// The slots near the committed one, of the last, this and the next view.
+/// The slots near the committed block, in the previous, current and next view.
 #[derive(Debug, Default)]
 pub(crate) struct Slots {
     table: SequentialMap<Rank, Box<Slot>>,
-    /// The last one that was dropped, cleared. As a rule one comes for each that goes, and takes
-    /// over its memory while that is at hand.
+    /// The most recently discarded slot, cleared for reuse. Usually one slot is created for each
+    /// one discarded, so this avoids an allocation.
     spare: Option<Box<Slot>>,
 }
 
 impl Slots {
-    /// B2: whether headers and votes of this slot are kept.
+    /// B2: returns true if headers and votes for this slot should be stored.
     pub(crate) fn is_kept(rank: Rank, current: &CurrentView, committed: Sequence) -> bool {
         let Rank { view, sequence } = rank;
         let is_near = sequence.0 > 0
             && sequence.0.saturating_add(SLOTS_BEHIND) > committed.0
             && sequence.since(committed) <= SLOTS_AHEAD;
-        // N7: only a block on top of the view's base commits what lies below, and each view that
-        // fails may leave one block more there.
+        // N7: always keep the slot above the view's base, because only its block can commit the
+        // earlier ones. Each failed view can move the base one block further from the committed
+        // block.
         let is_on_top = view == current.view && current.base <= sequence && sequence <= current.base.next();
         is_near || (is_on_top && sequence > committed)
     }
@@ -168,8 +175,8 @@ impl Slots {
         self.table.get_or_insert_with(rank, || spare.take().unwrap_or_default())
     }
 
-    /// N12, N14: keeps a certificate whose block is not here yet. B2: only where votes for its slot
-    /// are kept.
+    /// N12, N14: stores a certificate whose block has not arrived yet. B2: only slots that are
+    /// already tracked get one.
     pub(crate) fn keep_early(&mut self, certificate: &Certificate) {
         let Some(slot) = self.table.get_mut(certificate.rank()) else { return };
         let place = match certificate.phase {
@@ -179,7 +186,7 @@ impl Slots {
         *place = Some(Box::new(certificate.clone()));
     }
 
-    /// Drops what lies too far behind.
+    /// Discards the slots that are too old.
     pub(crate) fn forget(&mut self, current: &CurrentView, committed: Sequence) {
         let last = View(current.view.0.saturating_sub(1));
         let stays = |rank: Rank| rank.view >= last && Self::is_kept(rank, current, committed);
@@ -190,7 +197,7 @@ impl Slots {
         self.table.retain(stays);
     }
 
-    /// The slots of a view above `sequence`, lowest first.
+    /// Iterates over the slots of `view` above `sequence`, lowest first.
     pub(crate) fn above(&self, view: View, sequence: Sequence) -> impl Iterator<Item = &Slot> {
         let last = Rank { view, sequence: Sequence(u64::MAX) };
         let above = self.table.onwards(Rank { view, sequence: sequence.next() });

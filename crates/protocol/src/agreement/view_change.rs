@@ -1,5 +1,13 @@
-//! Suspicions become a certificate, the certificate moves the view, and the next leader collects
-//! locks (V10 to V18).
+//! View change, first half: leaves a failed leader's view and collects locks for the next leader
+//! (V10 to V18).
+//!
+//! A faulty leader can stop progress, so replicas must be able to replace it. A quorum of SUSPECT
+//! messages forms a timeout certificate, which moves every replica to the next view. Requiring a
+//! quorum stops a liar from removing a good leader on its own.
+//!
+//! Each replica then sends its lock to the next leader in a VIEWCHANGE message. From a quorum of
+//! those, the leader learns of every block that may have been committed, and it announces in
+//! NEWVIEW where it continues. The signed part of a VIEWCHANGE is called its *head*.
 
 use crate::agreement::chain::Missing;
 use crate::agreement::current_view::{CurrentView, Mode};
@@ -22,25 +30,25 @@ impl Replica {
         if view < self.current.view || !self.quorum.has(replica) {
             return;
         }
-        // D2, D13: peers show what an earlier life said, which is no leave to say it before this
-        // one has promised anything.
+        // D2, D13: a peer may echo a SUSPECT that this replica signed before a restart. Do not
+        // adopt that one, because it could be resent before the voting state is durable.
         if from == self.config.me && replica == from && view == self.current.view {
             self.view_change.my_suspect = Some(suspect.clone());
         }
-        // V8, V11: what somebody else shows may have been given up long ago.
+        // V8, V11: only a SUSPECT from its signer is fresh. A forwarded one may be long outdated.
         if view == self.current.view && replica == from && from != self.config.me {
             self.view_change.hear(replica, self.now);
         }
         self.view_change.keep(suspect, self.current.view);
         if view == self.current.view && replica == self.leader() && replica != self.config.me {
-            // V4: the leader itself wants to be relieved (D10).
+            // V4: the leader asks to be replaced (D10).
             self.suspect(Suspicion::LeaderResigned);
         }
         self.try_timeout(view);
     }
 
-    /// V11: q SUSPECTs of a view at or above our own make its certificate; of our own those of
-    /// replicas that go on suspecting.
+    /// V11: forms a timeout certificate once q replicas suspect `view`. For the current view, only
+    /// replicas that still suspect the leader count.
     pub(crate) fn try_timeout(&mut self, view: View) {
         let vote = |suspect: &Signed<Suspect>| (suspect.body.replica, suspect.signature);
         let mut votes: Vec<(ReplicaId, Signature)> = if view == self.current.view {
@@ -49,7 +57,7 @@ impl Replica {
         } else {
             self.view_change.suspects_of(view).map(vote).collect()
         };
-        // Q4: in order, or no replica takes it.
+        // Q4: a certificate is valid only if its votes are sorted by signer.
         votes.sort_unstable_by_key(|(replica, _)| *replica);
         if votes.len() >= self.quorum.quorum() {
             self.on_timeout(TimeoutCertificate { view, votes: BoundedVec::truncated(votes) });
@@ -63,7 +71,7 @@ impl Replica {
         if self.current.lacks_timeout(&timeout) {
             self.complete_justification(Justification::Timeout(timeout.clone()));
             if self.current.mode == Mode::Changing {
-                // V14: what could not be told before.
+                // V14: the VIEWCHANGE could not be sent without this certificate.
                 self.send_view_change(timeout);
             }
             return;
@@ -71,19 +79,19 @@ impl Replica {
         if timeout.view < self.current.view {
             return;
         }
-        // V11: each replica that has it passes it on and enters the next view.
+        // V11: broadcast the timeout certificate, so that every replica enters the next view.
         self.send_ready(Recipients::Others, Message::Timeout(timeout.clone()));
         self.enter(timeout.view.next(), Justification::Timeout(timeout));
     }
 
-    /// D26: takes what lets into our view; the disk has lost what did.
+    /// D26: stores a justification for the current view, replacing one that the disk lost.
     pub(crate) fn complete_justification(&mut self, justification: Justification) {
-        // D2: a VIEWCHANGE waits for it as it does for its promise.
+        // D2: VIEWCHANGE must wait until the justification is durable too.
         self.disk.promise_ticket = self.persist(alloc::vec![Record::Justification(justification.clone())]);
         self.current.justification = justification;
     }
 
-    /// V12, V13: leaves the old view for good.
+    /// V12, V13: enters a higher view. The replica never votes in an earlier view again.
     pub(crate) fn enter(&mut self, view: View, justification: Justification) {
         if view <= self.current.view {
             return;
@@ -95,12 +103,12 @@ impl Replica {
             && leader != self.config.me
             && peer.is_silent(self.now)
         {
-            // T2: a leader that has long been silent gets little time.
+            // T2: give a leader that has long been silent only a short timeout.
             next.first_window_us = Some(SILENT_LEADER_WINDOW_US);
         }
         let tip = core::mem::replace(&mut self.current, next).voted.map(|tip| tip.id);
-        // V13: nothing counts as prepared here; view, justification, lock and first lease are
-        // written before anything.
+        // V13: persist the view, its justification, the lock and the first lease before sending
+        // anything in this view. No block counts as prepared in it yet.
         let lease = self.lock.rank.sequence.max(self.chain.committed).plus(self.config.tunables.lease_slots);
         self.persist_promise(alloc::vec![Record::Justification(justification.clone())], lease);
         self.slots.forget(&self.current, self.chain.committed);
@@ -115,13 +123,14 @@ impl Replica {
             self.send_view_change(timeout);
         }
         if self.charges.is_convicted(leader) {
-            // V4: evidence against the leader of the current view.
+            // V4: the new leader is already a proven liar.
             self.suspect(Suspicion::LeaderMisbehaved);
         }
     }
 
-    /// B2: drops what was proposed before the last view and is not known to be certified. Views may
-    /// fail without end. A block that was committed anywhere stays with `w` correct replicas.
+    /// B2: discards blocks proposed before the previous view that are not known to be certified, so
+    /// that repeated failed views cannot fill memory. Any committed block remains stored on `w`
+    /// honest replicas.
     fn forget_old_blocks(&mut self, tip: Option<Digest>, justification: &Justification) {
         let shown = match justification {
             Justification::NewView(new_view) => new_view.signed.body.base().map(|(_, id)| id),
@@ -135,9 +144,9 @@ impl Replica {
         self.chain.forget_views_before(last, &wanted, agreed.max(self.lock.rank.sequence));
     }
 
-    /// V14: tells the next leader our lock.
+    /// V14: sends this replica's lock to the new leader in a VIEWCHANGE message.
     pub(crate) fn send_view_change(&mut self, timeout: TimeoutCertificate) {
-        // D23: a head without its proof never counts.
+        // D23: the leader would ignore a VIEWCHANGE without the lock's certificate.
         if !self.may_vote() || self.lock.rank.view >= self.current.view || self.lock.lacks_proof() {
             return;
         }
@@ -156,8 +165,8 @@ impl Replica {
         } else {
             Recipients::One(to)
         };
-        // D2, V15: the lock that it names is in the last promise; locks only rise, so repeats never
-        // show a lower one.
+        // D2, V15: wait for the latest voting state record, which names this lock. Locks only rise,
+        // so a repeated VIEWCHANGE never shows a lower one.
         let gate =
             self.disk.gate(self.disk.promise_ticket).filter(|_| !planted::is_on(Bug::ViewChangeBeforeLock));
         let certificate = self.lock.certificate.clone().map(Box::new);
@@ -167,23 +176,23 @@ impl Replica {
     pub(crate) fn on_view_change(&mut self, from: ReplicaId, change: ViewChange) {
         let head = change.head.body;
         if !head.is_allowed() {
-            // X1: a signed body that no rule allows.
+            // X1: a signed head that breaks the rules is evidence against its signer.
             return self.convict(Evidence::ViewChange(change.head));
         }
         if change.timeout.view.next() != head.view {
             return self.ignore(from, "V12 a head without the right to its view");
         }
-        // The certificate of suspicion moves us, also where another replica leads next.
+        // The attached timeout certificate moves this replica to the new view, whoever leads it.
         self.on_timeout(change.timeout.clone());
         if head.view < self.current.view || self.quorum.leader(head.view) != self.config.me {
             return;
         }
-        // V16: the attachment must be exactly what the head claims.
+        // V16: the attached certificate must match the lock that the head claims.
         if !is_backed(&head, &change, &self.config.base) {
             return self.ignore(from, "V16 a head without its certificate");
         }
         let held = self.view_change.received.get(&head.replica).map(|held| &held.head.body);
-        // V15: only a higher rank replaces what is held; B2: one per sender.
+        // V15: only a higher rank replaces a stored VIEWCHANGE. B2: keep one per sender.
         let is_higher = held.is_some_and(|held| (held.view, held.rank) >= (head.view, head.rank));
         if is_higher {
             return;
@@ -192,9 +201,9 @@ impl Replica {
         self.try_new_view();
     }
 
-    /// V18: with q counted VIEWCHANGEs the view is opened.
+    /// V18: as the new leader, broadcasts NEWVIEW once q VIEWCHANGE messages count.
     pub(crate) fn try_new_view(&mut self) {
-        // D2, D7: only by the process that entered the view, and once.
+        // D2, D7: only the process that entered the view may send NEWVIEW, and only once.
         let waits = self.is_leader()
             && self.current.view.0 > 0
             && self.current.entered_here
@@ -208,8 +217,8 @@ impl Replica {
         }
         let heads = self.counted_heads();
         let has_own = heads.iter().any(|head| head.body.replica == self.config.me);
-        // Our own head is among them, so the base ranks at least as high as that, and all that
-        // counted at that height or above is held.
+        // Require this leader's own head. The base then ranks at least as high as that head, and
+        // the blocks of all counted heads at or above that rank are stored.
         if !has_own || heads.len() < self.quorum.quorum() {
             return;
         }
@@ -231,18 +240,20 @@ impl Replica {
         self.send(Recipients::Others, Draft::NewView { body, certificate }, gate);
     }
 
-    /// V17: the heads whose blocks are held; the others' blocks are fetched meanwhile.
+    /// V17: returns the VIEWCHANGE heads that count, and starts fetching the blocks that the others
+    /// need.
     fn counted_heads(&mut self) -> Vec<Signed<ViewChangeHead>> {
         let view = self.current.view;
         let mut heads = Vec::new();
         let mut lacking: Vec<(Digest, Sequence, Vec<ReplicaId>)> = Vec::new();
-        // V17: our lock may have risen since we told of it, and the view begins on what was told.
+        // V17: compare with the lock that this replica reported, because NEWVIEW is built from the
+        // reports. The actual lock may have risen since.
         let own = self.view_change.received.get(&self.config.me);
         let own = own.map_or(self.lock.rank, |change| change.head.body.rank);
         for change in self.view_change.received.values().filter(|change| change.head.body.view == view) {
             let head = change.head.body;
-            // C7, D23: the block of our own lock may be missing, and a view is opened on nothing
-            // that is.
+            // C7, D23: even this replica's own locked block may be missing, and a view must not
+            // start from a missing block.
             let is_low = head.rank < own || (head.rank == own && head.rank.sequence <= self.chain.committed);
             match if is_low { Missing::Nothing } else { self.chain.missing(head.id, head.rank.sequence) } {
                 Missing::Nothing => heads.push(change.head.clone()),
@@ -261,12 +272,13 @@ impl Replica {
     }
 }
 
-/// Whether the certificate attached to a VIEWCHANGE is what its head names (V16).
+/// Returns true if a VIEWCHANGE's certificate matches the lock that its head claims (V16).
 fn is_backed(head: &ViewChangeHead, change: &ViewChange, base: &Base) -> bool {
     claims(head.rank, head.id, change.certificate.as_ref(), base)
 }
 
-/// Whether a certificate proves this rank and block; none is needed for the epoch's base (H15).
+/// Returns true if `certificate` proves this rank and block. The epoch's starting block needs no
+/// certificate (H15).
 pub(crate) fn claims(
     rank: Rank,
     id: Digest,

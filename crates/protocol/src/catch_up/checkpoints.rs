@@ -1,4 +1,7 @@
-//! Checkpoints: votes, stability and divergence (C1 to C4).
+//! Checkpoints: replicas vote on their state roots at intervals (C1 to C4).
+//!
+//! A quorum of matching votes makes a checkpoint stable, which allows old blocks to be discarded.
+//! The votes also reveal when this replica's state has diverged.
 
 use crate::agreement::SequentialMap;
 use crate::limits::{CHECKPOINT_VOTES_PER_PEER, RETAINED_INTERVALS};
@@ -13,29 +16,29 @@ use outvote_types::{
     Signature, Signed,
 };
 
-/// What is known of checkpoints.
+/// Checkpoint votes, stable checkpoints and the progress of state transfer.
 #[derive(Debug, Default)]
 pub(crate) struct Checkpoints {
-    /// The latest stable one.
+    /// The certificate of the latest stable checkpoint.
     pub(super) stable: Option<CheckpointCertificate>,
-    /// Where the latest stable ones lie, this one included, oldest first; one more than
-    /// [`RETAINED_INTERVALS`] at most.
+    /// The sequence numbers of the latest stable checkpoints, oldest first. Holds at most one more
+    /// than [`RETAINED_INTERVALS`].
     ends: Vec<Sequence>,
-    /// The latest votes of each member, at its index; of each at most
-    /// [`CHECKPOINT_VOTES_PER_PEER`].
+    /// Each replica's latest votes, indexed by replica, at most [`CHECKPOINT_VOTES_PER_PEER`] each.
     votes: Vec<SequentialMap<Sequence, Signed<CheckpointVote>>>,
-    /// Our own states' roots at the latest checkpoints.
+    /// This replica's own state roots at the latest checkpoints.
     pub(super) own: BTreeMap<Sequence, Digest>,
-    /// Whether a quorum's root contradicts ours: nothing is answered until the state is repaired
-    /// (C4).
+    /// Whether other replicas have contradicted this replica's state root. It then answers no
+    /// clients until its state is repaired (C4).
     pub(crate) diverged: bool,
-    /// Whether a state is being fetched, and if so, whether because ours is wrong.
+    /// `Some` during a state transfer, and `Some(true)` if the reason is that the local state is
+    /// wrong.
     pub(super) fetching: Option<bool>,
-    /// How far behind a checkpoint this replica may be before it fetches another state, where that
-    /// is more than usual.
+    /// A raised limit on how far this replica may lag behind a checkpoint before it starts another
+    /// state transfer.
     pub(super) may_lag: u64,
-    /// A state could not be had to its end, so it is the blocks' turn until then (C11); 0 if it is
-    /// not.
+    /// After a failed state transfer, the replica fetches blocks instead until this time (C11).
+    /// Otherwise 0.
     pub(super) blocks_until: Instant,
 }
 
@@ -44,12 +47,12 @@ impl Checkpoints {
         self.stable.as_ref()
     }
 
-    /// Whether a state is on its way here.
+    /// Returns true if a state transfer is in progress.
     pub(crate) const fn is_fetching(&self) -> bool {
         self.fetching.is_some()
     }
 
-    /// Takes a checkpoint as the latest stable one.
+    /// Records a checkpoint as the latest stable one.
     pub(crate) fn set_stable(&mut self, certificate: CheckpointCertificate) {
         self.ends.push(certificate.sequence);
         if self.ends.len() > RETAINED_INTERVALS.saturating_add(1) {
@@ -58,9 +61,9 @@ impl Checkpoints {
         self.stable = Some(certificate);
     }
 
-    /// The end of what is no longer kept for laggards, if as many checkpoints are known as are
-    /// kept. Where many bytes come together there are more checkpoints than one per interval, and
-    /// fewer blocks are kept.
+    /// Returns the sequence number above which blocks are retained for lagging replicas, or `None`
+    /// if too few checkpoints are known. Large blocks cause extra checkpoints, so fewer blocks are
+    /// retained.
     fn retained_above(&self) -> Option<Sequence> {
         self.ends.first().copied().filter(|_| self.ends.len() > RETAINED_INTERVALS)
     }
@@ -69,7 +72,7 @@ impl Checkpoints {
         self.stable.as_ref().map_or(Sequence(0), |stable| stable.sequence)
     }
 
-    /// A sender's votes that are not covered by a stable checkpoint yet (T6).
+    /// Returns a replica's votes above the stable checkpoint, for retransmission (T6).
     pub(crate) fn unstable_votes_of(&self, replica: ReplicaId) -> Vec<Message> {
         let stable = self.stable_sequence();
         let votes = self.votes.get(replica.index()).into_iter().flat_map(SequentialMap::values);
@@ -82,26 +85,26 @@ impl Checkpoints {
         sizes.own_roots = self.own.len();
     }
 
-    /// Keeps the vote of a member.
+    /// Stores a replica's checkpoint vote.
     fn keep(&mut self, vote: Signed<CheckpointVote>) {
         let at = vote.body.replica.index();
         if self.votes.len() <= at {
             self.votes.resize_with(at.saturating_add(1), SequentialMap::default);
         }
         let Some(places) = self.votes.get_mut(at) else { return };
-        // N16: the first vote of a sender for a sequence. B2: a few of the latest per sender.
+        // N16: only a sender's first vote per sequence number counts. B2: keep only its latest few.
         places.get_or_insert_with(vote.body.sequence, || vote);
         while places.len() > CHECKPOINT_VOTES_PER_PEER {
             places.pop_first();
         }
     }
 
-    /// The votes for this sequence, by signer.
+    /// Iterates over the votes for this sequence number, in signer order.
     fn votes_at(&self, sequence: Sequence) -> impl Iterator<Item = &Signed<CheckpointVote>> {
         self.votes.iter().filter_map(move |places| places.get(sequence))
     }
 
-    /// Who says this of this sequence, and under which signature.
+    /// Returns the signers and signatures of the votes for this sequence number that match `said`.
     fn who_says(
         &self,
         sequence: Sequence,
@@ -113,34 +116,35 @@ impl Checkpoints {
 }
 
 impl Replica {
-    /// Blocks between two checkpoints at most.
+    /// Returns the maximum number of blocks between two checkpoints.
     pub(crate) fn checkpoint_interval(&self) -> u64 {
         self.config.committee.parameters.checkpoint_interval.max(1)
     }
 
-    /// Blocks below a stable checkpoint that are kept for laggards at most.
+    /// Returns the maximum number of blocks below a stable checkpoint that are retained for lagging
+    /// replicas.
     pub(super) fn retained_blocks(&self) -> u64 {
         let intervals = u64::try_from(RETAINED_INTERVALS).unwrap_or(u64::MAX);
         self.checkpoint_interval().saturating_mul(intervals)
     }
 
-    /// The application executed a block.
+    /// Handles the notification that the application has executed a block.
     pub(crate) fn on_executed(&mut self, sequence: Sequence, state_root: Option<Digest>) {
-        // Only what was handed out comes back; anything else belongs to a state that was replaced.
+        // Ignore blocks that are not awaiting execution. They belong to a state that was replaced.
         if sequence > self.chain.committed || sequence <= self.chain.executed {
             return;
         }
         self.chain.executed = sequence;
         self.shorten_backlog(sequence);
-        // C1: where a checkpoint is due the executor knows, which counts the agreed blocks and
-        // their bytes.
+        // C1: the executor counts blocks and bytes, and supplies a root when a checkpoint is due.
         if let Some(root) = state_root {
             self.keep_root(sequence, root);
         }
         self.on_execution_room();
     }
 
-    /// C4: a state that others contradict is known for wrong at once, however long the disk takes.
+    /// C4: records this replica's state root, so that divergence is detected without waiting for
+    /// the disk.
     fn keep_root(&mut self, sequence: Sequence, state_root: Digest) {
         self.checkpoints.own.insert(sequence, state_root);
         while self.checkpoints.own.len() > CHECKPOINT_VOTES_PER_PEER {
@@ -149,13 +153,13 @@ impl Replica {
         self.check_divergence(sequence);
     }
 
-    /// D5: now it may be voted for. Also after a restart, since the process may have ended before
-    /// it could.
+    /// D5: votes for a checkpoint now that its state is durable. This also runs after a restart,
+    /// because the previous process may have stopped before voting.
     pub(crate) fn on_checkpoint_taken(&mut self, sequence: Sequence, state_root: Digest) {
         let id = self.chain.ids.get(sequence).copied();
-        // What was not executed belongs to a state that was replaced.
+        // A checkpoint above the executed block belongs to a state that was replaced.
         let Some(id) = id.filter(|_| sequence <= self.chain.executed) else { return };
-        // H17: the checkpoint of a border is for the next committee to vote for.
+        // H17: the next committee votes on the checkpoint at the epoch's final block.
         let is_ours = sequence >= self.config.base.sequence
             && self.chain.border.as_ref().is_none_or(|border| sequence < border.sequence);
         if self.may_vote() && is_ours && sequence > self.checkpoints.stable_sequence() {
@@ -167,15 +171,15 @@ impl Replica {
 
     pub(crate) fn on_checkpoint(&mut self, vote: Signed<CheckpointVote>) {
         let sequence = vote.body.sequence;
-        // A vote where none is due fills one of its sender's own places, and no correct replica
-        // ever joins it.
+        // A vote at which no checkpoint is due is harmless: it uses only its sender's quota, and no
+        // honest replica matches it.
         if sequence.0 == 0 || !self.quorum.has(vote.body.replica) {
             return;
         }
         if sequence > self.checkpoints.stable_sequence() {
             let said = claim(&vote.body);
             self.checkpoints.keep(vote);
-            // Nothing else that is said can have become a quorum's word just now.
+            // Only the claim in this vote can have reached a quorum just now.
             if self.checkpoints.who_says(sequence, said).count() >= self.quorum.quorum() {
                 let votes = BoundedVec::truncated(self.checkpoints.who_says(sequence, said).collect());
                 let (id, state_root) = said;
@@ -185,14 +189,13 @@ impl Replica {
         self.check_divergence(sequence);
     }
 
-    /// C4: f + 1 others agree on a root that is not ours.
+    /// C4: marks the local state as diverged if `f + 1` other replicas agree on a different root.
     fn check_divergence(&mut self, sequence: Sequence) {
         let Some(own) = self.checkpoints.own.get(&sequence).copied() else { return };
         let (overruling, me) = (self.quorum.overruling(), self.config.me);
         let voted = self.checkpoints.votes_at(sequence).any(|vote| {
             let said = claim(&vote.body);
-            // What we said ourselves of a state that has been replaced since is no word of another
-            // one.
+            // Exclude this replica's own vote, which may be for a state that was since replaced.
             let others = self.checkpoints.who_says(sequence, said).filter(|(replica, _)| *replica != me);
             said.1 != own && others.count() >= overruling
         });
@@ -205,21 +208,21 @@ impl Replica {
         self.maybe_fetch_state();
     }
 
-    /// C1: a quorum has this state.
+    /// C1: handles a stable checkpoint, which proves that a quorum has this state.
     pub(crate) fn on_stable(&mut self, certificate: CheckpointCertificate) {
         let sequence = certificate.sequence;
         if sequence <= self.checkpoints.stable_sequence() || !certificate.is_well_formed(self.quorum) {
             return;
         }
         self.checkpoints.set_stable(certificate.clone());
-        // C11: each voter has its state.
+        // C11: every signer has this state, so a state transfer is worth trying again.
         self.checkpoints.blocks_until = Instant(0);
         self.persist_again(certificate.clone());
-        // C2: two intervals stay for laggards; C3: nothing above the stable checkpoint is ever
-        // dropped.
+        // C2: retain two intervals for lagging replicas. C3: never discard anything above the
+        // stable checkpoint.
         let most = Sequence(sequence.0.saturating_sub(self.retained_blocks()));
         let below = self.checkpoints.retained_above().map_or(most, |end| end.max(most));
-        // A laggard still needs what it has not executed, and its lock.
+        // If this replica lags, it still needs its unexecuted blocks and its locked block.
         let low = below.min(self.chain.executed).min(Sequence(self.lock.rank.sequence.0.saturating_sub(1)));
         let retain_from = low.next();
         self.out.push_back(Output::Stable { certificate, retain_from });
@@ -230,14 +233,14 @@ impl Replica {
         self.maybe_fetch_state();
     }
 
-    /// C3: what must never be dropped is written again, so that the log may lose its beginning.
+    /// C3: rewrites the records that must never be lost, so that old log segments can be deleted.
     fn persist_again(&mut self, stable: CheckpointCertificate) {
         let mut records = alloc::vec![Record::Stable(stable)];
         records.extend(self.charges.records());
         records.extend(self.own_statements.retired.then_some(Record::Retired));
         records.extend(self.lock.certificate.clone().map(Record::Certificate));
         records.extend(self.chain.last_commit.clone().map(Record::Certificate));
-        // X5: the opening as well, where another thing let us in.
+        // X5: also keep the NEWVIEW, if the view was entered with a different justification.
         let opening = self.current.new_view.clone().map(|opening| Justification::NewView(opening.into()));
         records.extend(
             opening.filter(|opening| *opening != self.current.justification).map(Record::Justification),
@@ -248,7 +251,7 @@ impl Replica {
     }
 }
 
-/// What a vote says: the block, and the state's root after it.
+/// Returns the block ID and state root that a vote claims.
 const fn claim(vote: &CheckpointVote) -> (Digest, Digest) {
     (vote.id, vote.state_root)
 }

@@ -1,4 +1,4 @@
-//! Serving what peers ask for, and taking what they send (C9, C10).
+//! Serves peers' FETCH requests and handles their DATA responses (C9, C10).
 
 use crate::agreement::HeldBlock;
 use crate::limits::FETCHES_PER_SECOND;
@@ -17,11 +17,11 @@ impl Replica {
         if from == self.config.me {
             return;
         }
-        // M4: answers go to the one who signed the question, on its own link.
+        // M4: respond only to the request's signer, over that replica's own connection.
         if fetch.signer() != from {
             return self.ignore(from, "M4 a fetch of somebody else");
         }
-        // C10, B3: a peer that asks for everything slows down itself alone.
+        // C10, B3: rate-limit each peer separately, so a flooding peer delays only itself.
         let now = self.now;
         let (kind, refusal) = match fetch {
             Fetch::Batches { .. } | Fetch::Block { .. } => {
@@ -52,7 +52,8 @@ impl Replica {
                 }
             }
             Fetch::Range { .. } | Fetch::Manifest { .. } | Fetch::Bucket { .. } => {
-                // What is committed lives in the archive, the state in the executor.
+                // This crate does not have the data: old blocks are in the archive, and the state
+                // is in the executor.
                 self.out.push_back(Output::Serve { to: from, fetch });
             }
         }
@@ -64,7 +65,7 @@ impl Replica {
         for batch in digests.iter().filter_map(|digest| self.chain.batch(digest)) {
             let size: usize = batch.requests.iter().map(outvote_types::Request::encoded_bytes).sum();
             bytes = bytes.saturating_add(size);
-            // One batch always fits into a message; more only if there is room.
+            // One batch always fits into a message. Add more only if there is room.
             if !batches.is_empty() && bytes > MAX_MESSAGE_BYTES / 2 {
                 break;
             }
@@ -79,13 +80,13 @@ impl Replica {
             Data::Block(block) => self.on_block(from, *block),
             Data::Range { blocks, certificate } => self.on_range(from, blocks.into_inner(), certificate),
             Data::Gone { oldest } => self.on_gone(from, oldest),
-            // The state transfer lives in the executor; ring 2 gives these to it.
+            // The `replica` crate routes these to the executor, which performs state transfer.
             Data::Manifest(_) | Data::Bucket { .. } => {}
         }
     }
 
-    /// A batch is taken only where a known header lacks it; its digest says that it is the right
-    /// one.
+    /// Adds a fetched batch to every known block that is missing it. The digest identifies the
+    /// batch.
     fn on_batch(&mut self, batch: &Sealed<Batch>) {
         let lacking: Vec<Digest> = self
             .chain
@@ -102,7 +103,7 @@ impl Replica {
 
     fn on_block(&mut self, from: ReplicaId, block: Block) {
         let id = block.header.body.id();
-        // C10: answers without a question are dropped.
+        // C10: drop responses that were not requested.
         if !self.catch_up.is_needed(&id) || block.header.body.sequence <= self.chain.committed {
             return self.ignore(from, "C10 a block that was not asked for");
         }
@@ -116,9 +117,10 @@ impl Replica {
         self.after_data(id);
     }
 
-    /// "I do not have that any more."
+    /// Handles a peer's response that it has discarded all blocks before `oldest`.
     fn on_gone(&mut self, from: ReplicaId, oldest: Sequence) {
-        // C8: only a hint. It counts if it is about the blocks that we lack, and from f + 1 peers.
+        // C8: this is only a hint. It counts if it concerns needed blocks and `f + 1` peers send
+        // it.
         if oldest > self.chain.committed.next() && !self.catch_up.needs.is_empty() {
             self.catch_up.gone.insert(from, oldest);
             self.maybe_fetch_state();

@@ -1,4 +1,4 @@
-//! Batches of echoed proposals that are not here yet (N9).
+//! Fetches the batches of blocks whose header arrived only inside another replica's PREPARE (N9).
 
 use crate::agreement::HeldBlock;
 use crate::limits::RANGE_FROM_SLOTS;
@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use outvote_types::limits::MAX_BATCH_BYTES;
 use outvote_types::{BoundedVec, Fetch, Instant, Sequence, View};
 
-/// Which echoed proposals lack batches that would be taken if they came.
+/// A filter for blocks that are missing batches which this replica would have room to store.
 struct Lacking {
     view: View,
     last: Sequence,
@@ -18,8 +18,7 @@ struct Lacking {
 impl Lacking {
     fn has(&self, entry: &HeldBlock) -> bool {
         let header = &entry.header.body;
-        // B2: what there is no room for would be asked for again and again, by an idle cluster for
-        // ever.
+        // B2: skip batches that do not fit, or an idle cluster would request them forever.
         let is_taken = header.view == self.view || self.has_room;
         entry.block.is_none()
             && !entry.invalid
@@ -30,7 +29,7 @@ impl Lacking {
 }
 
 impl Replica {
-    /// N9: batches that a proposal lacks are asked for from those who echoed it.
+    /// N9: requests a block's missing batches from the replicas that prepared it.
     pub(crate) fn fetch_missing_batches(&mut self) {
         if !self.chain.has_incomplete() {
             return;
@@ -41,14 +40,14 @@ impl Replica {
         let (me, quorum) = (self.config.me, self.quorum);
         let mut fetches = Vec::new();
         for (id, entry) in &mut self.chain.entries {
-            // C10: what a need waits for is asked for already.
+            // C10: skip blocks that are already being fetched for a `Need`.
             if !lacking.has(entry) || self.catch_up.piece_fetches.contains_key(id) || entry.fetch_due > now {
                 continue;
             }
             let echoers = entry.echoers;
             let mut others: Vec<_> = quorum.members().filter(|id| *id != me && echoers.has(*id)).collect();
-            // Its leader last: if it echoes what it did not send, it may well keep it back, and
-            // each slot would take that much longer.
+            // Ask the leader last. If it did not send the batches, it may be withholding them, and
+            // waiting for it would delay every slot.
             let leader = entry.header.body.leader;
             others.sort_by_key(|id| *id == leader);
             let Some(source) = others.get(entry.fetches % others.len().max(1)).copied() else {
@@ -64,8 +63,8 @@ impl Replica {
         }
     }
 
-    /// Up to here the batches of echoed proposals are asked for one by one. C10: what lies farther
-    /// ahead while a range is on its way comes with the range, or is asked for after it.
+    /// Returns the highest sequence number whose batches are fetched individually. C10: during a
+    /// range fetch, later blocks arrive with the range or are requested afterwards.
     fn fetched_end(&self) -> Sequence {
         let last = self.slots_end();
         match self.catch_up.range {
@@ -79,7 +78,7 @@ impl Replica {
         Lacking { view: self.current.view, last: self.fetched_end(), has_room }
     }
 
-    /// When the next batch of an echoed proposal is asked for.
+    /// Returns when the next request for missing batches is due.
     pub(crate) fn batches_due(&self) -> Option<Instant> {
         if !self.chain.has_incomplete() {
             return None;

@@ -1,5 +1,4 @@
-//! Blocks that are wanted and not all here: a certificate or `f + 1` replicas vouch for them (C5,
-//! C8 to C10).
+//! Tracks missing blocks that a certificate or `f + 1` replicas vouch for (C5, C8 to C10).
 
 mod one_by_one;
 mod pursue;
@@ -14,17 +13,17 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use outvote_types::{Certificate, Digest, Instant, Phase, Rank, ReplicaId, Sequence};
 
-/// A block that is being obtained together with its ancestors.
+/// A block that must be fetched, together with any missing ancestors.
 #[derive(Debug)]
 pub(crate) struct Need {
     sequence: Sequence,
-    /// Whether a commit certificate covers it, so that it can be had for certain.
+    /// Whether a commit certificate covers the block, which guarantees that a peer has it.
     is_agreed: bool,
-    /// Who is said to hold it.
+    /// The replicas that should have the block.
     sources: Vec<ReplicaId>,
-    /// When it is looked at again, unless what it waits for comes.
+    /// When to check again if the missing piece has not arrived.
     due: Instant,
-    /// The piece that it waits for.
+    /// The header or batches that are currently being awaited.
     missing: Option<Missing>,
 }
 
@@ -34,46 +33,48 @@ impl Need {
     }
 }
 
-/// What is being obtained.
+/// The state of all block fetches.
 #[derive(Debug, Default)]
 pub(crate) struct CatchUp {
-    /// By the identity of the topmost wanted block; bounded by `NEEDS_MAX`.
+    /// The needed blocks, by the ID of the highest block of each chain. At most `NEEDS_MAX`.
     pub(crate) needs: BTreeMap<Digest, Need>,
-    /// Pieces that needs wait for, by the block's identity; answers to nothing else are taken
+    /// The fetches that `needs` are waiting for, by block ID. Unrequested responses are dropped
     /// (C10).
     pub(crate) piece_fetches: BTreeMap<Digest, PieceFetch>,
-    /// The highest certificates whose data is not here yet, one per round.
+    /// The highest prepare and commit certificates whose blocks have not arrived yet.
     prepared: Option<Certificate>,
     committed: Option<Certificate>,
-    /// The highest commit certificate whose blocks are all here and wait until execution has room
-    /// (E10).
+    /// The highest commit certificate whose blocks are all stored but are waiting for room in the
+    /// execution queue (E10).
     pub(crate) withheld: Option<Certificate>,
-    /// The range that is being fetched.
+    /// The range fetch in progress.
     pub(crate) range: Option<Range>,
-    /// Batches that no rule allows.
+    /// The digests of batches that are known to be invalid.
     pub(crate) invalid_batches: BTreeSet<Digest>,
-    /// How often no peer had the next blocks in a row: then each is asked for by itself (D23).
+    /// How many range fetches have failed at every peer. Blocks are then fetched individually
+    /// (D23).
     in_vain: u32,
-    /// The next certificate, where no message has room for the blocks up to it: until these are
-    /// here no range is asked for (C5).
+    /// The next certificate, if the blocks up to it do not fit into one message. No range is
+    /// requested until those blocks have arrived (C5).
     pub(crate) one_by_one_until: Option<Certificate>,
-    /// Which of its sources is asked first for the next piece.
+    /// The index of the source to ask first for the next piece.
     first: usize,
-    /// The last block that was said to be missing everywhere.
+    /// The last block that was reported as unavailable from every peer.
     pub(crate) reported: Sequence,
-    /// Who said that our next block is gone, and what is the oldest that they still have.
+    /// The peers that have discarded this replica's next block, each with the oldest block it still
+    /// has.
     pub(crate) gone: BTreeMap<ReplicaId, Sequence>,
-    /// The first block that somebody voted for and of which nothing has come (C12).
+    /// The first block for which a vote has arrived but no header (C12).
     pub(super) unseen: Option<Unseen>,
 }
 
 impl CatchUp {
-    /// Whether this block was asked for.
+    /// Returns true if this block is being fetched.
     pub(crate) fn is_needed(&self, id: &Digest) -> bool {
         self.needs.contains_key(id) || self.piece_fetches.contains_key(id)
     }
 
-    /// The place of the certificate whose data is not here yet.
+    /// Returns the field that holds the waiting certificate for `phase`.
     const fn kept(&mut self, phase: Phase) -> &mut Option<Certificate> {
         match phase {
             Phase::Prepare => &mut self.prepared,
@@ -81,7 +82,7 @@ impl CatchUp {
         }
     }
 
-    /// Keeps a certificate until its data is here.
+    /// Stores a certificate until its blocks arrive, unless a higher one is already waiting.
     pub(crate) fn keep(&mut self, certificate: Certificate) {
         let place = self.kept(certificate.phase);
         let is_higher = match (certificate.phase, place.as_ref()) {
@@ -94,7 +95,8 @@ impl CatchUp {
         }
     }
 
-    /// Keeps a commit certificate until execution has room; says whether it is the highest so far.
+    /// Stores a commit certificate until the execution queue has room. Returns true if it is the
+    /// highest so far.
     pub(crate) fn withhold(&mut self, certificate: &Certificate) -> bool {
         let is_higher = self.withheld.as_ref().is_none_or(|held| held.sequence < certificate.sequence);
         if is_higher {
@@ -103,7 +105,7 @@ impl CatchUp {
         is_higher
     }
 
-    /// Forgets what the chain has passed.
+    /// Discards fetches and certificates that the committed block or the lock has overtaken.
     pub(crate) fn forget(&mut self, committed: Sequence, lock: Rank) {
         self.needs.retain(|_, need| need.sequence > committed);
         if !self.piece_fetches.is_empty() {
@@ -119,7 +121,7 @@ impl CatchUp {
         (self.in_vain, self.one_by_one_until) = (0, None);
     }
 
-    /// B2: a piece that no need waits for any more is asked for no more.
+    /// B2: cancels the fetch of a piece once no `Need` is waiting for it.
     fn release(&mut self, piece: Option<Digest>) {
         let Some(piece) = piece else { return };
         if !self.needs.values().any(|need| need.piece() == Some(piece)) {
@@ -132,8 +134,8 @@ impl CatchUp {
         self.release(need.and_then(|need| need.piece()));
     }
 
-    /// Whether there is room for one more block. An agreed one takes the place of one that is
-    /// perhaps abandoned, or that lies higher and comes after it anyway.
+    /// Returns true if another `Need` can be added. To make room for a committed block, this evicts
+    /// one that is uncommitted or has a higher sequence number.
     fn has_room(&mut self, is_agreed: bool, sequence: Sequence) -> bool {
         if self.needs.len() >= NEEDS_MAX && is_agreed {
             let others = self.needs.iter().filter(|(_, need)| !need.is_agreed || need.sequence > sequence);
@@ -143,13 +145,13 @@ impl CatchUp {
         self.needs.len() < NEEDS_MAX
     }
 
-    /// No range is fetched any more.
+    /// Ends the range fetch.
     pub(crate) fn end_range(&mut self, now: Instant) {
         self.range = None;
         self.wake(now);
     }
 
-    /// A range ended: whatever waited for it is looked at again at once.
+    /// Makes all fetches that were waiting for a range due immediately.
     fn wake(&mut self, now: Instant) {
         self.needs.values_mut().for_each(|need| need.due = now);
         for piece_fetch in self.piece_fetches.values_mut().filter(|piece_fetch| piece_fetch.waits_for_range) {
@@ -157,8 +159,8 @@ impl CatchUp {
         }
     }
 
-    /// Blocks that a certificate covers or f + 1 replicas vouch for, and that are not all here or
-    /// not handed on yet.
+    /// Returns the blocks that a certificate or `f + 1` replicas vouch for and that are still
+    /// incomplete or waiting for execution.
     pub(crate) fn wanted(&self) -> impl Iterator<Item = Digest> {
         let certificates = [&self.prepared, &self.committed, &self.withheld].into_iter().flatten();
         self.needs.keys().copied().chain(certificates.map(|certificate| certificate.id))

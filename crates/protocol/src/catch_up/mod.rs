@@ -1,4 +1,7 @@
-//! How a replica that lacks something obtains it, and helps others that do.
+//! Catching up: how a lagging replica fetches missing blocks or state, and serves them to its
+//! peers.
+//!
+//! Peers may lie, so all fetched data is checked against a hash or a certificate.
 
 mod missing_blocks;
 mod piece_fetch;

@@ -1,28 +1,29 @@
-//! Questions for single pieces of the chain: one per piece, however many needs wait for it (C10).
+//! Retry state for fetching one block or its batches. Each piece has one outstanding request,
+//! however many `Need`s are waiting for it (C10).
 
 use crate::agreement::Missing;
 use crate::limits::ROUNDS_SLOWER_MAX;
 use alloc::vec::Vec;
 use outvote_types::{Instant, ReplicaId};
 
-/// A missing piece, and who was asked for it.
+/// The fetch of one missing piece, which tries its sources in turn.
 #[derive(Debug)]
 pub(crate) struct PieceFetch {
-    /// Who is said to hold it.
+    /// The replicas that should have the piece.
     pub(crate) sources: Vec<ReplicaId>,
     tries: usize,
-    /// How often no answer came in time.
+    /// The number of requests that got no response in time.
     unanswered: usize,
-    /// When it is asked again.
+    /// When to retry.
     pub(crate) due: Instant,
-    /// What was lacking when it was asked last; nothing, if it never was.
+    /// The data that was last requested, or `None` before the first request.
     asked: Option<Missing>,
-    /// Whether it waits for a range instead of having been asked.
+    /// Whether the piece is expected as part of a range instead of being requested individually.
     pub(crate) waits_for_range: bool,
 }
 
 impl PieceFetch {
-    /// A fetch that begins with this one of its sources.
+    /// Creates a fetch that starts with the source at index `first`.
     pub(crate) const fn new(now: Instant, first: usize) -> Self {
         Self {
             sources: Vec::new(),
@@ -34,9 +35,9 @@ impl PieceFetch {
         }
     }
 
-    /// With whom the next fetch begins, now that this peer has sent the piece: with the same one
-    /// if it was quick, and else with the one after it. A dead member would otherwise be waited for
-    /// at each of a thousand blocks.
+    /// Returns the index of the source to start the next fetch with: `from` if it responded
+    /// quickly, or else the source after it. Always starting with the same source could mean
+    /// waiting for a dead replica on each of a thousand blocks.
     pub(crate) fn next_first(&self, from: ReplicaId, now: Instant, quick_us: u64) -> usize {
         let at = self.sources.iter().position(|source| *source == from).unwrap_or(0);
         at.saturating_add(usize::from(self.due.since(now) < quick_us))
@@ -50,8 +51,7 @@ impl PieceFetch {
         }
     }
 
-    /// Goes on to the next peer if this was asked before (C10: one that does not answer is not
-    /// waited for).
+    /// Moves on to the next peer if the same data was already requested without success (C10).
     pub(crate) fn turn(&mut self, missing: Missing) {
         if self.asked == Some(missing) {
             self.tries = self.tries.wrapping_add(1);
@@ -62,40 +62,40 @@ impl PieceFetch {
         self.asked = Some(missing);
     }
 
-    /// C10: gives the answer its time: twice as long after each round in vain, or a slow link would
-    /// carry it many times over.
+    /// C10: sets the retry time. It doubles after each unsuccessful round, or a slow connection
+    /// would carry the same data many times.
     pub(crate) fn wait(&mut self, now: Instant, retry_us: u64) {
         let rounds = self.rounds_unanswered().min(ROUNDS_SLOWER_MAX);
         self.due = now.plus((0..rounds).fold(retry_us, |us, _| us.saturating_mul(2)));
     }
 
-    /// Whose turn it is.
+    /// Returns the peer to ask now.
     pub(crate) fn source(&self) -> Option<ReplicaId> {
         self.sources.get(self.tries % self.sources.len().max(1)).copied()
     }
 
-    /// Whether all who are said to hold it were asked in vain so many times, exactly or more often.
+    /// Returns how many times every source has been asked without success.
     pub(crate) fn rounds_unanswered(&self) -> usize {
         self.unanswered / self.sources.len().max(1)
     }
 
-    /// Whether this very try completes the given number of rounds in vain.
+    /// Returns true if the current attempt completes exactly `rounds` unsuccessful rounds.
     pub(crate) fn completes_round(&self, rounds: usize) -> bool {
         self.unanswered == self.sources.len().saturating_mul(rounds)
     }
 
-    /// Whether it was asked before, in vain.
+    /// Returns true if an earlier request for this piece went unanswered.
     pub(crate) const fn is_repeated(&self) -> bool {
         self.unanswered > 0
     }
 
-    /// The chain went on, so it was waited for with reason.
+    /// Resets the count of unanswered requests, for example because the chain has advanced.
     pub(crate) const fn forgive(&mut self) {
         self.unanswered = 0;
     }
 
-    /// The peer does not have it: the next one is asked at once, each once before the fetch
-    /// waits. Says whether it is.
+    /// Handles a peer's response that it lacks the piece. Returns true if the next peer should be
+    /// asked immediately, which is the case until every source has been tried once.
     pub(crate) fn on_gone(&mut self, from: ReplicaId, now: Instant) -> bool {
         let sources = self.sources.len().max(1);
         let is_asked = !self.waits_for_range && self.source() == Some(from);

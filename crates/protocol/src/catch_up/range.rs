@@ -1,4 +1,5 @@
-//! Ranges of committed blocks, checked by walking the parent hashes from a commit certificate (C5).
+//! Fetches ranges of committed blocks, and verifies them by following parent hashes from a commit
+//! certificate (C5).
 
 use crate::agreement::HeldBlock;
 use crate::limits::{RANGE_FROM_SLOTS, RANGE_PACE, RANGE_WINDOWS_MAX, ROUNDS_UNANSWERED};
@@ -9,31 +10,31 @@ use alloc::vec::Vec;
 use outvote_types::limits::MAX_BLOCKS_PER_FETCH;
 use outvote_types::{Block, Certificate, Digest, Fetch, Instant, Phase, ReplicaId, Sequence};
 
-/// A range that one peer is sending us.
+/// A range fetch in progress, which asks one peer at a time.
 #[derive(Debug)]
 pub(crate) struct Range {
-    /// Up to here.
+    /// The highest sequence number to fetch.
     target: Sequence,
     sources: Vec<ReplicaId>,
     tries: usize,
-    /// Who was asked so far.
+    /// The peers that have been asked so far.
     asked: BTreeSet<ReplicaId>,
-    /// How long a peer may take, microseconds.
+    /// The response timeout in microseconds.
     wait_us: u64,
-    /// When the next peer is asked, unless an answer comes.
+    /// When to ask the next peer if no response arrives.
     pub(crate) due: Instant,
-    /// Peers in a row that no longer have the blocks, since the clock last moved us on.
+    /// The number of consecutive "gone" responses since the last timeout.
     gone: usize,
-    /// All who have said so since blocks last came.
+    /// The peers that have responded "gone" since blocks last arrived.
     lacking: BTreeSet<ReplicaId>,
-    /// How often no answer came in time since then.
+    /// The number of timeouts since blocks last arrived.
     silences: usize,
-    /// All who have shown since then that no message has room for the blocks up to the next
-    /// certificate, ...
+    /// The peers that have indicated, since blocks last arrived, that the blocks up to the next
+    /// certificate do not fit into one message.
     unfit: BTreeSet<ReplicaId>,
-    /// ... and the lowest one that they showed.
+    /// The lowest certificate that the `unfit` peers sent.
     end: Option<Certificate>,
-    /// Whether nothing is asked for until execution has room.
+    /// Whether the fetch is paused until the execution queue has room.
     is_paused: bool,
 }
 
@@ -46,14 +47,14 @@ impl Range {
         self.is_paused
     }
 
-    /// Blocks came.
+    /// Resets the failure counters after blocks have arrived.
     fn on_blocks(&mut self) {
         (self.gone, self.silences, self.end) = (0, 0, None);
         self.lacking.clear();
         self.unfit.clear();
     }
 
-    /// Goes on to the next source that is not among these; false if there is none.
+    /// Advances to the next source that is not in `gone`. Returns false if there is none.
     fn pass_over(&mut self, gone: &BTreeMap<ReplicaId, Sequence>) -> bool {
         let left = self.sources.iter().any(|source| !gone.contains_key(source));
         while left && self.source().is_some_and(|source| gone.contains_key(&source)) {
@@ -99,11 +100,11 @@ impl Replica {
         range.due = now.plus(range.wait_us);
         range.is_paused = is_behind;
         if is_behind {
-            // E10: no more is fetched while what is here waits for execution.
+            // E10: fetch no more blocks while earlier ones are waiting for execution.
             return;
         }
-        // C10: a peer that said that the blocks are gone may be sending a state, and the next
-        // "gone" would end that.
+        // C10: skip peers that responded "gone". They may be serving a state transfer, which
+        // another "gone" response would cancel.
         if is_fetching && !range.pass_over(&self.catch_up.gone) {
             return;
         }
@@ -115,21 +116,21 @@ impl Replica {
         self.send(Recipients::One(source), Draft::Fetch(Fetch::Range { first, last, replica: me }), None);
     }
 
-    /// Goes on with a range that waited for execution.
+    /// Resumes a range fetch that was paused for execution.
     pub(crate) fn resume_range(&mut self) {
         if self.catch_up.range.as_ref().is_some_and(|range| range.is_paused) {
             self.ask_range();
         }
     }
 
-    /// C10: whether a range of this peer is taken: it was asked for one, though it may be another
-    /// peer's turn by now.
+    /// C10: returns true if a range from this peer is accepted. Any peer that was asked qualifies,
+    /// even if the fetch has since moved on to another.
     pub(crate) fn awaits_range(&self, from: ReplicaId) -> bool {
         let range = self.catch_up.range.as_ref().filter(|range| !range.is_paused);
         range.is_some_and(|range| range.asked.contains(&from))
     }
 
-    /// C10: the next peer is asked when one does not answer.
+    /// C10: asks the next peer if the current one has timed out.
     pub(crate) fn range_on_time(&mut self) {
         let (now, weak, committed) = (self.now, self.quorum.weak(), self.chain.committed);
         let is_fetching = self.checkpoints.is_fetching();
@@ -139,17 +140,18 @@ impl Replica {
         }
         range.gone = 0;
         range.silences = range.silences.saturating_add(usize::from(!range.is_paused));
-        // D23: each of them was asked by now. One that never answers must not hide that no peer has
-        // the blocks.
+        // D23: give up once every source has had a turn. A peer that never responds must not hide
+        // the fact that nobody has the blocks.
         let said = range.lacking.union(&range.unfit).count();
         let is_in_vain = said >= weak && range.silences >= range.sources.len();
         let is_hopeless =
             is_in_vain && range.silences >= range.sources.len().saturating_mul(ROUNDS_UNANSWERED);
         if let Some(end) = range.end.take_if(|end| is_in_vain && !is_fetching && end.sequence > committed) {
-            // C5: some have given them up, and others have more than a message has room for.
+            // C5: some peers have discarded the blocks, and the others cannot fit them into a
+            // message.
             return self.gather_up_to(&end);
         }
-        // C6: a state can be had in place of the blocks, if there is a later one.
+        // C6: fetch blocks individually only if no later checkpoint could replace them.
         if is_in_vain && self.checkpoints.stable_sequence() <= self.chain.committed && self.may_gather() {
             return self.gather_one_by_one();
         }
@@ -159,15 +161,16 @@ impl Replica {
         self.next_range_source();
     }
 
-    /// The peer did not help, and the next one is asked.
+    /// Asks the next peer after the current one failed to help.
     fn next_range_source(&mut self) {
         let Some(range) = &mut self.catch_up.range else { return };
         range.tries = range.tries.wrapping_add(1);
         self.ask_range();
     }
 
-    /// C10: the peer no longer has the blocks. Each peer is asked once; then the range waits for
-    /// its time, so that it does not use up the fetches that a state transfer needs.
+    /// C10: handles a peer's response that it has discarded the blocks. After every peer has been
+    /// asked once, the fetch waits, so that it does not use up the rate limit that a state transfer
+    /// needs.
     pub(crate) fn on_range_gone(&mut self, from: ReplicaId) {
         let Some(range) = &mut self.catch_up.range else { return };
         if range.asked.contains(&from) {
@@ -182,7 +185,7 @@ impl Replica {
         }
         range.due = self.now.plus(self.config.tunables.timeout_base_us);
         if self.checkpoints.stable_sequence() > self.chain.committed {
-            // A state can be had in place of the blocks (C6).
+            // A later checkpoint exists, so a state transfer can replace the blocks (C6).
             return self.on_blocks_in_vain();
         }
         if self.may_gather() {
@@ -192,7 +195,7 @@ impl Replica {
     }
 
     pub(crate) fn on_range(&mut self, from: ReplicaId, blocks: Vec<Block>, certificate: Certificate) {
-        // C10: answers without a question are dropped.
+        // C10: drop responses that were not requested.
         if !self.awaits_range(from) {
             return self.ignore(from, "C10 a range that was not asked for");
         }
@@ -202,7 +205,8 @@ impl Replica {
         let (now, base_us) = (self.now, self.config.tunables.timeout_base_us);
         let Some(range) = &mut self.catch_up.range else { return };
         if range.source() != Some(from) {
-            // C10: no peer was faster. On a slow link all would be late for ever.
+            // C10: the response was late but still the first. Raise the timeout, or on a slow
+            // connection every peer would always be late.
             range.wait_us = range.wait_us.saturating_mul(2).min(base_us.saturating_mul(RANGE_WINDOWS_MAX));
         }
         let is_covered = segment.last().is_some_and(|(id, block)| {
@@ -212,9 +216,10 @@ impl Replica {
             return self.ignore(from, "C8 a range without its certificate");
         }
         range.on_blocks();
-        // C5: who sends little at a time, and each just before it is given up, would keep us behind
-        // for hours. So would one whose turn is over, if the next peer is an accomplice that sends
-        // nothing: the time for that begins anew below.
+        // C5: move on from a slow peer. A liar that sends a few blocks just before each timeout
+        // could keep this replica behind for hours. This also applies after the liar's turn,
+        // because its response restarts the timeout of the next peer, which may be a silent
+        // accomplice.
         let took_us = range.wait_us.saturating_sub(range.due.since(now));
         let blocks = u64::try_from(segment.len()).unwrap_or(u64::MAX);
         let is_slow = took_us.saturating_mul(RANGE_PACE) > base_us.saturating_mul(blocks);
@@ -227,24 +232,23 @@ impl Replica {
         self.take_segment(segment, certificate);
     }
 
-    /// C5: these blocks do not extend the chain. Perhaps no message has room for all blocks up to
-    /// the next certificate. If `w` peers say so, one is honest, and the blocks up to the lowest
-    /// certificate that was shown are gathered one by one.
+    /// C5: handles a range that does not extend the chain, possibly because the blocks up to the
+    /// next certificate do not fit into one message. Once `w` peers indicate this, one of them is
+    /// honest, and the blocks up to the lowest certificate received are fetched individually.
     fn on_range_end(&mut self, from: ReplicaId, certificate: Certificate) {
         let (weak, committed) = (self.quorum.weak(), self.chain.committed);
         let is_above = certificate.phase == Phase::Commit && certificate.sequence > committed;
         let Some(range) = self.catch_up.range.as_mut().filter(|_| is_above) else {
             return self.ignore(from, "C5 a range that does not extend the chain");
         };
-        // One that was passed by other means leads nowhere, and no range would be asked for because
-        // of it.
+        // Discard a certificate that is already committed, or it would block further range
+        // requests.
         range.end.take_if(|end| end.sequence <= committed);
         if range.end.as_ref().is_none_or(|end| certificate.sequence < end.sequence) {
             range.end = Some(certificate);
         }
-        // A peer that said so before still has its time. If the next one were asked at once, a liar
-        // could go back and forth with us as fast as its link is, where the others have given up
-        // the blocks.
+        // Do not retry immediately if this peer has responded this way before. If the other peers
+        // have discarded the blocks, a liar could otherwise cause a request loop at network speed.
         if !range.unfit.insert(from) {
             return;
         }
@@ -255,7 +259,8 @@ impl Replica {
         }
     }
 
-    /// The blocks above the committed one, if there are any and each extends the one before.
+    /// Returns the blocks above the committed one, or `None` if there are none or they do not form
+    /// a chain that extends it.
     fn leading_on(&self, blocks: Vec<Block>) -> Option<Vec<(Digest, Block)>> {
         let (mut id, mut sequence) = (self.chain.committed_id, self.chain.committed);
         let mut segment = Vec::new();
@@ -273,11 +278,12 @@ impl Replica {
         (!segment.is_empty()).then_some(segment)
     }
 
-    /// C5: a commit certificate for the last block proves all of them by their parent hashes.
+    /// C5: stores and commits a range. The last block's commit certificate proves the earlier
+    /// blocks through their parent hashes.
     fn take_segment(&mut self, segment: Vec<(Digest, Block)>, certificate: Certificate) {
         for (id, block) in segment {
             let mut entry = HeldBlock::new(block.header.clone(), self.now, self.wall, self.now);
-            // C10, M8: no range is vouched for whose batches are not those of its headers.
+            // C10, M8: the verifier has already checked that these batches match their headers.
             entry.is_compared = true;
             for batch in &block.batches {
                 entry.fill(batch, self.now);

@@ -1,4 +1,5 @@
-//! Sending again what gates progress, and helping replicas that lag (T3 to T6).
+//! Retransmits the messages that progress depends on, and sends lagging peers what they are missing
+//! (T3 to T6).
 
 use crate::agreement::{Mode, Slot};
 use crate::limits::{ANSWER_INTERVAL_US, RESENT_SLOTS};
@@ -16,7 +17,8 @@ impl Replica {
             rank: self.lock.claimed_rank(),
             committed: self.chain.committed,
             stable: self.checkpoints.stable_sequence(),
-            // D10: a replica that is about to stop will sit out, and says so while it can.
+            // D10: a replica that is shutting down will abstain after its restart, so announce that
+            // now.
             sitting_out: self.current.sitting_out
                 || (self.is_leaving && self.quorum.sits_out_after_restart()),
             replica: self.config.me,
@@ -31,7 +33,7 @@ impl Replica {
         }
         let now = self.now;
         let Some(peer) = self.peers.get_mut(from.index()) else { return };
-        // C8: a hint that moves nothing but what we send.
+        // C8: a STATUS is only a hint, and never advances this replica's view, lock or log.
         peer.status = Some(status);
         let answered = peer.answered.is_some_and(|at| now.since(at) < ANSWER_INTERVAL_US);
         if !answered
@@ -43,13 +45,14 @@ impl Replica {
         self.check_sitting_out();
     }
 
-    /// Sends what a peer's STATUS shows it to lack; says whether there was anything.
+    /// Sends a peer the messages that its STATUS shows it is missing. Returns true if any were
+    /// sent.
     fn answer(&mut self, to: ReplicaId, status: &Status) -> bool {
-        // D22: first of all, before anything of this answer lets the peer vote.
+        // D22: send reminders first, before the rest of the response lets the peer vote.
         let mut answers = self.reminders_for(status);
         if status.view < self.current.view {
-            // T4: whatever let us into our view lets the peer in as well; it is on our disk, so it
-            // outlives a restart.
+            // T4: this view's justification lets the peer enter the view too. It is stored on disk,
+            // so this also works after a restart.
             answers.extend(justification_message(&self.current.justification));
         }
         let may_lack_opening = status.rank.view < self.current.view && status.view <= self.current.view;
@@ -60,7 +63,7 @@ impl Replica {
             answers.extend(self.chain.last_commit.clone().map(Message::Certificate));
         }
         if status.rank < self.lock.rank {
-            // T5: a certificate that completed at one replica reaches all.
+            // T5: this spreads a certificate that only one replica completed.
             answers.extend(self.lock.certificate.clone().map(Message::Certificate));
         }
         if status.stable < self.checkpoints.stable_sequence() {
@@ -94,12 +97,12 @@ impl Replica {
         self.resend_relays();
     }
 
-    /// T6: everything of ours that still gates progress.
+    /// T6: retransmits all of this replica's messages that progress still depends on.
     pub(crate) fn resend_to(&mut self, to: Recipients) {
         let mut messages: Vec<Message> = Vec::new();
-        // D17: a key that votes no more does not repeat its votes either.
+        // D17: an observer must not repeat its earlier votes either.
         let most = if self.may_vote() && !planted::is_on(Bug::VotesSentOnce) { RESENT_SLOTS } else { 0 };
-        // Votes of others alone, as a liar can cast for any slot, take none of these places.
+        // Count only slots with this replica's own votes, because a liar can vote in any slot.
         let has_own = |slot: &&Slot| slot.my_prepare.is_some() || slot.my_commit.is_some();
         for slot in self.slots.above(self.current.view, self.chain.committed).filter(has_own).take(most) {
             messages.extend(slot.my_prepare.clone().map(Message::Prepare));
@@ -120,8 +123,8 @@ impl Replica {
         for message in messages {
             self.send_ready(to, message);
         }
-        // V14: VIEWCHANGE again, perhaps with a higher lock, until the view opens; D8: after a
-        // restart too.
+        // V14: repeat VIEWCHANGE, possibly with a higher lock, until the view starts. D8: this also
+        // applies after a restart.
         if self.current.mode == Mode::Changing
             && !planted::is_on(Bug::ViewChangeSentOnce)
             && let Justification::Timeout(timeout) = &self.current.justification
@@ -140,7 +143,7 @@ impl Replica {
     }
 }
 
-/// The message that carries a justification.
+/// Converts a justification into the message that carries it.
 fn justification_message(justification: &Justification) -> Option<Message> {
     match justification {
         Justification::Genesis => None,

@@ -1,4 +1,5 @@
-//! When a state is fetched in place of blocks, and going on from it (C4, C6, C7, C11).
+//! Decides when to fetch a checkpoint's state instead of blocks, and resumes from the fetched state
+//! (C4, C6, C7, C11).
 
 use crate::output::{Note, Output};
 use crate::record::Record;
@@ -12,8 +13,8 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{CheckpointCertificate, Digest, Instant, Sequence, SignedHeader, WallTime};
 
 impl Replica {
-    /// C4, C6: fetches the state when ours is wrong, or when the blocks up to it can no longer be
-    /// had.
+    /// C4, C6: starts a state transfer if the local state is wrong, or if peers no longer have the
+    /// blocks up to the stable checkpoint.
     pub(crate) fn maybe_fetch_state(&mut self) {
         let Some(stable) = &self.checkpoints.stable else { return };
         let behind = stable.sequence.since(self.chain.committed);
@@ -23,13 +24,14 @@ impl Replica {
         let beyond = behind > self.retained_blocks().max(self.checkpoints.may_lag);
         let gone = self.catch_up.gone.len() >= self.quorum.weak() && stable.sequence > self.chain.committed;
         let own = self.checkpoints.own.get(&stable.sequence);
-        // A diverged state is repaired from a checkpoint whose root is known to differ from ours,
-        // or a later one.
+        // Repair a diverged state only from a checkpoint whose root differs from the local one, or
+        // from a later checkpoint.
         let wrong = self.checkpoints.diverged && own.is_none_or(|own| *own != stable.state_root);
-        // C6: one that is under way finds a later checkpoint by itself where its own is gone. Begun
-        // anew with each that becomes stable, it would never end while others are busy.
+        // C6: do not restart a running transfer, which moves to a later checkpoint by itself if
+        // needed. On a busy cluster, restarting at every stable checkpoint would never finish.
         let is_under_way = self.checkpoints.fetching.is_some_and(|repairs| repairs || !wrong);
-        // C11: whatever a peer says of the blocks.
+        // C11: after a failed transfer, try blocks first, even if peers claim to have discarded
+        // them.
         let is_old = (beyond || gone) && self.checkpoints.blocks_until <= self.now;
         if !(is_old || wrong) || is_under_way {
             return;
@@ -39,15 +41,15 @@ impl Replica {
         self.out.push_back(Output::FetchState { certificate: stable.clone(), repair: wrong });
     }
 
-    /// C11: the blocks had their turn, and no peer sends them: perhaps a state can be had by now.
+    /// C11: allows state transfer again, because fetching blocks has failed too.
     pub(crate) fn on_blocks_in_vain(&mut self) {
         if core::mem::take(&mut self.checkpoints.blocks_until) > Instant(0) {
             self.maybe_fetch_state();
         }
     }
 
-    /// C11: the blocks' turn lasts for as long as they come at a pace. Otherwise one liar could
-    /// send them one by one to a replica that could have a state of the others by now.
+    /// C11: postpones the next state transfer while blocks arrive fast enough. Without the speed
+    /// requirement, a liar could trickle blocks to keep this replica from fetching a state.
     pub(crate) fn on_blocks_at_pace(&mut self) {
         if self.checkpoints.blocks_until > Instant(0) {
             self.begin_blocks_turn();
@@ -58,7 +60,7 @@ impl Replica {
         self.checkpoints.blocks_until = self.now.plus(self.config.tunables.timeout_max_us);
     }
 
-    /// A fetched state is installed and durable.
+    /// Resumes from a fetched state that is now installed and durable.
     pub(crate) fn on_state_installed(
         &mut self,
         certificate: CheckpointCertificate,
@@ -68,12 +70,12 @@ impl Replica {
         if header.body.sequence != sequence || header.body.id() != certificate.id {
             return;
         }
-        // Until it is in place here, too, it is no reason to fetch it once more.
+        // Stay marked as fetching, so that `on_stable` does not request the same state again.
         self.checkpoints.fetching = Some(true);
         self.on_stable(certificate.clone());
         self.checkpoints.fetching = None;
-        // C6: what was missed meanwhile comes as blocks. Where others are busy, the next state
-        // would take as long again.
+        // C6: fetch the blocks committed during the transfer. On a busy cluster, another transfer
+        // would leave this replica just as far behind.
         self.checkpoints.may_lag = self.checkpoints.stable_sequence().since(sequence).saturating_mul(2);
         self.persist(alloc::vec![Record::Installed {
             certificate: certificate.clone(),
@@ -89,12 +91,12 @@ impl Replica {
         }
         self.pool.forget_waiting();
         self.relays.begin();
-        // C6: what peers said of the blocks while they were to send a state counts for nothing now.
+        // C6: discard the range fetch, because responses given during the transfer are outdated.
         self.catch_up.end_range(self.now);
         self.go_on_from(sequence, certificate.id, header.body.time);
     }
 
-    /// C11: our state stays what it was.
+    /// C11: resumes from the local state after a state transfer ended without installing one.
     pub(crate) fn on_state_kept(&mut self, header: Option<&SignedHeader>) {
         self.checkpoints.fetching = None;
         let genesis = (Sequence(0), self.chain.genesis(), WallTime(0));
@@ -103,14 +105,14 @@ impl Replica {
         if sequence < self.checkpoints.stable_sequence() {
             self.begin_blocks_turn();
         }
-        // C11: as above.
+        // C11: discard the range fetch, as in `on_state_installed`.
         self.catch_up.end_range(self.now);
         if sequence <= self.chain.committed {
             self.go_on_from(sequence, id, time);
         }
     }
 
-    /// C7, D21: the lock stays as it is; only what is executed starts again from here.
+    /// C7, D21: restarts execution after the given block. The lock is unchanged.
     fn go_on_from(&mut self, sequence: Sequence, id: Digest, time: WallTime) {
         let again: Vec<_> =
             self.chain.cache.onwards(sequence.next()).map(|(_, (block, _))| Arc::clone(block)).collect();
@@ -133,8 +135,7 @@ impl Replica {
         self.on_execution_room();
     }
 
-    /// C7, D23: a lock whose block is missing, after a repair or from a damaged disk, is obtained
-    /// again.
+    /// C7, D23: fetches the locked block again if it is missing after a repair or disk damage.
     pub(crate) fn refetch_lock(&mut self) {
         let (id, rank) = (self.lock.id, self.lock.rank);
         if let Some(certificate) = self.lock.certificate.clone() {

@@ -1,5 +1,7 @@
-//! A replica that enters an epoch listens first (H16). Its disk may be a copy from before the
-//! border, and then it has voted here before without knowing of it.
+//! Delays voting in a new epoch until enough peers have been heard (H16).
+//!
+//! The disk may be a backup from before the membership change. The replica may then have voted in
+//! this epoch without remembering it, and its peers need the chance to show it those votes.
 
 use crate::agreement::CurrentView;
 use crate::limits::EARLY_MESSAGES_PER_PEER;
@@ -8,12 +10,12 @@ use crate::replica::Replica;
 use alloc::vec::Vec;
 use outvote_types::{BoundedVec, Message, ReplicaId, View};
 
-/// What is put off until enough others have spoken.
+/// The state of a replica that is waiting to cast its first vote in an epoch.
 #[derive(Debug)]
 pub(crate) struct Entering {
-    /// Whether the log held its first promise and nothing else.
+    /// Whether the log contained nothing but its first voting state record.
     first_start: bool,
-    /// What those sent who have entered already.
+    /// Buffered messages from peers that have already entered the epoch.
     early: Vec<(ReplicaId, Message)>,
 }
 
@@ -22,11 +24,10 @@ impl Entering {
         Self { first_start, early: Vec::new() }
     }
 
-    /// B2: keeps a few short messages of each peer, which would else come only when they are sent
-    /// again (T6).
+    /// B2: buffers a few small messages per peer, to avoid waiting for their retransmission (T6).
     pub(crate) fn put_off(&mut self, from: ReplicaId, mut message: Message) {
         match &mut message {
-            // N9: they are fetched.
+            // N9: drop the batches to save memory. They can be fetched later.
             Message::Propose(propose) => propose.batches = BoundedVec::default(),
             Message::Relay(_) | Message::Fetch(_) | Message::Data(_) | Message::Heartbeat(_) => return,
             _ => {}
@@ -38,13 +39,13 @@ impl Entering {
 }
 
 impl Replica {
-    /// H16: begins to vote once `q - 1` others have sent STATUS, and so their reminders (D22). An
-    /// observer has nothing to wait for.
+    /// H16: starts voting once `q - 1` peers have sent STATUS, and therefore also their reminders
+    /// (D22). An observer does not wait.
     pub(crate) fn try_enter(&mut self) {
         let has_heard = self.peer_statuses().count().saturating_add(1) >= self.quorum.quorum();
         let is_due = has_heard || !self.may_vote();
         let Some(Entering { first_start, early }) = self.entering.take_if(|_| is_due) else { return };
-        // T7: the view's clocks run from here.
+        // T7: start the view's timers now.
         self.current = CurrentView::begin(View(0), self.leader(), Justification::Genesis, self.now);
         self.performance.begin(self.now);
         if !first_start {

@@ -1,4 +1,4 @@
-//! What the log holds, sorted by kind.
+//! Groups the records of the write-ahead log by kind for recovery.
 
 use crate::durable::reminder::HighestStatements;
 use crate::durable::statement::{self, Statement};
@@ -11,11 +11,11 @@ use outvote_types::{
     SignedHeader, View,
 };
 
-/// The log's records, sorted by kind.
+/// The records read from the log at startup, grouped by kind.
 #[derive(Default)]
 pub(crate) struct LogContents {
     pub(crate) promise: Option<Promise>,
-    /// What let this replica into its views, in the log's order.
+    /// The proofs with which this replica entered its views, in log order.
     justifications: Vec<Justification>,
     pub(crate) blocks: Vec<Arc<Block>>,
     pub(crate) certificates: BTreeMap<(Rank, Digest), Certificate>,
@@ -23,7 +23,7 @@ pub(crate) struct LogContents {
     pub(crate) stable: Option<CheckpointCertificate>,
     pub(crate) evidence: Vec<Evidence>,
     pub(crate) installed: Option<SignedHeader>,
-    /// What certificates and the opening show of the other members (D22).
+    /// Each replica's highest signed statements among the logged certificates and NEWVIEWs (D22).
     pub(crate) statements: BTreeMap<ReplicaId, HighestStatements>,
     pub(crate) retired: bool,
 }
@@ -66,8 +66,9 @@ impl LogContents {
         }
     }
 
-    /// D26: what lets into this view, and its opening. What lets into another view says nothing:
-    /// its own promise may be missing (V13), or the justification of this one.
+    /// D26: takes the justification and the NEWVIEW for `view`. Justifications for other views are
+    /// discarded: their voting state record may never have been written (V13), or the one for
+    /// `view` may have been lost.
     pub(crate) fn take_justification(&mut self, view: View) -> (Option<Justification>, Option<NewView>) {
         let mut of_view = core::mem::take(&mut self.justifications);
         of_view.retain(|justification| justification.view() == view);
@@ -78,7 +79,7 @@ impl LogContents {
         (of_view.pop(), opening)
     }
 
-    /// D22: what the log shows outlives the memory of this replica.
+    /// D22: restores peers' statements from a record, so that reminders work after a restart.
     fn note_statements(&mut self, record: &Record) {
         let statements = &mut self.statements;
         let see = &mut |statement: Statement<'_>| {

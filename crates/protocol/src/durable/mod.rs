@@ -1,5 +1,8 @@
-//! What must be on the disk before a message leaves, and how a replica goes on from it. The other
-//! half of safety.
+//! Durability: what must be on disk before a message is sent, and how a replica recovers after a
+//! crash.
+//!
+//! A replica that forgets its votes can contradict them, which is as dangerous as lying. Safety
+//! therefore depends on this module as much as on `agreement`.
 
 mod promise;
 

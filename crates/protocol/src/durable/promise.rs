@@ -1,4 +1,8 @@
-//! What is promised on disk, and what has to wait for it (D1 to D6).
+//! Persists the voting state (`Promise`), and makes messages wait until it is durable (D1 to D6).
+//!
+//! The voting state consists of the view, the lock and the *lease*. The lease is the highest
+//! sequence number that the replica may prepare in the view. Recording it in advance saves a disk
+//! flush for every PREPARE.
 
 use crate::output::{Output, Ticket};
 use crate::record::{Promise, Record};
@@ -9,20 +13,20 @@ use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Base, Certificate, Digest, Rank, Sequence};
 
-/// The highest-ranked certificate whose block and ancestors are held.
+/// The highest-ranked certificate whose block and ancestors this replica has stored.
 #[derive(Clone, Debug)]
 pub(crate) struct Lock {
-    /// Never goes down (D21).
+    /// The certificate's view and sequence number. The rank never decreases (D21).
     pub(crate) rank: Rank,
     pub(crate) id: Digest,
-    /// `None` for the epoch's base, and for a lock whose certificate the disk has lost (D23).
+    /// `None` for the epoch's starting block, or if the disk lost the certificate (D23).
     pub(crate) certificate: Option<Certificate>,
-    /// The rank of that base, which needs no certificate (H15).
+    /// The rank of the epoch's starting block, which needs no certificate (H15).
     base: Rank,
 }
 
 impl Lock {
-    /// The lock with which an epoch begins.
+    /// Creates the initial lock of an epoch.
     pub(crate) fn on_base(base: &Base) -> Self {
         Self { rank: base.rank(), id: base.id, certificate: None, base: base.rank() }
     }
@@ -31,39 +35,39 @@ impl Lock {
         (self.rank, self.id, self.certificate) = (rank, id, certificate);
     }
 
-    /// D23: how high it is we know from the promise, and the proof is still to come.
+    /// D23: returns true if the lock is known from the voting state but its certificate is missing.
     pub(crate) fn lacks_proof(&self) -> bool {
         self.certificate.is_none() && self.rank != self.base
     }
 
-    /// D23: whether this is the proof that it lacks.
+    /// D23: returns true if `certificate` is the lock's missing certificate.
     pub(crate) fn lacks(&self, certificate: &Certificate) -> bool {
         self.lacks_proof() && certificate.rank() == self.rank && certificate.id == self.id
     }
 
-    /// What STATUS claims: a lock without its proof is none yet, so that a peer with the proof
-    /// sends it (T5).
+    /// Returns the rank to report in STATUS. A lock without its certificate is not reported, so
+    /// that a peer sends the certificate (T5).
     pub(crate) fn claimed_rank(&self) -> Rank {
         if self.lacks_proof() { self.base } else { self.rank }
     }
 }
 
-/// What was handed to the disk and how much of it has arrived there.
+/// Tracks which queued writes have become durable.
 #[derive(Debug)]
 pub(crate) struct Disk {
-    /// The last ticket handed out.
+    /// The ticket of the most recently queued write.
     pub(crate) last: Ticket,
-    /// All tickets up to this one are durable.
+    /// All writes up to this ticket are durable.
     pub(crate) durable: Ticket,
-    /// The last promise handed out.
+    /// The most recently queued voting state.
     pub(crate) promise: Promise,
-    /// The ticket of the last promise.
+    /// The ticket of the write that contains the latest voting state.
     pub(crate) promise_ticket: Ticket,
-    /// The ticket of the promise that entered the current view.
+    /// The ticket of the write that recorded entering the current view.
     pub(crate) view_ticket: Ticket,
-    /// The lease of this view that is durable.
+    /// The highest durable lease in this view.
     pub(crate) durable_lease: Sequence,
-    /// Leases of this view that are on their way, rising.
+    /// This view's leases that are not durable yet, in ascending order.
     pub(crate) leases: VecDeque<(Ticket, Sequence)>,
 }
 
@@ -80,7 +84,7 @@ impl Disk {
         }
     }
 
-    /// Everything up to this ticket is on disk.
+    /// Records that all writes up to `ticket` are durable.
     pub(crate) fn on_durable(&mut self, ticket: Ticket) {
         self.durable = self.durable.max(ticket.min(self.last));
         while let Some((due, lease)) = self.leases.front().copied() {
@@ -92,13 +96,14 @@ impl Disk {
         }
     }
 
-    /// What a message that rests on this ticket has to wait for.
+    /// Returns the ticket that a dependent message must wait for, or `None` if it is already
+    /// durable.
     pub(crate) fn gate(&self, ticket: Ticket) -> Option<Ticket> {
         (ticket > self.durable && !planted::is_on(Bug::SendBeforeDurable)).then_some(ticket)
     }
 
-    /// The ticket of a lease that covers `sequence`: `Some(None)` if one is durable already, `None`
-    /// if none was written.
+    /// Returns the ticket of a lease that covers `sequence`. Returns `Some(None)` if that lease is
+    /// already durable, and `None` if no such lease has been queued.
     fn lease_for(&self, sequence: Sequence) -> Option<Option<Ticket>> {
         let beyond = u64::from(planted::is_on(Bug::LeaseOffByOne));
         if sequence <= self.durable_lease.plus(beyond) && self.view_ticket <= self.durable {
@@ -109,27 +114,28 @@ impl Disk {
 }
 
 impl Replica {
-    /// Appends records as one group.
+    /// Queues records to be appended to the log as one group.
     pub(crate) fn persist(&mut self, records: Vec<Record>) -> Ticket {
         if records.is_empty() {
             return self.disk.last;
         }
-        // D6: groups are cheap; ring 3 flushes what waits together.
+        // D6: groups are cheap, because the I/O layer flushes all pending groups together.
         self.disk.last = Ticket(self.disk.last.0.saturating_add(1));
         let ticket = self.disk.last;
         self.out.push_back(Output::Persist { records, ticket });
         ticket
     }
 
-    /// Appends records and a promise that names the view, the lease and the lock as they are now.
+    /// Queues `records`, followed by a voting state record with the current view, lease and lock.
     pub(crate) fn persist_promise(&mut self, mut records: Vec<Record>, lease: Sequence) -> Ticket {
         if !self.may_vote() || self.entering.is_some() {
-            // D17: an observer promises nothing. H16: a restart is to find the first promise.
+            // D17: an observer writes no voting state. H16: while the replica is entering an epoch,
+            // a restart must still find only the first record.
             return self.persist(records);
         }
         let same_view = self.disk.promise.view == self.current.view;
         let lease = if same_view { lease.max(self.disk.promise.lease) } else { lease };
-        // D12: the counter tells a later promise from an earlier one.
+        // D12: the counter identifies the latest record during recovery.
         let promise = Promise {
             counter: self.disk.promise.counter.saturating_add(1),
             epoch: self.config.committee.epoch(),
@@ -146,7 +152,7 @@ impl Replica {
         self.disk.promise = promise;
         self.disk.promise_ticket = ticket;
         if !same_view {
-            // V13: nothing of the new view leaves before this is durable.
+            // V13: no message of the new view may be sent until this write is durable.
             self.disk.view_ticket = ticket;
             self.disk.leases.clear();
             self.disk.durable_lease = Sequence(0);
@@ -157,13 +163,13 @@ impl Replica {
         ticket
     }
 
-    /// D2: what a message of this view has to wait for.
+    /// D2: returns the write that any message of this view must wait for, if it is still pending.
     pub(crate) fn view_gate(&self) -> Option<Ticket> {
         self.disk.gate(self.disk.view_ticket)
     }
 
-    /// D3: what a PREPARE or PROPOSE at `sequence` has to wait for; writes a lease if none covers
-    /// it.
+    /// D3: returns the write that a PREPARE or PROPOSE at `sequence` must wait for. Queues a new
+    /// lease if none covers `sequence`.
     pub(crate) fn lease_gate(&mut self, sequence: Sequence) -> Option<Ticket> {
         if planted::is_on(Bug::PrepareBeyondLease) {
             return None;
@@ -176,19 +182,21 @@ impl Replica {
         self.disk.gate(ticket)
     }
 
-    /// D4: the lease to put into the next promise; extended when half of it is used.
+    /// D4: returns the lease for the next voting state record, extended if half of it is used.
     pub(crate) fn next_lease(&self) -> Sequence {
         let slots = self.config.tunables.lease_slots.max(1);
         let used = self.current.voted.map_or(Sequence(0), |tip| tip.sequence);
         let lease = self.disk.promise.lease;
-        // D7: while it sits out, the lease marks what may have been prepared and does not move.
+        // D7: while the replica abstains, the lease marks the blocks that it may have prepared
+        // before the restart, and must not move.
         if self.current.sitting_out || lease.since(used) > slots / 2 { lease } else { used.plus(slots) }
     }
 
-    /// The chain's blocks up to `id` that are not handed to the disk yet, lowest first.
+    /// Returns records for the unwritten blocks up to `id`, lowest first, and marks them as
+    /// written.
     pub(crate) fn unwritten_blocks(&mut self, id: Digest) -> Vec<Record> {
         let mut records = Vec::new();
-        // D6: as a rule there are none.
+        // D6: usually every block has already been written on arrival.
         for id in self.chain.path_to(id, |entry| !entry.written) {
             if let Some(entry) = self.chain.entries.get_mut(&id)
                 && let Some(block) = &entry.block
@@ -200,15 +208,15 @@ impl Replica {
         records
     }
 
-    /// N11, D1, D15: raises the lock to a certificate whose block and ancestors are held, in one
-    /// write with them.
+    /// N11, D1, D15: raises the lock to `certificate`, and persists it in one write with any
+    /// unwritten blocks. The block and its ancestors must be stored.
     pub(crate) fn raise_lock(&mut self, certificate: &Certificate) -> Ticket {
-        // Q5: view first, then sequence; D21: never downwards.
+        // Q5: ranks compare by view, then by sequence number. D21: the lock never decreases.
         let mut records = self.unwritten_blocks(certificate.id);
         if certificate.rank() == self.lock.rank
             || (certificate.rank() < self.lock.rank && !planted::is_on(Bug::LockGoesDown))
         {
-            // D1: a lock that was there already may have got its blocks back only now (C7, D23).
+            // D1: the existing lock's blocks may only just have been refetched (C7, D23).
             return self.persist(records);
         }
         records.push(Record::Certificate(certificate.clone()));

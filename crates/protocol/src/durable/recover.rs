@@ -1,4 +1,5 @@
-//! When a replica votes again after a restart (D7 to D11). `outvote-wal` says whether it may.
+//! Crash recovery: restores state from the log and decides when voting resumes (D7 to D11).
+//! `outvote-wal` decides whether the replica may vote at all.
 
 use crate::agreement::{Above, HeldBlock, Mode, Tip};
 use crate::durable::entering::Entering;
@@ -14,7 +15,7 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Block, Certificate, Digest, Evidence, NewView, Phase, Rank, Sequence};
 
 impl Replica {
-    /// Takes over all that the log holds.
+    /// Restores the replica's state from the contents of its log.
     pub(crate) fn go_on_from_log(&mut self, mut found: LogContents, voting: Voting, first_start: bool) {
         let (justification, opening) = found.take_justification(self.current.view);
         self.own_statements.shared = voting == Voting::Twin;
@@ -27,7 +28,7 @@ impl Replica {
         self.take_lock(&found.certificates, voting);
         let is_first_promise = self.config.committee.epoch.0 > 0 && self.disk.promise.counter == 0;
         if is_first_promise && self.may_vote() && !planted::is_on(Bug::EntersUnreminded) {
-            // H16: also if it has restarted meanwhile.
+            // H16: wait for peers before voting in the epoch, even after a restart in between.
             self.entering = Some(Entering::new(first_start));
             return;
         }
@@ -39,8 +40,7 @@ impl Replica {
         self.refetch_lock();
     }
 
-    /// Blocks of the log: those above the executed one are needed again, a few below may be asked
-    /// for.
+    /// Loads the logged blocks above the last executed block.
     fn take_blocks(&mut self, blocks: Vec<Arc<Block>>) {
         for block in blocks {
             let header = &block.header.body;
@@ -66,15 +66,15 @@ impl Replica {
         }
     }
 
-    /// The lock that the last promise names.
+    /// Restores the lock named in the latest voting state record.
     fn take_lock(&mut self, certificates: &BTreeMap<(Rank, Digest), Certificate>, voting: Voting) {
         let promise = self.disk.promise;
         if promise.is_retired() {
-            // D24: `apply_retirement` says so.
+            // D24: `apply_retirement` has already made this replica an observer.
             return;
         }
         if promise.epoch != self.config.committee.epoch() {
-            // D19: promises of another committee say nothing about this one.
+            // D19: voting state from another epoch says nothing about votes in this one.
             return self.become_observer("D19 the promises on the disk are another committee's");
         }
         if promise.high_rank == self.config.base.rank() || planted::is_on(Bug::LockLostAtRestart) {
@@ -82,11 +82,11 @@ impl Replica {
         }
         let is_proven = certificates.contains_key(&(promise.high_rank, promise.high_id));
         match voting {
-            // D13: no COMMIT was ever sent under this promise, so the lock is the one before it.
-            // View and lease are taken over; adopting them is harmless.
+            // D13: this write never finished, so no COMMIT depended on it and the previous lock
+            // applies. Keeping its view and lease is harmless.
             Voting::AllowedAfterGap { before } if !is_proven => self.take_earlier_lock(&before, certificates),
-            // D15: a higher certificate that reached the disk ahead of its promise was never acted
-            // upon, and may be taken later from any peer.
+            // D15: ignore any higher certificate that reached the disk without its voting state. No
+            // vote depended on it, and a peer can send it again.
             _ => self.take_lock_of(&promise, certificates),
         }
     }
@@ -98,20 +98,21 @@ impl Replica {
     }
 
     fn take_earlier_lock(&mut self, before: &Promise, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
-        // D19: a lock of another committee binds to nothing here.
+        // D19: a lock from another epoch does not apply.
         let names_any = before.epoch == self.disk.promise.epoch && before.high_rank > self.config.base.rank();
         if names_any {
             self.take_lock_of(before, certificates);
         }
         (self.disk.promise.high_rank, self.disk.promise.high_id) = (self.lock.rank, self.lock.id);
-        // D18: if the write was finished after all and rotted, a COMMIT that was sent under it
-        // shows that.
+        // D18: if the write did finish and was corrupted later, a COMMIT that depended on it will
+        // reveal the data loss.
         self.own_statements.locked_at(self.lock.rank);
     }
 
-    /// D13: what counts of the disk is promised once more before anything that rests on it is sent.
-    /// Of a write that was not finished one copy may be all that is left, and the next write would
-    /// cover a gap behind which nothing counts.
+    /// D13: rewrites the recovered voting state before any message that depends on it is sent.
+    ///
+    /// An unfinished write may have left only one copy. Later writes would also move the damage
+    /// away from the end of the log, where it could no longer be treated as an unfinished write.
     pub(super) fn promise_anew(&mut self) {
         if self.may_vote() {
             let lease = self.disk.promise.lease;
@@ -119,8 +120,8 @@ impl Replica {
         }
     }
 
-    /// D23: the promise is whole; where its lock's proof is lost, that proves itself and comes from
-    /// a peer that has it.
+    /// D23: restores the lock from an intact voting state record. A lost certificate can safely be
+    /// fetched from a peer, because its signatures prove it.
     fn take_lock_of(&mut self, promise: &Promise, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
         let (rank, id) = (promise.high_rank, promise.high_id);
         let certificate = certificates.get(&(rank, id)).cloned();
@@ -130,7 +131,7 @@ impl Replica {
         self.lock.set(rank, id, certificate);
     }
 
-    /// Commits again what the log shows to be committed above the executed block.
+    /// Replays the blocks that the log shows as committed but that are not executed yet.
     fn take_commits(
         &mut self,
         last_commit: Option<Certificate>,
@@ -150,7 +151,7 @@ impl Replica {
         if !self.chain.holds(certificate.id, certificate.sequence) {
             self.need_certified(&certificate, None);
             self.catch_up.keep(certificate);
-            // D23, D25: what lies below the hole is agreed and held, perhaps nowhere else any more.
+            // D23, D25: still commit the blocks below the gap, because this may be their last copy.
             return if let Some(highest) = self.highest_held_commit() {
                 self.hand_out(&highest);
                 self.chain.forget_below();
@@ -160,12 +161,12 @@ impl Replica {
         self.chain.forget_below();
     }
 
-    /// The highest commit certificate of the log whose block is held with all its ancestors.
+    /// Returns the highest logged commit certificate whose block and ancestors are all stored.
     fn highest_held_commit(&mut self) -> Option<Certificate> {
         let mut highest = None;
         for certificate in self.chain.replayed.values().cloned().collect::<Vec<_>>() {
             if !self.chain.holds(certificate.id, certificate.sequence) {
-                // What is above extends what is missing.
+                // All later blocks descend from the missing one.
                 break;
             }
             highest = Some(certificate);
@@ -181,7 +182,7 @@ impl Replica {
     ) {
         let view = self.disk.promise.view;
         self.current.justification = justification.unwrap_or(Justification::Genesis);
-        // Kept for laggards; V21: never acted upon again.
+        // Keep the NEWVIEW for lagging peers. V21: this replica never acts on it again.
         self.current.new_view = opening;
         if planted::is_on(Bug::NewViewAfterRestart) {
             self.current.new_view = None;
@@ -189,14 +190,13 @@ impl Replica {
         if (first_start || (view.0 == 0 && planted::is_on(Bug::VotesAgainAfterRestart))) && self.may_vote() {
             return self.begin_first_view();
         }
-        // V21: this process did not enter the view.
+        // V21: a previous process entered this view, not the running one.
         self.current.entered_here = planted::is_on(Bug::NewViewAfterRestart);
         if !self.may_vote() {
             return;
         }
-        // D7: what was prepared here before is not known any more, so nothing at or below the lease
-        // is prepared. N18: only a leader prepares where members trust each other, and it leads
-        // here no more.
+        // D7: the earlier PREPARE votes are unknown, so prepare nothing at or below the lease. N18:
+        // in crash-tolerant mode only the leader prepares, and a restarted leader no longer leads.
         self.current.sitting_out = self.quorum.sits_out_after_restart();
         if planted::is_on(Bug::LeaseLostAtRestart) {
             self.disk.promise.lease = Sequence(0);
@@ -207,16 +207,17 @@ impl Replica {
         if let (true, Some(certificate)) = (lock.rank.view == view, lock.certificate)
             && self.chain.holds(lock.id, sequence)
         {
-            // D9: the lock itself may end the sitting out.
+            // D9: if the lock is at or above the lease, this ends the abstention.
             self.fast_forward(&certificate);
         }
         if self.is_leader() {
-            // D10: a leader that restarts leads no more here, and says so at once.
+            // D10: a restarted leader cannot propose in this view, so it asks to be replaced.
             self.suspect(Suspicion::HandingOver);
         }
     }
 
-    /// Q6, H15: view 0 begins as if its NEWVIEW on the epoch's base had been accepted.
+    /// Q6, H15: starts view 0 as if a NEWVIEW based on the epoch's starting block had been
+    /// accepted.
     fn begin_first_view(&mut self) {
         let (base, chain) = (&self.config.base, &self.chain);
         let (sequence, id, time) = match base.sequence.0 {
@@ -229,7 +230,7 @@ impl Replica {
             self.disk.durable_lease = lease;
         }
         if self.chain.committed > sequence {
-            // N13: its state was copied from those who went ahead, so it goes on from a
+            // N13: the state was copied from peers that are ahead, so voting starts from a
             // certificate.
             return;
         }

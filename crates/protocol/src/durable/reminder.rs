@@ -1,4 +1,5 @@
-//! What this replica remembers that each other one has signed, and showing it to the signer (D22).
+//! Remembers each peer's highest votes and sends them back to that peer, so that it can detect an
+//! old copy of its disk (D22).
 
 use crate::durable::statement::{self, Statement};
 use crate::limits::REMINDER_REPEATS;
@@ -8,8 +9,8 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use outvote_types::{Message, Phase, Reminder, ReplicaId, Status};
 
-/// The highest binding statements of one member whose signatures were checked here. B2: one of
-/// each kind, which says as much as all: a disk forbids every rank from some rank on.
+/// One replica's highest verified PREPARE, COMMIT and VIEWCHANGE head. B2: one of each kind
+/// suffices, because a disk that accounts for the highest also accounts for all lower ones.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HighestStatements(Reminder);
 
@@ -31,14 +32,15 @@ impl HighestStatements {
                     self.0.head = Some((*head).clone());
                 }
             }
-            // A header comes with its leader's PREPARE, and an opening with its leader's head.
+            // Not needed: a header comes with its leader's PREPARE, and a NEWVIEW with its leader's
+            // head.
             Statement::Header(_) | Statement::Opening(_) => {}
         }
     }
 
-    /// Whether their signer, if it has lost nothing, could not send this STATUS any more; or has
-    /// restarted in the view of its last PREPARE, where STATUS does not show whether its lease
-    /// covers it.
+    /// Returns true if `status` suggests that the signer has forgotten one of these statements.
+    /// Also returns true if the signer restarted in the view of its last PREPARE, because STATUS
+    /// does not show whether its lease covers that vote.
     fn exceed(&self, status: &Status) -> bool {
         let Reminder { prepare, commit, head } = &self.0;
         let sits = |view| view == status.view && status.sitting_out;
@@ -52,8 +54,8 @@ impl HighestStatements {
     }
 }
 
-/// What a peer was shown when its link came up. The link may have lost it, and what the peer has
-/// said since then stands in the place of what it may have forgotten.
+/// The reminder sent to a peer when it connected. It is kept for repeating, because it may have
+/// been lost, and the peer's newer votes replace the ones that it may have forgotten.
 #[derive(Debug, Default)]
 pub(crate) struct Shown {
     statements: HighestStatements,
@@ -61,7 +63,7 @@ pub(crate) struct Shown {
 }
 
 impl Shown {
-    /// The statements once more, if they were not repeated often enough.
+    /// Returns the reminder again, or `None` once it has been repeated often enough.
     fn repeat(&mut self) -> Option<Message> {
         self.again = self.again.checked_sub(1)?;
         self.statements.message()
@@ -69,8 +71,8 @@ impl Shown {
 }
 
 impl Replica {
-    /// D22: takes note of what the others have signed. A replica that relies on a vote or head has
-    /// checked its signature, and remembers it.
+    /// D22: records the peers' statements in a verified message, so that this replica remembers
+    /// every signer that it relies on.
     pub(crate) fn remember_statements(&mut self, message: &Message) {
         let me = self.config.me;
         let peers = &mut self.peers;
@@ -82,9 +84,8 @@ impl Replica {
         });
     }
 
-    /// D22: shows a peer its own statements as soon as its link is up, ahead of all that is sent
-    /// again, so that an old copy of its disk is found out before it votes if that is possible at
-    /// all.
+    /// D22: sends a newly connected peer its own statements. This precedes all retransmissions, so
+    /// that the peer can detect an old copy of its disk before it votes.
     pub(crate) fn remind(&mut self, peer: ReplicaId) {
         let Some(state) = self.peers.get_mut(peer.index()) else { return };
         state.shown = Shown { statements: state.statements.clone(), again: REMINDER_REPEATS };
@@ -93,8 +94,8 @@ impl Replica {
         }
     }
 
-    /// H16: a peer that enters takes a STATUS to say that it has been reminded. So in a later epoch
-    /// each one follows a reminder, whatever this replica has heard of the link by then.
+    /// H16: sends a reminder before every STATUS from epoch 1 on, regardless of connection events.
+    /// A peer that is entering the epoch treats a STATUS as proof that it has been reminded.
     pub(crate) fn remind_before_status(&mut self, to: Recipients) {
         if self.config.committee.epoch.0 == 0 {
             return;
@@ -108,7 +109,7 @@ impl Replica {
         }
     }
 
-    /// D22: the reminders that belong into the answer to this STATUS.
+    /// D22: returns the reminders to include in the response to this STATUS.
     pub(crate) fn reminders_for(&mut self, status: &Status) -> Vec<Message> {
         let Some(peer) = self.peers.get_mut(status.replica.index()) else { return Vec::new() };
         let exceeding = peer.statements.message().filter(|_| peer.statements.exceed(status));

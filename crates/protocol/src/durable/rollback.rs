@@ -1,5 +1,5 @@
-//! Messages of our own key that neither our disk nor this process knows of: the disk is an old copy
-//! (D18).
+//! Rollback detection (D18). If a message signed with this replica's key is unknown to both its
+//! disk and the running process, the disk must be an old copy.
 
 use crate::durable::statement::{self, Statement};
 use crate::record::{Promise, Record};
@@ -7,8 +7,7 @@ use crate::replica::Replica;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Message, Phase, Rank, View};
 
-/// From the first to the last of what this process had signed of one kind, in an order in which its
-/// signatures rise.
+/// The lowest and highest position at which this process has signed one kind of message.
 #[derive(Clone, Copy, Debug)]
 struct Span<T>(Option<(T, T)>);
 
@@ -22,24 +21,25 @@ impl<T: Copy + Ord> Span<T> {
     }
 }
 
-/// What this key may have signed: by the promises that were on the disk when this process began,
-/// and by this process.
+/// Bounds on the messages that this key may have signed, derived from the voting state found at
+/// startup and from the running process's own messages.
 #[derive(Debug)]
 pub(crate) struct OwnStatements {
-    /// What earlier processes may have signed lies within this. Later promises do not matter here:
-    /// an old copy that has caught up with the others promises as much as they do, and knows as
-    /// little of what it said before.
+    /// The voting state at startup, which bounds what earlier processes signed. Later records are
+    /// not used: a restored replica that has caught up has a current voting state, but still does
+    /// not know its earlier votes.
     found: Promise,
-    /// N10: ranks rise, across views too.
+    /// N10: the ranks of PREPARE votes increase, even across views.
     prepares: Span<Rank>,
-    /// N12: so they do here, but for late ones, which lie above the first.
+    /// N12: the ranks of COMMIT votes increase too, except for late votes, which rank above the
+    /// first.
     commits: Span<Rank>,
-    /// V15: the ranks of one view's heads rise.
+    /// V15: the ranks of VIEWCHANGE heads never decrease within a view.
     heads: Span<(View, Rank)>,
     openings: Span<View>,
-    /// Whether the log says that this key votes no more.
+    /// Whether the log records that this key must never vote again.
     pub(crate) retired: bool,
-    /// Whether another process signs with this key too, and is meant to.
+    /// Whether another process deliberately signs with the same key, as in the simulator.
     pub(crate) shared: bool,
 }
 
@@ -56,44 +56,45 @@ impl OwnStatements {
         }
     }
 
-    /// D13: no COMMIT and no head of a higher rank was sent by the promises as they are found here.
+    /// D13: records that no COMMIT or VIEWCHANGE head above `rank` was sent before this startup.
     pub(crate) const fn locked_at(&mut self, rank: Rank) {
         self.found.high_rank = rank;
     }
 
-    /// Takes note of what was just signed: our own message comes back before anybody else can have
-    /// it.
+    /// Records a message that this process has just signed. Own messages are looped back before any
+    /// peer can receive them.
     pub(crate) fn add(&mut self, message: &Message) {
         match message {
             Message::Propose(propose) => self.prepares.add(propose.prepare.body.rank()),
             Message::Prepare(prepare) => self.prepares.add(prepare.vote.body.rank()),
-            // N18: one that says again what an earlier life may have said excuses nothing above it.
+            // N18: a COMMIT that repeats one from before the restart must not widen the range.
             Message::Commit(vote) if vote.body.rank() <= self.found.high_rank => {}
             Message::Commit(vote) => self.commits.add(vote.body.rank()),
             Message::ViewChange(change) => self.heads.add((change.head.body.view, change.head.body.rank)),
             Message::NewView(new_view) => self.openings.add(new_view.signed.body.view),
-            // D18: the others may outrun the disk, or bind to nothing.
+            // D18: other messages are not binding, or may be sent before a write completes.
             _ => {}
         }
     }
 
-    /// Whether this process has signed a COMMIT of a lower rank. Whatever it signs below its first
-    /// one would excuse statements of earlier lives that an old copy of the disk has forgotten
+    /// Returns true if this process has signed a COMMIT below `rank`. Voting below the first COMMIT
+    /// would widen the recorded range, which could hide votes that an old disk copy has forgotten
     /// (D18).
     pub(crate) fn has_committed_below(&self, rank: Rank) -> bool {
         self.commits.0.is_some_and(|(first, _)| first < rank)
     }
 
-    /// Whether this key may have signed this. A yes may be wrong, a no never is.
+    /// Returns true if the records account for this statement. False positives are possible, but
+    /// false negatives are not.
     fn admit(&self, statement: &Statement<'_>) -> bool {
         match statement {
             Statement::Vote(vote, _) if vote.phase == Phase::Commit => {
-                // D1: committed only with the lock at least there.
+                // D1: a COMMIT is sent only after a lock of at least that rank is durable.
                 vote.rank() <= self.found.high_rank || self.commits.covers(vote.rank())
             }
             Statement::Vote(vote, _) => self.admit_prepare(vote.rank()),
             Statement::Header(header) => self.admit_prepare(header.rank()),
-            // D2: nothing of a view leaves before the view is promised, and with it the lock.
+            // D2: a view's messages are sent only after the view and the lock are durable.
             Statement::Head(head) => {
                 let (view, rank) = (head.body.view, head.body.rank);
                 (view <= self.found.view && rank <= self.found.high_rank) || self.heads.covers((view, rank))
@@ -102,7 +103,7 @@ impl OwnStatements {
         }
     }
 
-    /// D3: prepared only under a lease of its view.
+    /// D3: a PREPARE is sent only under a durable lease for its view.
     fn admit_prepare(&self, rank: Rank) -> bool {
         let found = &self.found;
         rank.view < found.view
@@ -112,8 +113,8 @@ impl OwnStatements {
 }
 
 impl Replica {
-    /// Whether a message shows a statement of our own key that this disk and this process know
-    /// nothing of.
+    /// Returns true if the message contains a statement signed with this replica's key that neither
+    /// the disk nor this process accounts for.
     pub(crate) fn shows_old_copy(&self, message: &Message) -> bool {
         let me = self.config.me;
         let mut found = false;
@@ -124,30 +125,31 @@ impl Replica {
         found
     }
 
-    /// Whether it is a vote of ours for another block than the one that we are known to have voted
-    /// for.
+    /// Returns true if the statement contradicts the vote that this replica has recorded for the
+    /// slot.
     fn contradicts_own(&self, statement: &Statement<'_>) -> bool {
         let Statement::Vote(vote, _) = statement else { return false };
         let own = self.slots.get(vote.rank()).and_then(|slot| slot.votes(vote.phase).get(&self.config.me));
         own.is_some_and(|(id, _)| *id != vote.id)
     }
 
-    /// Looks for own signatures in what peers show. SUSPECT, STATUS and REPLY may outrun the disk
-    /// and prove nothing.
+    /// Makes this replica an observer if a peer's message reveals a vote that it has forgotten.
+    /// SUSPECT, STATUS and REPLY prove nothing, because they may be sent before a write completes.
     pub(crate) fn notice_own_signatures(&mut self, message: &Message) {
         let is_asked =
             self.may_vote() && !self.own_statements.shared && !planted::is_on(Bug::RollbackUnnoticed);
         if is_asked && self.shows_old_copy(message) {
-            // D18: treated like a lost disk.
+            // D18: treat an old copy like a lost disk.
             self.retire("D18 a peer shows a message of this key that its disk knows nothing of");
         }
     }
 
-    /// D17, D18: nothing is voted with this key any more, after a restart neither.
+    /// D17, D18: stops voting with this key permanently, including after restarts.
     pub(crate) fn retire(&mut self, why: &'static str) {
         if self.may_vote() {
             self.own_statements.retired = true;
-            // D24: the promise is kept twice, and where it is damaged all the same, that is known.
+            // D24: also write a voting state record, because it is stored twice and its loss is
+            // detected.
             self.disk.promise = self.disk.promise.retired();
             self.persist(alloc::vec![Record::Retired, Record::Promise(self.disk.promise)]);
         }

@@ -1,21 +1,21 @@
-//! The statements that bind their signer (D18), wherever a message shows them.
+//! Extracts from any message the signed statements that bind their signers (D18).
 
 use outvote_types::{
     Certificate, Data, Header, Message, NewView, NewViewBody, Reminder, ReplicaId, Signature, Signed,
     ViewChangeHead, Vote,
 };
 
-/// One signed statement that its signer must never contradict. Its signature was checked with the
-/// message around it.
+/// A signed statement that its signer must never contradict. Its signature was verified with the
+/// enclosing message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Statement<'a> {
-    /// A PREPARE or a COMMIT, alone or in a certificate.
+    /// A PREPARE or COMMIT vote, on its own or in a certificate.
     Vote(Vote, &'a Signature),
-    /// A leader's header; the leader's PREPARE of the same rank is always signed along with it.
+    /// A proposed header. The leader always signs a PREPARE of the same rank with it.
     Header(&'a Header),
-    /// The head of a VIEWCHANGE, alone or in a NEWVIEW.
+    /// The head of a VIEWCHANGE, on its own or in a NEWVIEW.
     Head(&'a Signed<ViewChangeHead>),
-    /// A NEWVIEW.
+    /// The signed body of a NEWVIEW.
     Opening(&'a NewViewBody),
 }
 
@@ -30,7 +30,7 @@ impl Statement<'_> {
     }
 }
 
-/// Shows every statement of a message.
+/// Calls `see` for every statement in a message.
 pub(crate) fn of_message<'a>(message: &'a Message, see: &mut impl FnMut(Statement<'a>)) {
     match message {
         Message::Propose(propose) => {
@@ -54,8 +54,7 @@ pub(crate) fn of_message<'a>(message: &'a Message, see: &mut impl FnMut(Statemen
             of_certificate(certificate, see);
         }
         Message::Reminder(reminder) => of_reminder(reminder, see),
-        // D18: SUSPECT, STATUS, HEARTBEAT and CHECKPOINT bind to nothing that a disk could have
-        // lost.
+        // D18: SUSPECT, STATUS, HEARTBEAT and CHECKPOINT cannot reveal lost voting state.
         _ => {}
     }
 }

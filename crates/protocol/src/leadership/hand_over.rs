@@ -1,21 +1,21 @@
-//! A leader that cannot go on says so, instead of being waited for (D10, D28).
+//! A leader that cannot continue resigns, so that its peers need not wait for a timeout (D10, D28).
 
 use crate::output::Recipients;
 use crate::replica::Replica;
 use crate::suspicion::Suspicion;
 
 impl Replica {
-    /// D10: it proposes nothing more; what it has proposed may still be agreed on without it. A
-    /// follower says that it will sit out (D7): where another one does already, this view would
-    /// stand still once both do.
+    /// D10: prepares for shutdown. A leader stops proposing, although its earlier proposals may
+    /// still be committed. A follower announces that it will abstain (D7), because the view could
+    /// stall if another replica is abstaining too.
     pub(crate) fn on_stopping(&mut self) {
         self.is_leaving = true;
         self.hand_over();
         self.send_status(Recipients::Others);
     }
 
-    /// D28: whose disk hangs can neither send COMMIT nor renew its lease. It leads again, if it is
-    /// its turn, when the disk is well.
+    /// D28: resigns while the disk is stuck, because the replica can neither send COMMIT nor renew
+    /// its lease. It can lead again once the disk recovers.
     pub(crate) fn on_disk(&mut self, is_stuck: bool) {
         self.is_disk_stuck = is_stuck;
         if is_stuck {

@@ -1,6 +1,8 @@
-//! When a leader is replaced, and why. A mistake in here costs time and never agreement.
+//! Failure detection: decides when and why to replace the leader. Bugs here can delay progress but
+//! cannot break safety.
 //!
-//! `watch` sees what a leader does, `reasons` judges it, and `suspect` says so.
+//! `watch` observes the leader, `reasons` decides whether to suspect it, and `suspect` sends the
+//! SUSPECT message. Identifiers call the view timeout the "window".
 
 mod reasons;
 mod view_change_state;

@@ -1,4 +1,8 @@
-//! The performance rule: a leader must propose relayed work as fast as its peers vote (P10, P11).
+//! Detects a slow leader: it must propose relayed requests about as fast as its peers vote (P10,
+//! P11).
+//!
+//! Timeouts alone would let a liar stay in office by proposing just before each one. The time
+//! allowed for a proposal is called the leader's "debt" in identifiers.
 
 use crate::leadership::rounds::{Judgement, Rounds};
 use crate::leadership::vote_times::VoteTimes;
@@ -8,25 +12,25 @@ use crate::suspicion::Suspicion;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Rank, Sequence, Vote};
 
-/// After so long everybody joins those who suspect a leader without a break, microseconds.
-const SHARED_MAX_US: u64 = 10 * PERFORMANCE_PERIOD_US;
-/// After so long without any relayed work a leader is forgiven for what it kept waiting,
+/// If others suspect the leader continuously for this long, every follower joins them. In
 /// microseconds.
+const SHARED_MAX_US: u64 = 10 * PERFORMANCE_PERIOD_US;
+/// A suspicion of slowness expires after this long without relayed requests, in microseconds.
 const FORGIVEN_US: u64 = 5 * PERFORMANCE_PERIOD_US;
 
-/// What is measured of the leader and of its peers.
+/// Speed measurements of the leader and the other replicas.
 #[derive(Debug)]
 pub(crate) struct Performance {
     votes: VoteTimes,
     rounds: Rounds,
     period_at: Instant,
-    /// In a new view the rule waits until then.
+    /// The end of the grace period in a new view.
     grace_until: Instant,
-    /// When relayed work was last pending.
+    /// When relayed requests were last pending.
     asked_at: Instant,
-    /// Slots in flight that paid nothing of what the leader owes.
+    /// The slots in flight that did not count towards the leader's deadline.
     idle: Vec<Sequence>,
-    /// Whether this leader is suspected because others do (P11).
+    /// Whether this replica suspects the leader only because others do (P11).
     has_joined: bool,
 }
 
@@ -43,42 +47,44 @@ impl Performance {
         }
     }
 
-    /// A view begins.
+    /// Resets the measurements for a new view.
     pub(crate) fn begin(&mut self, now: Instant) {
         *self = Self::new(now, self.votes.n());
     }
 
-    /// The estimated round trip to the leader, microseconds; 0 while nothing was measured.
+    /// Returns the estimated round-trip time to the leader in microseconds, or 0 if it is unknown.
     pub(super) const fn round_trip_us(&self) -> u64 {
         self.votes.round_trip_us()
     }
 }
 
 impl Replica {
-    /// A PREPARE of this view came in, for a slot that we voted for at `voted_at`.
+    /// Measures a PREPARE of this view. `voted_at` is when this replica voted for the same slot.
     pub(crate) fn measure_prepare(&mut self, vote: &Vote, voted_at: Option<Instant>) {
         if vote.replica == self.config.me && voted_at.is_none() {
-            // N13: our own late vote took no time, and no honest leader could keep up with that.
+            // N13: skip this replica's own late vote. It took no time, and would set a deadline
+            // that no honest leader could meet.
             return;
         }
-        // P11: a leader that sends a child before its parent would stretch its own debt. Each voter
-        // measures itself at least.
+        // P11: measure from when the block and its ancestors were complete. A leader could
+        // otherwise extend its deadline by sending a child before its parent. Each voter has at
+        // least its own sample.
         let (chain, now) = (&self.chain, self.now);
         let took_us = || chain.held_since(vote.id).map(|since| now.since(since));
         self.performance.votes.on_prepare(vote.replica, took_us);
     }
 
-    /// A COMMIT of this view came in, for a slot that we voted for at `voted_at`.
+    /// Measures a COMMIT of this view. `voted_at` is when this replica voted for the same slot.
     pub(crate) fn measure_commit(&mut self, vote: &Vote, voted_at: Option<Instant>) {
         if let Some(voted_at) = voted_at {
             self.performance.votes.on_commit(vote.replica, self.now.since(voted_at));
         }
     }
 
-    /// Smooths the time from PREPARE to commit (V3).
+    /// Updates the moving average of the time from PREPARE to commit (V3).
     pub(crate) fn measure_commit_time(&mut self, rank: Rank) {
         if let Some(voted) = self.slots.get(rank).and_then(|slot| slot.voted_at) {
-            // How long no quorum was within reach says nothing of how long commits take.
+            // Exclude the time during which no quorum was reachable.
             let us = self.now.since(self.view_change.reachable_since.map_or(voted, |reach| reach.max(voted)));
             if self.is_leader() && rank.view == self.current.view {
                 let most = self.config.tunables.batch_growth;
@@ -88,19 +94,19 @@ impl Replica {
         }
     }
 
-    /// P10: how long the leader may take for relayed work; `None` while nothing was measured.
+    /// P10: returns the time that the leader is allowed for proposing relayed requests, or `None`
+    /// if nothing has been measured.
     pub(crate) fn performance_debt_us(&self) -> Option<u64> {
         self.performance.votes.debt_us(self.config.tunables.linger_us)
     }
 
-    /// A block with this many new requests, of so many bytes, was proposed here while so many
-    /// relays were outstanding.
+    /// Credits the leader for a proposal. `fresh` is the count and size of its new requests, and
+    /// `relayed_before` is the number of relayed requests that were outstanding before it.
     pub(crate) fn on_proposed(&mut self, sequence: Sequence, fresh: (usize, usize), relayed_before: usize) {
         let (fresh, bytes) = fresh;
         let tunables = &self.config.tunables;
-        // P10: full, or some of what was relayed; anything else pays only the relays that it holds.
-        // N2: a batch ends where the next request finds no room, so a full one may have only half
-        // of the bytes.
+        // P10: a block counts only if it is full or contains relayed requests. N2: a batch is
+        // closed when the next request does not fit, so half the byte limit counts as full.
         let is_full =
             fresh >= tunables.batch_count_max || bytes.saturating_mul(2) >= tunables.batch_bytes_max;
         let relayed = self.relays.len();
@@ -111,19 +117,19 @@ impl Replica {
         self.performance.rounds.end(relayed > 0, self.now);
     }
 
-    /// Whether the leader owes a proposal.
+    /// Returns true if the leader is currently required to propose.
     fn is_owed(&self) -> bool {
         let in_flight = self.current.voted.map_or(0, |tip| tip.sequence.since(self.chain.committed));
-        // P10: a leader could always have its pipeline full of blocks with next to nothing in them,
-        // and would owe nothing.
+        // P10: ignore nearly empty blocks, or a leader could avoid its deadline by filling the
+        // pipeline with them.
         let idle = self.performance.idle.len();
         let in_flight = in_flight.saturating_sub(u64::try_from(idle).unwrap_or(u64::MAX));
-        // First what is seldom so: each step asks.
+        // This runs at every step, so test the condition that is usually false first.
         self.relays.len() > 0
             && self.is_open()
             && !self.is_leader()
             && !self.is_execution_behind()
-            // H8: with slow disks no view would live to agree on a change.
+            // H8: otherwise, with slow disks, no view would last long enough to commit a change.
             && !self.is_closing()
             && in_flight < self.config.tunables.in_flight_max
     }
@@ -146,8 +152,8 @@ impl Replica {
         let (leader, view) = (self.leader(), self.current.view);
         self.performance.votes.end_period(self.quorum, leader, self.config.me);
         self.performance.period_at = self.now;
-        // P11: by the medians of that same second. Where the leader proposed nothing, no turnaround
-        // was measured, and those of the second before count.
+        // P11: use the medians of the period just ended. If the leader proposed nothing, there are
+        // no samples, so use those of the previous period.
         let debt = self.performance_debt_us().or(debt_before);
         self.join_others();
         if self.current.view > view {
@@ -155,9 +161,9 @@ impl Replica {
         }
         self.forgive();
         match self.performance.rounds.judge(debt, self.now) {
-            // V10: the leader does what it owes again.
+            // V10: the leader is on time again.
             Judgement::InTime if !self.performance.has_joined => self.trust_its_speed(),
-            // V5, P10.
+            // V5, P10: the leader is too slow.
             Judgement::Late if self.now >= self.performance.grace_until => {
                 self.suspect(Suspicion::LeaderSlow);
             }
@@ -165,18 +171,20 @@ impl Replica {
         }
     }
 
-    /// V10: the leader is not suspected for its slowness any more.
+    /// V10: withdraws a suspicion that the leader is slow.
     fn trust_its_speed(&mut self) {
         self.view_change.reason.take_if(|reason| *reason == Suspicion::LeaderSlow);
     }
 
-    /// P11: a replica that gets each proposal too late to vote measures no replica, so it joins
-    /// others who have suspected this leader for a period. After ten periods every follower joins:
-    /// a leader could otherwise serve one of them well, and let all others wait.
+    /// P11: joins other replicas that keep suspecting the leader.
+    ///
+    /// A replica that gets every proposal too late has no measurements, so it joins after one
+    /// period. After ten periods every follower joins, because a leader could otherwise serve one
+    /// follower well and delay all others.
     fn join_others(&mut self) {
         let is_blind = self.performance.votes.is_blind();
-        // V10: a reason of one's own is given up when it has gone. Where too few are left to end
-        // the view, all would otherwise go on for each other's sake.
+        // V10: a replica with its own reason does not join, so that it withdraws once that reason
+        // is gone. Otherwise a group too small to end the view could keep each other suspecting.
         let has_own = self.view_change.reason.is_some() && !self.performance.has_joined;
         let joins = !has_own
             && ((is_blind && self.view_change.is_shared_for(PERFORMANCE_PERIOD_US, self.now))
@@ -189,9 +197,9 @@ impl Replica {
         }
     }
 
-    /// V10: where nothing has to be relayed there are no rounds that could show that the leader
-    /// does what it owes again. Doubts of minutes apart would add up to f + 1, and bring everybody
-    /// along (P11).
+    /// V10: withdraws a suspicion of slowness when nothing has been relayed for a while, since the
+    /// leader then has no way to show that it recovered. Otherwise suspicions from minutes apart
+    /// could add up to `f + 1` and make every replica join (P11).
     fn forgive(&mut self) {
         let is_over = self.now.since(self.performance.asked_at) >= FORGIVEN_US;
         if is_over && !self.performance.has_joined {

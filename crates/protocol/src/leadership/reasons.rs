@@ -1,50 +1,50 @@
-//! When each reason to replace a leader holds (V1 to V9): worked out from what was seen of it, and
-//! from nothing else.
+//! Computes when each reason to suspect the leader applies (V1 to V9), purely from the observations
+//! in `Seen`.
 
 use crate::suspicion::Suspicion;
 use outvote_types::Instant;
 
-/// What a replica has seen of the leader of its view.
+/// This replica's observations of the current leader.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Seen {
-    /// Whether this replica follows; a leader judges itself by other reasons.
+    /// Whether this replica is a follower. Some reasons do not apply to the leader itself.
     pub(super) follows: bool,
-    /// The window T, microseconds.
+    /// The view timeout T, in microseconds.
     pub(super) window_us: u64,
-    /// The window for the first sign of life in a view (T2), microseconds.
+    /// The timeout for the leader's first sign of life in a view (T2), in microseconds.
     pub(super) first_window_us: u64,
-    /// When the view was entered.
+    /// When this replica entered the view.
     pub(super) entered_at: Instant,
-    /// When the leader last showed that it works.
+    /// When the leader last showed that it is alive.
     pub(super) heard_at: Instant,
-    /// Since when a quorum has been within reach.
+    /// The time since which a quorum has been reachable.
     pub(super) reachable_since: Option<Instant>,
-    /// Whether it is proven to have broken a rule.
+    /// Whether there is evidence that the leader broke a rule.
     pub(super) is_convicted: bool,
-    /// When a request that it was given counts as left out.
+    /// When a request relayed to the leader will count as skipped.
     pub(super) bypassed_at: Option<Instant>,
-    /// When the oldest block that was voted for has taken too long.
+    /// When the oldest uncommitted block that this replica voted for will be overdue.
     pub(super) late_at: Option<Instant>,
-    /// Whether the view does not get going, or has nothing to show for what waits.
+    /// Whether the view has committed nothing, and either has not started or has pending work.
     pub(super) is_stuck: bool,
-    /// Since when work has waited for a leader that has no room to propose it.
+    /// The time since which requests have waited while this leader has no room to propose.
     pub(super) full_since: Option<Instant>,
-    /// Since when work has waited, if `f + 1` others suspect the leader.
+    /// The time since which work has been pending, if `f + 1` other replicas suspect the leader.
     pub(super) shared_since: Option<Instant>,
-    /// When the closed link to it becomes a reason.
+    /// When the lost connection to the leader will become a reason to suspect it.
     pub(super) link_lost_at: Option<Instant>,
-    /// When it has had its turn (P12).
+    /// When the leader's turn ends, if leaders rotate (P12).
     pub(super) tenure_over_at: Option<Instant>,
-    /// When it has kept a change of the members waiting for too long (H7).
+    /// When the leader will have delayed a membership change for too long (H7).
     pub(super) change_overdue_at: Option<Instant>,
 }
 
 impl Seen {
-    /// Each reason that only needs time, with the moment at which it holds.
+    /// Returns each time-based reason, together with the time at which it applies.
     pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 10] {
         let followed = |at: Option<Instant>| at.filter(|_| self.follows);
-        // Clocks about a lack of progress start when a quorum comes within reach: alone, no leader
-        // is to blame.
+        // Progress timers start only once a quorum is reachable, because no leader can make
+        // progress without one.
         let reach = self.reachable_since.map(|since| since.plus(self.first_window_us));
         let after = |at: Option<Instant>| Some(at?.max(reach?));
         let silent = self.heard_at.plus(self.first_window_us);
@@ -52,26 +52,28 @@ impl Seen {
         let full = self.full_since.map(|since| since.plus(self.window_us));
         let shared = self.shared_since.map(|since| since.plus(self.window_us / 2));
         [
-            // V4: whatever became of the suspicion when the proof came.
+            // V4: evidence keeps applying, regardless of the suspicion raised when it arrived.
             (Suspicion::LeaderMisbehaved, followed(Some(self.entered_at)).filter(|_| self.is_convicted)),
-            // V1
+            // V1: the leader is silent.
             (Suspicion::LeaderSilent, after(followed(Some(silent)))),
-            // V2
+            // V2: the leader skips a request.
             (Suspicion::RequestBypassed, after(followed(self.bypassed_at))),
-            // V3
+            // V3: a block is not committed in time.
             (Suspicion::BlockStuck, after(self.late_at)),
-            // V6
+            // V6: the view has committed nothing.
             (Suspicion::ViewStuck, after(Some(stuck).filter(|_| self.is_stuck))),
-            // V6: a full leader suspects itself; the next view has room for one block.
+            // V6: a leader with no room suspects itself, because a new view always allows one
+            // block.
             (Suspicion::ViewStuck, after(full)),
-            // V8: a leader never suspects itself for this.
+            // V8: other replicas suspect the leader. A leader never suspects itself for this
+            // reason.
             (Suspicion::OthersSuspect, after(followed(shared))),
-            // P12: the leader suspects itself as well, and V4 brings along replicas that counted
-            // otherwise.
+            // P12: the leader suspects itself too, so that V4 moves any replica that counted
+            // differently.
             (Suspicion::TenureOver, self.tenure_over_at),
-            // H7
+            // H7: the leader delays a membership change.
             (Suspicion::ChangeHeldBack, after(self.change_overdue_at)),
-            // V9
+            // V9: the connection to the leader is down.
             (Suspicion::LinkDown, followed(self.link_lost_at).filter(|_| reach.is_some())),
         ]
     }

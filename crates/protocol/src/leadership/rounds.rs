@@ -1,26 +1,26 @@
-//! Rounds, and how many of them are late. One goes from when a leader owes a proposal to when it
-//! makes one (P10).
+//! Counts how often the leader proposes late (P10). A *round* lasts from when the leader is
+//! required to propose until it does.
 
 use crate::limits::PERFORMANCE_PERIOD_US;
 use alloc::vec::Vec;
 use outvote_types::Instant;
 
-/// Rounds that must have been seen before a leader is judged: one hiccup is no pattern.
+/// The minimum number of rounds for a verdict, so that a single delay is tolerated.
 const ROUNDS_MIN: usize = 2;
-/// Rounds of one period that are judged at most.
+/// The maximum number of rounds recorded per period.
 const ROUNDS_MAX: usize = 1024;
-/// What one late round counts for at most, microseconds: one long wait is no pattern.
+/// The maximum delay counted for one round, in microseconds, so that one long pause is tolerated.
 const LATE_MAX_US: u64 = PERFORMANCE_PERIOD_US / 4 * 3;
 
-/// A round that has ended.
+/// A completed round.
 #[derive(Clone, Copy, Debug)]
 struct Round {
     took_us: u64,
-    /// The end of a period found it open and late, and counted it.
+    /// Whether the round was already counted as late at the end of an earlier period.
     is_counted: bool,
 }
 
-/// How late the rounds were that were judged together.
+/// The late rounds of one evaluation: their number, their total delay, and the time span covered.
 #[derive(Clone, Copy, Debug)]
 struct Lateness {
     rounds: usize,
@@ -42,32 +42,33 @@ impl Lateness {
     }
 }
 
-/// What the rounds of a period say of their leader.
+/// The verdict on the leader's speed in one period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Judgement {
-    /// Nothing: there were none, or too few.
+    /// There were too few rounds for a verdict.
     Nothing,
-    /// It proposes as fast as its peers vote.
+    /// The leader proposes as fast as its peers vote.
     InTime,
-    /// It does not.
+    /// The leader is too slow.
     Late,
 }
 
-/// The rounds of one leader.
+/// The rounds measured for the current leader.
 #[derive(Debug)]
 pub(super) struct Rounds {
-    /// Since when it owes a proposal.
+    /// When the open round started.
     since: Option<Instant>,
-    /// Whether the end of a period has counted this open round as late.
+    /// Whether the open round was already counted as late at the end of a period.
     is_counted: bool,
-    /// Those that ended. They are judged at the period's end, by what was measured meanwhile: by an
-    /// earlier measure all would be late when every link or disk becomes slow at once.
+    /// The completed rounds. They are judged at the end of the period, against that period's
+    /// measurements. With older measurements, all would seem late if every connection or disk
+    /// slowed down at once.
     ended: Vec<Round>,
-    /// How often the end of a period found a round open that was late already.
+    /// How many periods ended with an open round that was already late.
     open_late: usize,
-    /// Since when rounds were gathered that are not judged yet.
+    /// When the last verdict was made.
     judged_at: Instant,
-    /// How late those were that were judged last.
+    /// The lateness found by the last verdict.
     before: Lateness,
 }
 
@@ -83,14 +84,15 @@ impl Rounds {
         }
     }
 
-    /// Begins a round when the leader comes to owe something, and drops it when it no longer does:
-    /// the pipeline is full.
+    /// Starts a round when the leader is required to propose. Cancels it when the leader no longer
+    /// is, for example because the pipeline is full.
     pub(super) fn follow(&mut self, owes: bool, now: Instant) {
         self.since = if owes { self.since.or(Some(now)) } else { None };
         self.is_counted &= self.since.is_some();
     }
 
-    /// The leader has proposed what it owed. The next round begins at once, if it owes more.
+    /// Completes the open round after a proposal. If `owes_more`, the next round starts
+    /// immediately.
     pub(super) fn end(&mut self, owes_more: bool, now: Instant) {
         let Some(since) = self.since else { return };
         let is_counted = core::mem::take(&mut self.is_counted);
@@ -100,7 +102,7 @@ impl Rounds {
         self.since = owes_more.then_some(now);
     }
 
-    /// P10: judges a period's rounds by what the leader may take for each.
+    /// P10: judges a period's rounds against `debt_us`, the time allowed for each round.
     pub(super) fn judge(&mut self, debt_us: Option<u64>, now: Instant) -> Judgement {
         let late_by = |took_us: u64| debt_us.map(|debt| took_us.saturating_sub(debt)).filter(|us| *us > 0);
         if self.since.is_some_and(|at| late_by(now.since(at)).is_some()) {
@@ -110,13 +112,13 @@ impl Rounds {
         let ended = self.ended.iter().filter(|round| !round.is_counted);
         let rounds = ended.count().saturating_add(self.open_late);
         if rounds < ROUNDS_MIN && rounds > 0 {
-            // Too few to judge: they count together with the next second's.
+            // Too few rounds for a verdict, so carry them over to the next period.
             return Judgement::Nothing;
         }
         let ended = core::mem::take(&mut self.ended);
         let missed = ended.iter().filter(|round| !round.is_counted && late_by(round.took_us).is_some());
         let missed = missed.count().saturating_add(core::mem::take(&mut self.open_late));
-        // Of time each round counts where it ends.
+        // A round's delay counts in the period in which the round ends.
         let late: Vec<u64> = ended.iter().filter_map(|round| late_by(round.took_us)).collect();
         let lateness = Lateness {
             rounds: late.len(),
@@ -124,8 +126,8 @@ impl Rounds {
             of_us: now.since(core::mem::replace(&mut self.judged_at, now)),
         };
         let before = core::mem::replace(&mut self.before, lateness);
-        // More than half of this second's rounds were missed, or they took more than half of two
-        // seconds.
+        // The leader is slow if most of this second's rounds were late, or if the delays add up to
+        // more than half of the last two seconds.
         if missed.saturating_mul(2) > rounds || lateness.and(before).is_half_the_time() {
             Judgement::Late
         } else if rounds > 0 {

@@ -1,4 +1,4 @@
-//! Saying that another leader would be better, and taking it back (V10).
+//! Sends, repeats and withdraws SUSPECT messages, which ask for a new leader (V10).
 
 use crate::output::{Draft, Note, Recipients};
 use crate::replica::Replica;
@@ -6,18 +6,18 @@ use crate::suspicion::Suspicion;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Instant, Message, ReplicaId, Suspect, View};
 
-/// For how many windows a SUSPECT counts against the leader (V11).
+/// The number of view timeouts for which a SUSPECT counts against the leader (V11).
 const COUNTS_WINDOWS: u64 = 4;
 
 impl Replica {
-    /// V10: says that another leader would be better; binds to nothing.
+    /// V10: asks for a new leader. This is not binding, so the replica keeps voting in the view.
     pub(crate) fn suspect(&mut self, reason: Suspicion) {
-        // H16, D2: the view is not this process's before it has entered.
+        // H16, D2: send nothing in a view before this process has entered the epoch.
         if !self.may_vote() || self.entering.is_some() || planted::is_on(Bug::NeverSuspects) {
             return;
         }
         if let Some(held) = &mut self.view_change.reason {
-            // V10: what nothing resolves takes the place of what something may.
+            // V10: a permanent reason replaces one that could expire.
             if reason.is_final() {
                 *held = reason;
             }
@@ -32,33 +32,35 @@ impl Replica {
         self.view_change.suspect_at = self.now.plus(self.window_us() / 2);
         if let Some(suspect) = self.view_change.my_suspect.clone() {
             self.send_ready(Recipients::Others, Message::Suspect(suspect));
-            // V11: it counts again.
+            // V11: this replica's SUSPECT counts again, which may complete a timeout certificate.
             return self.try_timeout(self.current.view);
         }
         let suspect = Suspect { view: self.current.view, replica: self.config.me };
-        // D2: the view is durable before it is suspected.
+        // D2: the view must be durable before its SUSPECT is sent.
         let gate = self.view_gate();
         self.send(Recipients::Others, Draft::Suspect(suspect), gate);
     }
 
-    /// D26: helps a peer to end a view that we have left, where we cannot show it what let us into
-    /// ours. Says whether it did.
+    /// D26: helps a peer to leave an earlier view by sending a SUSPECT for it, if this replica has
+    /// lost its own view's justification. Returns true if one was sent.
     pub(crate) fn suspect_for(&mut self, to: ReplicaId, view: View) -> bool {
         if view >= self.current.view || !self.current.lacks_justification() || !self.may_vote() {
             return false;
         }
-        // V10, X3: it is not binding, and we vote in that view no more.
+        // V10, X3: this is safe, because SUSPECT is not binding and this replica has left that
+        // view.
         let gate = self.view_gate();
         self.send(Recipients::One(to), Draft::Suspect(Suspect { view, replica: self.config.me }), gate);
         true
     }
 
-    /// For how long a SUSPECT counts.
+    /// Returns how long a SUSPECT counts against the leader.
     pub(crate) fn suspect_counts_us(&self) -> u64 {
         self.window_us().saturating_mul(COUNTS_WINDOWS)
     }
 
-    /// Runs last in each step, so what it finds stands until the next one.
+    /// Raises, repeats or withdraws a suspicion. This runs last in each step, so its results stay
+    /// valid until the next step.
     pub(crate) fn suspect_on_time(&mut self) {
         let (is_busy, window_us) = (self.is_busy(), self.window_us());
         self.view_change.note_shared(self.quorum.overruling(), window_us, self.now);
@@ -71,7 +73,7 @@ impl Replica {
                 self.view_change.reason = None;
                 self.view_change.due = earliest(&self.seen().reasons());
             } else {
-                // V10: repeated until the view ends or the suspicion is resolved.
+                // V10: repeat SUSPECT until the view ends or the reason no longer applies.
                 self.send_suspect();
             }
             return;
@@ -89,7 +91,7 @@ impl Replica {
         }
     }
 
-    /// V10: whether the reason to suspect has gone away by itself.
+    /// V10: returns true if the reason for a suspicion no longer applies.
     fn is_resolved(&self, reason: Suspicion) -> bool {
         match reason {
             Suspicion::RequestBypassed => self.bypassed_at().is_none_or(|at| at > self.now),
@@ -109,8 +111,9 @@ impl Replica {
         self.view_change.due
     }
 
-    /// V7: so many replicas sit out that this view can never again prepare anything. A replica that
-    /// is about to stop needs no other view: it would sit out there as well.
+    /// V7: suspects the leader if so many replicas abstain that this view can never prepare a
+    /// block. A replica that is shutting down skips this, because it would abstain in the next view
+    /// too.
     pub(crate) fn check_sitting_out(&mut self) {
         if !self.is_leaving && self.too_many_sit_out() {
             self.suspect(Suspicion::TooManySitOut);
@@ -126,7 +129,7 @@ impl Replica {
     }
 }
 
-/// When the next of these reasons holds.
+/// Returns the earliest time at which any of these reasons applies.
 fn earliest(reasons: &[(Suspicion, Option<Instant>)]) -> Option<Instant> {
     reasons.iter().filter_map(|(_, at)| *at).min()
 }

@@ -1,42 +1,42 @@
-//! Rotation of a leader that did nothing wrong (P12). Off by default.
+//! Scheduled leader rotation, which replaces a leader without any fault (P12). Off by default.
 
 use crate::replica::Replica;
 use outvote_types::committee::Parameters;
 use outvote_types::{Instant, Sequence, View};
 
-/// The block that every view begins with, even if there is no work. It counts for no tenure:
-/// otherwise an idle cluster would go round for ever.
+/// Every view starts with one block, even when idle. That block does not count towards the leader's
+/// turn, or an idle cluster would rotate forever.
 const OPENING_BLOCKS: u64 = 1;
 
-/// How much of its turn a leader has had.
+/// The progress of the current leader's turn.
 #[derive(Debug, Default)]
 pub(crate) struct Tenure {
-    /// Blocks of this view that were committed here.
+    /// The number of this view's blocks that this replica has committed.
     blocks: u64,
-    /// When it has had its turn.
+    /// When the leader's turn ends.
     ends_at: Option<Instant>,
 }
 
 impl Tenure {
-    /// A view begins.
+    /// Resets the turn for a new view.
     pub(crate) fn begin(&mut self) {
         *self = Self::default();
     }
 
-    /// Whether it has had its turn, with so many blocks that it has proposed and that are open.
+    /// Returns true if the turn is over, counting `open` proposed but uncommitted blocks.
     fn is_over(&self, parameters: &Parameters, open: u64, now: Instant) -> bool {
         let most = parameters.tenure_blocks;
         let blocks = self.blocks.saturating_add(open).saturating_sub(OPENING_BLOCKS);
         (most > 0 && blocks >= most) || self.ends_at.is_some_and(|at| at <= now)
     }
 
-    /// One more block of the view was committed.
+    /// Counts one more committed block of this view.
     pub(crate) fn count(&mut self, parameters: &Parameters, now: Instant) {
         self.blocks = self.blocks.saturating_add(1);
         let blocks = self.blocks.saturating_sub(OPENING_BLOCKS);
         if blocks == 1 && parameters.tenure_ms > 0 {
-            // P12: the clock of a tenure begins with work, so the leader of an idle cluster goes
-            // on.
+            // P12: the turn's timer starts with the first real block, so an idle cluster keeps its
+            // leader.
             self.ends_at = Some(now.plus(parameters.tenure_ms.saturating_mul(1_000)));
         }
         if parameters.tenure_blocks > 0 && blocks >= parameters.tenure_blocks {
@@ -46,25 +46,24 @@ impl Tenure {
 }
 
 impl Replica {
-    /// P12: whether this leader has had its turn with what it proposed up to `tip`. It proposes
-    /// nothing more then, so that the slots in flight come to an end.
+    /// P12: returns true if this leader's blocks up to `tip` complete its turn. It then stops
+    /// proposing, so that the slots in flight can finish.
     pub(crate) fn is_tenure_over(&self, tip: Sequence) -> bool {
         let open = tip.since(self.chain.committed.max(self.current.base));
         self.tenure.is_over(&self.config.committee.parameters, open, self.now)
     }
 
-    /// P12: when another leader is due: once the slots in flight are done. A leader that goes on
-    /// proposing gains no more than one window by it.
+    /// P12: returns when to suspect a leader whose turn is over. Slots in flight may finish first,
+    /// but a leader that keeps proposing gains at most one view timeout.
     pub(super) fn tenure_over_at(&self) -> Option<Instant> {
-        // A replica that sits out (D8) counts these blocks as well: a quorum may need its word
-        // against a leader that goes on.
+        // An abstaining replica (D8) counts blocks too, because a quorum may need its SUSPECT.
         let at = self.tenure.ends_at?;
         let open = self.current.voted.is_some_and(|tip| tip.sequence > self.chain.committed);
         Some(if open { at.plus(self.window_us()) } else { at })
     }
 
-    /// P12: the last leader hands on at once what it was given and did not propose, so that its
-    /// clients need not wait as if something had failed.
+    /// P12: returns true if this replica led the previous view and a request has been pending since
+    /// then. It relays such a request immediately, so that rotation does not delay its clients.
     pub(crate) fn hands_on(&self, since: Instant) -> bool {
         let rotates = self.config.committee.parameters.rotates();
         let before = View(self.current.view.0.saturating_sub(1));

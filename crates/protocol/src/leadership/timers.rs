@@ -1,4 +1,4 @@
-//! The view timeout and the clocks that run beside it (T rules).
+//! The view timeout and the other protocol timers (T rules).
 
 use crate::agreement::Mode;
 use crate::config::Tunables;
@@ -7,30 +7,30 @@ use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
 use outvote_types::{Heartbeat, Instant, View};
 
-/// Steps of the window's growth that still matter: 1.5^40 is far above any ceiling.
+/// The maximum number of timeout increases. 1.5^40 is far above any configured limit.
 const STEPS_MAX: u32 = 40;
 
-/// While commits take no more than this part of the base window, that is wide enough however rare
-/// they are.
+/// A commit is fast if it takes at most the initial view timeout divided by this. Fast commits
+/// count as steady even if they are far apart.
 const QUICK: u64 = 4;
 
-/// How soon a clock is looked at again that has run out and cannot act yet, microseconds.
+/// The polling interval for an expired timer that cannot act yet, in microseconds.
 const IDLE_US: u64 = 10_000;
 
-/// Clocks that outlive a view.
+/// Timers that persist across views.
 #[derive(Debug)]
 pub(crate) struct Timers {
-    /// How often the window has grown by half (k).
+    /// How many times the view timeout has been multiplied by 1.5 (k).
     steps: u32,
-    /// How long it is after so many steps: each step of a replica asks for it a few times.
+    /// The resulting view timeout, cached because every step reads it several times.
     window_us: u64,
-    /// Views that failed since the last commit; widens the tolerance of time (W4).
+    /// The number of failed views since the last commit, which widens the timestamp tolerance (W4).
     pub(crate) failed_views: u32,
-    /// Since when commits have been coming without a pause.
+    /// The start of the current period of steady commits.
     steady_since: Option<Instant>,
-    /// When something was last committed.
+    /// When the last block was committed.
     pub(crate) committed_at: Instant,
-    /// The smoothed time from PREPARE to commit, microseconds.
+    /// The moving average of the time from PREPARE to commit, in microseconds.
     pub(crate) commit_time_us: u64,
     pub(crate) heartbeat_at: Instant,
     pub(crate) status_at: Instant,
@@ -59,8 +59,8 @@ impl Timers {
         self.window_us = window_after(steps, tunables);
     }
 
-    /// T1: k rises with each view that ended without a commit. W4: and so does the tolerance of
-    /// time.
+    /// T1: increases the view timeout after a view without a commit. W4: also widens the timestamp
+    /// tolerance.
     fn end_view(&mut self, has_committed: bool, tunables: &Tunables) {
         if !has_committed {
             self.set_steps(self.steps.saturating_add(1).min(STEPS_MAX), tunables);
@@ -69,17 +69,17 @@ impl Timers {
         self.steady_since = None;
     }
 
-    /// Something was committed. Says how long ago the last commit was, microseconds.
+    /// Records a commit and returns the microseconds since the previous one.
     const fn on_commit(&mut self, now: Instant) -> u64 {
-        // W4: the tolerance resets at a commit.
+        // W4: a commit resets the timestamp tolerance.
         self.failed_views = 0;
         let gap_us = now.since(self.committed_at);
         self.committed_at = now;
         gap_us
     }
 
-    /// T1: the window goes one step down with the first commit of a view. Two seconds of steady
-    /// commits bring the base back, and so do quick ones that are further apart.
+    /// T1: lowers the view timeout by one step at a view's first commit. Two seconds of steady
+    /// commits reset it to its initial value, as do fast commits that are further apart.
     fn on_commit_of_view(&mut self, is_first: bool, gap_us: u64, now: Instant, tunables: &Tunables) {
         if is_first {
             self.set_steps(self.steps.saturating_sub(1), tunables);
@@ -94,14 +94,14 @@ impl Timers {
         }
     }
 
-    /// V3: a commit took so long.
+    /// V3: adds a sample to the moving average of the commit time.
     pub(super) const fn smooth_commit_time(&mut self, us: u64) {
         let old = self.commit_time_us;
         self.commit_time_us = if old == 0 { us } else { old.saturating_sub(old / 8).saturating_add(us / 8) };
     }
 }
 
-/// T1: the window after it has grown by half so many times.
+/// T1: returns the view timeout after `steps` increases by a factor of 1.5.
 fn window_after(steps: u32, tunables: &Tunables) -> u64 {
     let most = tunables.timeout_max_us;
     let grow = |us: u64, _| us.saturating_add(us / 2).min(most);
@@ -109,12 +109,12 @@ fn window_after(steps: u32, tunables: &Tunables) -> u64 {
 }
 
 impl Replica {
-    /// T1: the window T.
+    /// T1: returns the current view timeout T.
     pub(crate) const fn window_us(&self) -> u64 {
         self.timers.window_us
     }
 
-    /// T2: the window for the first sign of life in a view.
+    /// T2: returns the timeout for the leader's first sign of life in a view.
     pub(crate) fn first_window_us(&self) -> u64 {
         self.current.first_window_us.map_or_else(|| self.window_us(), |us| us.min(self.window_us()))
     }
@@ -123,12 +123,12 @@ impl Replica {
         self.config.tunables.timeout_base_us / 5
     }
 
-    /// The current view is over.
+    /// Updates the view timeout when the current view ends.
     pub(crate) fn on_view_ended(&mut self) {
         self.timers.end_view(self.current.has_committed, &self.config.tunables);
     }
 
-    /// Something of this view was committed.
+    /// Updates the timers after a block of `view` was committed.
     pub(crate) fn on_progress(&mut self, view: View) {
         let gap_us = self.timers.on_commit(self.now);
         self.view_change.on_commit(self.now);
@@ -139,7 +139,7 @@ impl Replica {
         }
     }
 
-    /// Looks at every clock.
+    /// Checks all timers and acts on the expired ones.
     pub(crate) fn on_time(&mut self) {
         self.heartbeat_on_time();
         self.status_on_time();
@@ -155,7 +155,7 @@ impl Replica {
         if !self.is_proposer() || self.timers.heartbeat_at > self.now {
             return;
         }
-        // T3: also when idle.
+        // T3: send heartbeats even when idle.
         self.timers.heartbeat_at = self.now.plus(self.heartbeat_interval_us());
         let proposed = self.current.voted.map_or(self.chain.committed, |tip| tip.sequence);
         let heartbeat = Heartbeat {
@@ -176,7 +176,7 @@ impl Replica {
         self.send_status(Recipients::Others);
     }
 
-    /// When the next clock runs out.
+    /// Returns when the next timer expires.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
         if self.entering.is_some() {
             return Some(self.timers.status_at);
@@ -199,12 +199,12 @@ impl Replica {
         add(self.relay_due());
         add(self.performance_due());
         add(self.suspicion_due());
-        // Everything that was due has been looked at; what still is due waits for something else,
-        // so no caller may spin.
+        // A timer that is still expired is waiting for something else. Return a future time, so
+        // that the caller does not busy-loop.
         Some(if due > self.now { due } else { self.now.plus(IDLE_US) })
     }
 
-    /// Whether the view is open.
+    /// Returns true if the view change has finished and the view is in normal mode.
     pub(crate) fn is_open(&self) -> bool {
         self.current.mode == Mode::Normal
     }

@@ -1,45 +1,47 @@
-//! Who wants another leader, and for how long that counts (V8, V10, V11).
+//! Tracks which replicas suspect the leader, and for how long their suspicions count (V8, V10,
+//! V11).
 
 use crate::suspicion::Suspicion;
 use alloc::collections::BTreeMap;
 use outvote_types::{Instant, ReplicaId, Signed, Suspect, View, ViewChange};
 
-/// Who wants another leader, and what was sent to the next one.
+/// The SUSPECT and VIEWCHANGE messages received, and this replica's own suspicion.
 #[derive(Debug, Default)]
 pub(crate) struct ViewChangeState {
-    /// The newest SUSPECT per sender.
+    /// The newest SUSPECT from each sender.
     pub(crate) suspects: BTreeMap<ReplicaId, Signed<Suspect>>,
-    /// SUSPECTs of our own view whose sender's newest is of a later view.
+    /// SUSPECTs for the current view from senders that have also suspected a later view.
     pub(crate) overtaken: BTreeMap<ReplicaId, Signed<Suspect>>,
-    /// VIEWCHANGEs for views that we lead, the newest per sender.
+    /// The newest VIEWCHANGE from each sender, for views that this replica leads.
     pub(crate) received: BTreeMap<ReplicaId, ViewChange>,
-    /// Why we suspect the current leader, if we do.
+    /// This replica's reason for suspecting the current leader, if any.
     pub(crate) reason: Option<Suspicion>,
-    /// Our SUSPECT as it went out.
+    /// This replica's signed SUSPECT, kept for retransmission.
     pub(crate) my_suspect: Option<Signed<Suspect>>,
-    /// When SUSPECT is repeated.
+    /// When to repeat SUSPECT.
     pub(super) suspect_at: Instant,
-    /// When VIEWCHANGE is repeated.
+    /// When to repeat VIEWCHANGE.
     pub(crate) resend_at: Instant,
-    /// Since when work has been waiting without a commit.
+    /// The time since which work has been pending without a commit.
     pub(super) busy_since: Option<Instant>,
-    /// When each of the others last said that it suspects this leader; who goes on suspecting says
-    /// so every half window (V10).
+    /// When each peer last sent a SUSPECT for this view. A peer repeats it every half view timeout
+    /// while it suspects the leader (V10).
     heard: BTreeMap<ReplicaId, Instant>,
-    /// Since when one honest replica among the others at least has gone on suspecting it.
+    /// The time since which enough peers to include an honest one have continuously suspected the
+    /// leader.
     shared_since: Option<Instant>,
-    /// Whether the closed link was used as a reason in this view already (V9).
+    /// Whether a lost connection has already been used as a reason in this view (V9).
     pub(super) link_used: bool,
-    /// Since when a quorum has been within reach. Without one no other leader would do better.
+    /// The time since which a quorum has been reachable. Without one, a new leader would not help.
     pub(crate) reachable_since: Option<Instant>,
-    /// Views entered since the start.
+    /// The number of views entered since startup.
     pub(crate) views_entered: u64,
-    /// When the next reason to suspect will hold, as of the end of the last step.
+    /// When the next reason to suspect the leader will apply, as computed in the last step.
     pub(super) due: Option<Instant>,
 }
 
 impl ViewChangeState {
-    /// A view begins.
+    /// Resets the state for a new view.
     pub(crate) fn begin(&mut self, view: View, now: Instant) {
         self.suspects.retain(|_, suspect| suspect.body.view >= view);
         self.overtaken.clear();
@@ -49,7 +51,7 @@ impl ViewChangeState {
         self.suspect_at = now;
         self.resend_at = now;
         self.busy_since = None;
-        // Replicas that were here before us have said so before us.
+        // Peers that entered this view earlier may already have suspected its leader.
         self.heard = self
             .suspects
             .values()
@@ -61,18 +63,18 @@ impl ViewChangeState {
         self.views_entered = self.views_entered.saturating_add(1);
     }
 
-    /// Whether a SUSPECT says something new to a replica in the view `own`.
+    /// Returns true if a SUSPECT is new information for a replica in view `own`.
     pub(crate) fn is_news(&self, suspect: &Suspect, own: View) -> bool {
         let (view, sender) = (suspect.view, suspect.replica);
         match self.suspects.get(&sender).map(|held| held.body.view) {
             None => view >= own,
             Some(held) if held < view => true,
-            // D26: a replica in a later view may help to end this one.
+            // D26: a replica in a later view may help to end the current one.
             Some(held) => held > view && view == own && !self.overtaken.contains_key(&sender),
         }
     }
 
-    /// B2: per sender the newest view, and our own.
+    /// B2: stores a SUSPECT. For each sender, only its newest view and the view `own` are kept.
     pub(crate) fn keep(&mut self, suspect: Signed<Suspect>, own: View) {
         if !self.is_news(&suspect.body, own) {
             return;
@@ -85,13 +87,14 @@ impl ViewChangeState {
         }
     }
 
-    /// The SUSPECTs of this view, one per sender.
+    /// Iterates over the SUSPECTs for `view`, one per sender.
     pub(crate) fn suspects_of(&self, view: View) -> impl Iterator<Item = &Signed<Suspect>> {
         self.suspects.values().chain(self.overtaken.values()).filter(move |suspect| suspect.body.view == view)
     }
 
-    /// The SUSPECTs that count against the leader of the own view (V11): of those who said so
-    /// lately, and of those who have left it for good (D26). Ours does while we have a reason.
+    /// Iterates over the SUSPECTs that count against the current leader (V11). A peer's counts if
+    /// it was sent within `us` microseconds or the peer has left the view (D26). This replica's own
+    /// counts while its reason applies.
     pub(crate) fn that_count(
         &self,
         own: View,
@@ -108,33 +111,33 @@ impl ViewChangeState {
         self.suspects_of(own).filter(move |suspect| counts(suspect))
     }
 
-    /// The leader of this view is suspected by this replica, now.
+    /// Records that `sender` currently suspects this view's leader.
     pub(crate) fn hear(&mut self, sender: ReplicaId, now: Instant) {
         self.heard.insert(sender, now);
     }
 
-    /// How many others have said within so long that they suspect this leader.
+    /// Returns how many peers have suspected the leader within the last `us` microseconds.
     pub(super) fn heard_within(&self, us: u64, now: Instant) -> usize {
         self.heard.values().filter(|at| now.since(**at) <= us).count()
     }
 
-    /// Notes since when so many others have gone on suspecting this leader.
+    /// Updates the time since which at least `overruling` peers have suspected the leader.
     pub(super) fn note_shared(&mut self, overruling: usize, window_us: u64, now: Instant) {
         let is_shared = self.heard_within(window_us, now) >= overruling;
         self.shared_since = is_shared.then(|| self.shared_since.unwrap_or(now));
     }
 
-    /// Notes since when there has been something to commit.
+    /// Updates the time since which work has been pending.
     pub(super) fn note_busy(&mut self, is_busy: bool, now: Instant) {
         self.busy_since = is_busy.then(|| self.busy_since.unwrap_or(now));
     }
 
-    /// Whether `f + 1` others have gone on suspecting this leader for so long.
+    /// Returns true if `f + 1` peers have continuously suspected the leader for `us` microseconds.
     pub(crate) fn is_shared_for(&self, us: u64, now: Instant) -> bool {
         self.shared_since.is_some_and(|since| since.plus(us) <= now)
     }
 
-    /// A commit resolves the suspicions that were about a lack of commits (V10).
+    /// Withdraws a suspicion that a commit resolves (V10).
     pub(crate) fn on_commit(&mut self, now: Instant) {
         self.busy_since = self.busy_since.map(|_| now);
         self.reason.take_if(|reason| reason.ends_with_a_commit());

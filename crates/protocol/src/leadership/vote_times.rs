@@ -1,10 +1,11 @@
-//! How long replicas take to vote: a leader's debt is made of it (P10, P11).
+//! Measures how long replicas take to vote, which determines the leader's deadline for proposing
+//! (P10, P11).
 
 use crate::limits::TURNAROUND_SAMPLES;
 use alloc::vec::Vec;
 use outvote_types::{Quorum, ReplicaId};
 
-/// Times measured of one replica in this period.
+/// The accumulated timings of one replica in the current period.
 #[derive(Clone, Copy, Debug, Default)]
 struct Sample {
     sum_us: u64,
@@ -28,16 +29,17 @@ impl Sample {
     }
 }
 
-/// The times of all replicas in this period, and the medians of the one before.
+/// Every replica's timings in the current period, and the medians of the previous period.
 #[derive(Debug)]
 pub(super) struct VoteTimes {
-    /// From when a proposal and all before it were here to the replica's PREPARE.
+    /// The time from having a block and its ancestors to receiving each replica's PREPARE.
     prepare: Vec<Sample>,
-    /// From our PREPARE to the replica's COMMIT: at least one round trip.
+    /// The time from this replica's PREPARE to each replica's COMMIT, which is at least a round
+    /// trip.
     commit: Vec<Sample>,
-    /// PREPAREs of this period for blocks that were not here yet.
+    /// The number of PREPARE votes in this period that arrived before their blocks.
     unmeasured: usize,
-    /// Whether the last period had only such.
+    /// Whether all PREPARE votes of the previous period arrived before their blocks.
     is_blind: bool,
     round_trip_us: u64,
     turnaround_us: Option<u64>,
@@ -55,13 +57,13 @@ impl VoteTimes {
         }
     }
 
-    /// Of how many replicas.
+    /// Returns the number of replicas.
     pub(super) const fn n(&self) -> usize {
         self.prepare.len()
     }
 
-    /// A PREPARE came. How long it took is asked only where that still counts; nothing, if its
-    /// block is not here yet.
+    /// Records a PREPARE. `took_us` is called only if more samples are needed, and returns `None`
+    /// if the block has not arrived yet.
     pub(super) fn on_prepare(&mut self, replica: ReplicaId, took_us: impl FnOnce() -> Option<u64>) {
         let sample = self.prepare.get_mut(replica.index()).filter(|sample| !sample.is_full());
         let Some(sample) = sample else { return };
@@ -71,23 +73,23 @@ impl VoteTimes {
         }
     }
 
-    /// A COMMIT came, so long after our PREPARE.
+    /// Records a COMMIT that arrived `took_us` after this replica's PREPARE.
     pub(super) fn on_commit(&mut self, replica: ReplicaId, took_us: u64) {
         if let Some(sample) = self.commit.get_mut(replica.index()) {
             sample.add(took_us);
         }
     }
 
-    /// Takes the medians and begins the next period.
+    /// Computes the medians and starts the next period.
     pub(super) fn end_period(&mut self, quorum: Quorum, leader: ReplicaId, me: ReplicaId) {
         let of = |samples: &[Sample], skip: &[ReplicaId]| -> Vec<u64> {
             let members = quorum.members().filter(|id| !skip.contains(id));
             members.filter_map(|id| samples.get(id.index()).and_then(|sample| sample.mean())).collect()
         };
-        // P11: over all replicas but the leader, the measurer included, in that same second.
+        // P11: take this period's median over all replicas except the leader, including this one.
         self.turnaround_us = median(of(&self.prepare, &[leader]));
-        // A leader cannot stretch its own debt by voting late: what its peers take bounds the
-        // estimate.
+        // Cap the estimate by the peers' times, so that a leader cannot extend its deadline by
+        // voting late.
         let cap = median(of(&self.commit, &[leader, me])).map(|us| us.saturating_mul(2));
         let leaders = self.commit.get(leader.index()).and_then(|sample| sample.mean());
         self.round_trip_us = leaders.into_iter().chain(cap).min().unwrap_or(0);
@@ -96,17 +98,18 @@ impl VoteTimes {
         self.commit.fill(Sample::default());
     }
 
-    /// The estimated round trip to the leader, microseconds; 0 while nothing was measured.
+    /// Returns the estimated round-trip time to the leader in microseconds, or 0 if it is unknown.
     pub(super) const fn round_trip_us(&self) -> u64 {
         self.round_trip_us
     }
 
-    /// P11: whether all proposals came too late to measure anybody by them.
+    /// P11: returns true if all proposals arrived too late to measure any replica.
     pub(super) const fn is_blind(&self) -> bool {
         self.is_blind
     }
 
-    /// P10: how long the leader may take for relayed work; `None` while nothing was measured.
+    /// P10: returns the time that the leader is allowed for proposing relayed requests, or `None`
+    /// if nothing has been measured.
     pub(super) fn debt_us(&self, linger_us: u64) -> Option<u64> {
         let turnaround = self.turnaround_us?;
         let round_trips = self.round_trip_us.saturating_mul(3);

@@ -1,4 +1,4 @@
-//! Watching the leader: signs of life, and what speaks against it (V1 to V9).
+//! Observes the leader: its signs of life, and the signs that it is failing (V1 to V9).
 
 use crate::agreement::Mode;
 use crate::leadership::reasons::Seen;
@@ -6,14 +6,15 @@ use crate::replica::Replica;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Instant, Message, ReplicaId};
 
-/// For how many windows a SUSPECT brings others along (V8): it is repeated every half (V10), and
-/// the sender's window may be longer.
+/// The number of view timeouts for which a SUSPECT encourages other replicas to join (V8). It is
+/// repeated every half timeout (V10), but the sender's timeout may be longer.
 const JOINS_WINDOWS: u64 = 2;
-/// For how many windows a slot may stay open at most, however slow commits have been (V3).
+/// The maximum number of view timeouts for which a slot may stay uncommitted, however slow recent
+/// commits were (V3).
 const SLOT_WINDOWS_MAX: u64 = 8;
 
 impl Replica {
-    /// Takes note of a sign of life.
+    /// Records that a peer is alive, because it has sent a message.
     pub(crate) fn on_heard(&mut self, from: ReplicaId, message: &Message) {
         if let Some(peer) = self.peers.get_mut(from.index()) {
             peer.heard = self.now;
@@ -32,40 +33,40 @@ impl Replica {
         }
     }
 
-    /// The leader did something that only a working leader does (V1).
+    /// Records a sign that the leader is working (V1).
     pub(crate) fn on_leader_alive(&mut self) {
         self.current.leader_heard = self.now;
         self.current.first_window_us = None;
         self.view_change.reason.take_if(|reason| reason.ends_with_a_sign_of_life());
     }
 
-    /// So many slots at most were voted for here and are not agreed on.
+    /// Returns an upper bound on the number of uncommitted slots that this replica has voted for.
     fn open_slots(&self) -> u64 {
         self.current.voted.map_or(0, |tip| tip.sequence.since(self.known_final()))
     }
 
-    /// When the oldest of them was voted for.
+    /// Returns when this replica voted for the oldest uncommitted slot.
     fn oldest_open(&self) -> Option<Instant> {
         let most = usize::try_from(self.open_slots()).unwrap_or(usize::MAX);
         if most == 0 {
             return None;
         }
-        // N10: votes rise with their slots, so the lowest open one was voted for first.
+        // N10: votes are cast in slot order, so the lowest slot has the oldest vote.
         self.slots.above(self.current.view, self.known_final()).take(most).find_map(|slot| slot.voted_at)
     }
 
-    /// Whether there is something to commit.
+    /// Returns true if there are pending requests or uncommitted slots.
     pub(super) fn is_busy(&self) -> bool {
         self.pending() > 0 || self.open_slots() > 0
     }
 
-    /// What was seen of the leader up to now.
+    /// Collects the current observations of the leader.
     pub(super) fn seen(&self) -> Seen {
         let follows = !self.is_leader();
         let window_us = self.window_us();
         let late_at = self.oldest_open().map(|at| at.plus(self.slot_patience_us()));
         let busy_since = self.view_change.busy_since;
-        // V8: those who have fallen silent since count for nothing (V10).
+        // V8: ignore peers that have stopped repeating their SUSPECT (V10).
         let suspects = self.view_change.heard_within(window_us.saturating_mul(JOINS_WINDOWS), self.now);
         Seen {
             follows,
@@ -86,15 +87,16 @@ impl Replica {
         }
     }
 
-    /// V3: how long a slot may stay open. Where the votes of liars are needed, they decide how long
-    /// each one takes, so what commits have taken lately excuses no more than so much.
+    /// V3: returns how long a slot may stay uncommitted. The limit grows with recent commit times
+    /// but is capped, because liars control the commit time whenever their votes are needed.
     fn slot_patience_us(&self) -> u64 {
         let window = self.window_us();
         let most = window.saturating_mul(SLOT_WINDOWS_MAX);
         self.timers.commit_time_us.saturating_mul(4).min(most).max(window)
     }
 
-    /// V9: when the closed link to the leader becomes a reason; at most once per view.
+    /// V9: returns when the lost connection to the leader becomes a reason to suspect it. This
+    /// reason is used at most once per view.
     fn link_lost_at(&self) -> Option<Instant> {
         if self.view_change.link_used {
             return None;

@@ -1,4 +1,4 @@
-//! Taking requests in, from clients and from peers, or refusing them (P3 to P5, P8).
+//! Admission control: accepts or rejects requests from clients and peers (P3 to P5, P8).
 
 use crate::output::Output;
 use crate::replica::Replica;
@@ -9,33 +9,33 @@ use outvote_types::limits::MAX_REQUEST_BYTES;
 use outvote_types::{Nonce, PublicKey, ReplicaId, Request, Sequence};
 
 impl Replica {
-    /// A request of our own client.
+    /// Handles a request from one of this replica's own clients.
     pub(crate) fn on_request(&mut self, request: Request) {
         let (session, nonce) = (request.body.session, request.body.nonce);
         let bytes = request.encoded_bytes();
         self.returning.remove(&session);
-        // P8: cheap checks first; a verified request of a careless caller may still be too large
-        // for a batch.
+        // P8: run cheap checks first. Even a verified request may be too large for a batch.
         if bytes > MAX_REQUEST_BYTES || request.body.operations.is_empty() || nonce.0 == 0 {
             return self.out.push_back(Output::Refuse { session, nonce, busy: false });
         }
         let (requests_max, bytes_max) =
             (self.config.tunables.pool_requests_max, self.config.tunables.pool_bytes_max);
         if self.pool.knows(&request) {
-            // P3: a leader sees to relayed requests as well, and refuses none of them.
+            // P3: the leader need not adopt a relayed request, because it proposes those anyway.
             if !self.is_leader() && self.pool.has_room(bytes, requests_max, bytes_max) {
                 self.pool.adopt(&(session, nonce), self.now);
             }
             return self.refusals.end(&session, nonce);
         }
-        // E10, P5: overload is refused early, and is no leader's fault.
+        // E10, P5: reject early under overload, so that the leader is not blamed for the delay.
         if self.is_execution_behind()
             || self.has_too_many_operations(&request)
             || self.refusals.precede(&session, nonce, self.now)
         {
             return self.refuse_for_now(session, nonce);
         }
-        // One for one: what a change of view put back, however much, was accepted and stays.
+        // Evict at most one request here. Requests that a view change returned to the pool were
+        // already accepted, and stay even if they exceed the limit.
         if self.pool.unproposed_own() >= self.waiting_max() && !self.give_way(&session) {
             return self.refuse_for_now(session, nonce);
         }
@@ -50,18 +50,19 @@ impl Replica {
         self.refusals.end(&session, nonce);
     }
 
-    /// P5: there is no room. The client comes back with it, and until then with nothing that
-    /// follows it.
+    /// P5: rejects a request as busy. The session's later requests are rejected too until the
+    /// client retries this one.
     fn refuse_for_now(&mut self, session: PublicKey, nonce: Nonce) {
-        // What lies below all that is remembered of the session was ordered long ago, also if it is
-        // repeated.
+        // A nonce below all remembered ones was committed long ago, so it must not block later
+        // requests.
         if !self.pool.is_long_past(&session, nonce) {
             self.refusals.add(session, nonce, self.now);
         }
         self.out.push_back(Output::Refuse { session, nonce, busy: true });
     }
 
-    /// P4: the session with the most waiting gives way to this one; `false` if none has more.
+    /// P4: makes room by evicting a request of the session with the most pending requests. Returns
+    /// false if no session has more than this one would.
     fn give_way(&mut self, session: &PublicKey) -> bool {
         let Some(given) = self.pool.give_way(session) else { return false };
         let (session, nonce) = (given.body.session, given.body.nonce);
@@ -70,24 +71,27 @@ impl Replica {
         true
     }
 
-    /// Relays are for the leader, or for the next one that has not noticed its view yet.
+    /// Returns true if this replica accepts relayed requests. The next leader does too, because its
+    /// peers may enter the new view before it does.
     pub(crate) fn takes_relays(&self) -> bool {
         self.is_leader() || self.quorum.leader(self.current.view.next()) == self.config.me
     }
 
-    /// P3: relayed requests have places of their own, so they are never refused as busy.
+    /// P3: handles requests relayed by a peer. They have reserved places in the pool, so they are
+    /// never rejected as busy.
     pub(crate) fn on_relay(&mut self, from: ReplicaId, requests: Vec<Request>) {
         if from == self.config.me || !self.takes_relays() {
             return;
         }
         let status = self.peers.get(from.index()).and_then(|peer| peer.status.as_ref());
-        // Only who leads can order anything again: with the next leader it would wait for nothing.
-        // STATUS overtakes long relays.
+        // Only the leader may order a request again. At the next leader it would wait for nothing,
+        // and a STATUS can overtake a large relay message.
         let status = status.filter(|_| self.is_leader());
         let committed = status.map_or(Sequence(0), |status| status.committed);
         for request in requests {
-            // P1: who has passed the block that ordered this and asks for it all the same has
-            // started anew since, or installed a state, and would blame every leader for it.
+            // P1: a peer that relays a request it has already committed has restarted or installed
+            // a state. Order the request again, or that peer would blame every leader for skipping
+            // it.
             self.pool.note_missed(&(request.body.session, request.body.nonce), committed);
             let sane = request.encoded_bytes() <= MAX_REQUEST_BYTES
                 && !request.body.operations.is_empty()

@@ -1,44 +1,46 @@
-//! How large batches may grow under load (N2): as large as commits stay quick.
+//! Adaptive batch size (N2): batches grow under load for as long as commits stay fast.
 
 use outvote_types::Instant;
 
-/// While commits take less than this part of their target, batches may grow.
+/// Batches grow while commits take less than the target time divided by this.
 const EASE: u64 = 2;
-/// The quickest commit seen is forgotten slowly, by this part with each commit: links change.
+/// The fastest commit time rises by 1/128 with each commit, to adapt to network changes.
 const LEAST_FADES: u64 = 128;
-/// A commit may take so many times as long as the quickest, however far apart the replicas are.
+/// The target commit time is at least this multiple of the fastest, which allows for distant
+/// replicas.
 const LEAST_TIMES: u64 = 3;
 
-/// The leader's measure of itself.
+/// The leader's batch size controller, driven by its own commit times.
 #[derive(Debug)]
 pub(crate) struct BatchSize {
-    /// How many times the usual batch one may hold now.
+    /// The current batch limit, as a multiple of the configured batch size.
     times: usize,
-    /// About the quickest commit, microseconds; 0 while there was none.
+    /// The approximate fastest commit time in microseconds, or 0 before the first commit.
     least_us: u64,
-    /// No second cut before the first one can show.
+    /// The limit is not reduced again before this time, so that the last reduction can take effect.
     cut_at: Instant,
 }
 
 impl BatchSize {
-    /// As much as allowed, until commits say otherwise.
+    /// Starts at the maximum batch size, until slow commits reduce it.
     pub(crate) const fn new() -> Self {
         Self { times: usize::MAX, least_us: 0, cut_at: Instant(0) }
     }
 
-    /// How many times the usual batch one may hold now.
+    /// Returns the current batch limit as a multiple of the configured size, at most `most`.
     pub(crate) fn times(&self, most: usize) -> usize {
         self.times.min(most).max(1)
     }
 
-    /// About how long a round of votes takes where nothing else is under way, microseconds.
+    /// Returns the approximate commit time on an idle cluster, in microseconds.
     pub(crate) const fn least_us(&self) -> u64 {
         self.least_us
     }
 
-    /// A block of ours was committed so long after it was proposed. Work in flight is what slots
-    /// wait for, so a leader that fills its pipeline with more than a window's work would soon
-    /// suspect itself (V3) and be bypassed in its followers' eyes (V2).
+    /// Adjusts the batch limit after a block took `us` microseconds from proposal to commit.
+    ///
+    /// Each slot waits for the work ahead of it. With more than a view timeout of work in flight,
+    /// the leader would suspect itself (V3), and followers would think that it skips requests (V2).
     pub(crate) fn on_commit(&mut self, us: u64, half_window_us: u64, most: usize, now: Instant) {
         self.least_us = match self.least_us {
             0 => us,

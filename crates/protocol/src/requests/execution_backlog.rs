@@ -1,4 +1,5 @@
-//! How much is executed in half a window, which is how much may wait (P5, E10).
+//! Backpressure from execution (P5, E10). The number of requests that may wait equals the number
+//! recently executed in half the initial view timeout.
 
 use crate::agreement::bytes_of;
 use crate::limits::{
@@ -8,23 +9,23 @@ use crate::replica::Replica;
 use alloc::collections::VecDeque;
 use outvote_types::{Block, Instant, Request, Sequence};
 
-/// After so many quiet stretches hardly anything is left of what was known.
+/// The maximum number of decay steps, after which the throughput estimate is almost zero.
 const FADES_MAX: u64 = 32;
 
-/// What blocks ask of execution.
+/// The amount of execution work in one or more blocks.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Work {
-    /// Requests that were not ordered before: repeated ones cost hardly anything, and would let a
-    /// leader look busy (P11).
+    /// The number of new requests. Duplicates are excluded, because they cost almost nothing and
+    /// would let a leader look busy (P11).
     pub(crate) requests: usize,
-    /// Operations in these.
+    /// The number of operations in those requests.
     pub(crate) operations: usize,
-    /// Bytes of all batches.
+    /// The total size of all batches.
     pub(crate) bytes: usize,
 }
 
 impl Work {
-    /// All that is in a block.
+    /// Returns the work in a block, counting every request as new.
     pub(crate) fn of(block: &Block) -> Self {
         let requests = block.batches.iter().map(|batch| batch.requests.len()).sum();
         Self { requests, operations: block.operations(), bytes: bytes_of(block) }
@@ -47,67 +48,65 @@ impl Work {
     }
 }
 
-/// What was executed lately, and what waits for it.
+/// The recent execution throughput, and the blocks waiting for execution.
 #[derive(Debug, Default)]
 pub(crate) struct ExecutionBacklog {
-    /// When counting began.
+    /// The start of the current measurement interval.
     since: Instant,
-    /// Requests executed since then.
+    /// The number of requests executed in the current interval.
     count: usize,
-    /// Requests of half a window, of the best stretch lately.
+    /// The recent peak throughput, in requests per half view timeout.
     per_half_window: usize,
-    /// Committed blocks that wait for execution, each with its work; as many as are handed to it
-    /// (E10).
+    /// The committed blocks queued for execution, each with its work (E10).
     waiting: VecDeque<(Sequence, Work)>,
-    /// All of that.
+    /// The total work in `waiting`.
     unexecuted: Work,
 }
 
 impl ExecutionBacklog {
-    /// Ends a stretch of half a window, if it is over.
+    /// Updates the throughput estimate if the measurement interval has ended.
     fn roll(&mut self, now: Instant, half_window_us: u64) {
         let us = now.since(self.since);
         if us < half_window_us {
             return;
         }
         let count = u64::try_from(self.count).unwrap_or(u64::MAX).saturating_mul(half_window_us) / us.max(1);
-        // A pause of work or of the network says nothing about what could be done, so what is known
-        // fades slowly.
+        // Decay the estimate slowly, because an idle period or a network outage says nothing about
+        // capacity.
         let stretches = (us / half_window_us.max(1)).min(FADES_MAX);
         let faded = (0..stretches).fold(self.per_half_window, |known, _| known.saturating_sub(known / 4));
         self.per_half_window = usize::try_from(count).unwrap_or(usize::MAX).max(faded);
         (self.since, self.count) = (now, 0);
     }
 
-    /// How many requests may wait in one place: a leader is suspected for what it leaves waiting
-    /// (V2, V3, P10) after a window at the earliest, so what waits must be less than what is done
-    /// in one.
+    /// Returns how many requests may wait in one queue. A leader can be suspected for a delay of
+    /// one view timeout (V2, V3, P10), so a queue must hold less work than that.
     fn allowance(&self) -> usize {
         self.per_half_window.max(WAITING_MIN)
     }
 
-    /// E10: more waits for execution than that, or so much that it takes too much memory.
+    /// E10: returns true if the execution queue exceeds the allowance or uses too much memory.
     pub(crate) fn is_behind(&self) -> bool {
         self.unexecuted.requests > self.allowance() || self.unexecuted.bytes > UNEXECUTED_BYTES_MAX
     }
 
-    /// E10: nothing more is handed to execution.
+    /// E10: returns true if no more blocks may be queued for execution.
     pub(crate) const fn is_full(&self) -> bool {
         self.unexecuted.bytes >= HANDED_BYTES_MAX
     }
 
-    /// P5: with so many waiting for a proposal, more than half of what may wait does.
+    /// P5: returns true if the unproposed or the unexecuted requests exceed half the allowance.
     fn is_half_full(&self, unproposed: usize) -> bool {
         unproposed.max(self.unexecuted.requests) > self.allowance() / 2
     }
 
-    /// Another state is in place: what waits is handed out anew.
+    /// Clears the backlog after the state was replaced. The blocks will be queued again.
     pub(crate) fn begin_anew(&mut self) {
         self.waiting.clear();
         self.unexecuted = Work::default();
     }
 
-    /// Blocks up to this one are executed.
+    /// Removes the executed blocks up to `upto` from the backlog.
     fn on_executed(&mut self, upto: Sequence) {
         while let Some((_, work)) = self.waiting.pop_front_if(|(sequence, _)| *sequence <= upto) {
             self.count = self.count.saturating_add(work.requests);
@@ -117,59 +116,59 @@ impl ExecutionBacklog {
 }
 
 impl Replica {
-    /// P5: how many requests may wait here for a proposal.
+    /// P5: returns how many requests may wait for a proposal at this replica.
     pub(crate) fn waiting_max(&mut self) -> usize {
         self.backlog.roll(self.now, self.half_window_us());
         self.backlog.allowance()
     }
 
-    /// P5: whether a request has too many operations beside those that wait. One signature may
-    /// cover a thousand, and as many of such requests as may wait would be ten seconds of work.
+    /// P5: returns true if this request would exceed the limit on waiting operations. A request can
+    /// contain a thousand operations, so limiting only requests would admit ten seconds of work.
     pub(crate) fn has_too_many_operations(&self, request: &Request) -> bool {
         let own = request.body.operations.len();
         if own <= 1 {
             return false;
         }
-        // Two clients that fill the room whenever there is any would otherwise keep the long
-        // requests of all others out for good.
+        // Drop the weight for a request that has long been rejected. Otherwise two clients that
+        // take all free capacity could keep other clients' large requests out forever.
         let has_lasted = self.refusals.have_lasted(&request.body.session, request.body.nonce, self.now);
         let weight = if has_lasted { 1 } else { OPERATIONS_WEIGHT };
         let waiting = self.pool.own_operations().saturating_add(self.backlog.unexecuted.operations);
         waiting.saturating_add(own.saturating_mul(weight)) > OPERATIONS_WAITING_MAX
     }
 
-    /// P5: whether clients are told to have fewer requests under way, before any is refused.
+    /// P5: returns true if clients should be told to slow down, before any request is rejected.
     pub(crate) fn is_crowded(&self) -> bool {
         self.backlog.is_half_full(self.unproposed_at_leader())
     }
 
-    /// About how many requests wait for a proposal. A follower sees only its share of them, since
-    /// clients send each to the leader and to `f` others in turn (R4).
+    /// Estimates how many requests are waiting at the leader. A follower sees only a share of them,
+    /// because clients send each to the leader and to `f` other replicas in rotation (R4).
     fn unproposed_at_leader(&self) -> usize {
         let own = self.pool.unproposed_own();
         let others = self.quorum.n().saturating_sub(1);
         match self.quorum.f() {
-            // Clients send to the leader alone, and to all when they repeat a request.
+            // With f = 0, clients send only to the leader, or to all replicas when retrying.
             0 => own,
             _ if self.is_leader() => own,
             f => own.saturating_mul(others) / f,
         }
     }
 
-    /// A block waits for execution.
+    /// Adds a committed block to the execution backlog.
     pub(crate) fn add_to_backlog(&mut self, sequence: Sequence, work: Work) {
         self.backlog.waiting.push_back((sequence, work));
         self.backlog.unexecuted = self.backlog.unexecuted.and(work);
     }
 
-    /// Blocks up to this one are executed.
+    /// Removes the executed blocks up to `upto` from the backlog.
     pub(crate) fn shorten_backlog(&mut self, upto: Sequence) {
         self.backlog.on_executed(upto);
         self.backlog.roll(self.now, self.half_window_us());
     }
 
-    /// Of the base: a window that has grown says that the cluster is slow, and must not let more
-    /// wait.
+    /// Returns half the initial view timeout. The current timeout is not used, because it grows
+    /// when the cluster is slow, which must not admit more requests.
     pub(crate) fn half_window_us(&self) -> u64 {
         (self.config.tunables.timeout_base_us / 2).max(1)
     }

@@ -1,5 +1,5 @@
-//! Requests that wait to be ordered: admission, fairness, relays to the leader. Batches are
-//! cut in `agreement`.
+//! The pool of pending requests: admission control, fair scheduling, and relaying to the leader.
+//! `agreement` turns the requests into batches.
 
 mod admission;
 mod ordered;

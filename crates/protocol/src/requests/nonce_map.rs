@@ -1,15 +1,14 @@
-//! A short map from nonces, for what comes in their order as a rule.
+//! A small map keyed by nonce, optimised for nonces that arrive in order.
 
 use alloc::collections::VecDeque;
 use outvote_types::Nonce;
 
-/// Entries by nonce: the next one goes to the end and the oldest leaves at the front, and neither
-/// moves the others.
+/// A deque sorted by nonce. Appending the highest nonce and removing the lowest take constant time.
 #[derive(Debug)]
 pub(crate) struct NonceMap<T> {
     entries: VecDeque<(Nonce, T)>,
-    /// The highest nonce that was ever here. What lies above it, as most that is asked for, is not
-    /// looked for in the entries: they are in memory of their own, which was not used for long.
+    /// The highest nonce ever inserted. Most lookups are for a higher one, and can then skip
+    /// `entries`, which is probably not in the CPU cache.
     highest: Nonce,
 }
 
@@ -20,7 +19,7 @@ impl<T> Default for NonceMap<T> {
 }
 
 impl<T> NonceMap<T> {
-    /// Where the entry is, or belongs.
+    /// Returns the nonce's index, or in `Err` the index at which to insert it.
     fn find(&self, nonce: Nonce) -> Result<usize, usize> {
         if nonce > self.highest {
             return Err(self.entries.len());
@@ -36,7 +35,7 @@ impl<T> NonceMap<T> {
         self.entries.is_empty()
     }
 
-    /// The lowest nonce.
+    /// Returns the lowest nonce.
     pub(crate) fn first(&self) -> Option<Nonce> {
         self.entries.front().map(|(nonce, _)| *nonce)
     }
@@ -50,12 +49,12 @@ impl<T> NonceMap<T> {
         self.entries.get_mut(at).map(|(_, value)| value)
     }
 
-    /// In the order of the nonces.
+    /// Iterates over the entries in nonce order.
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (Nonce, &T)> {
         self.entries.iter().map(|(nonce, value)| (*nonce, value))
     }
 
-    /// Gives back what was there.
+    /// Inserts a value and returns the previous value for `nonce`.
     pub(crate) fn insert(&mut self, nonce: Nonce, value: T) -> Option<T> {
         let place = self.find(nonce);
         self.highest = self.highest.max(nonce);
@@ -72,7 +71,7 @@ impl<T> NonceMap<T> {
         let at = self.find(nonce).ok()?;
         let (_, value) = self.entries.remove(at)?;
         if self.entries.is_empty() {
-            // Its owner may stay for long without needing it again.
+            // Free the allocation, because the session may now stay idle for a long time.
             self.entries = VecDeque::new();
         }
         Some(value)

@@ -1,4 +1,4 @@
-//! What blocks do to the requests in them (P7, N17).
+//! Updates the request pool when blocks are proposed, committed or dropped (P7, N17).
 
 use crate::agreement::bytes_of;
 use crate::replica::Replica;
@@ -11,9 +11,10 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Block, Digest, Instant};
 
 impl Replica {
-    /// A block that we voted for, or that is certified: its requests are ordered.
+    /// Marks the requests in a block and its ancestors as ordered, once this replica has voted for
+    /// the block or seen its certificate.
     pub(crate) fn on_ordered(&mut self, id: Digest) {
-        // What we voted for is certified a moment later, and noted already.
+        // Skip blocks that were already marked, since a vote is usually followed by a certificate.
         for id in self.chain.path_to(id, |entry| !entry.ordered) {
             let Some(entry) = self.chain.entries.get_mut(&id) else { continue };
             entry.ordered = true;
@@ -24,23 +25,23 @@ impl Replica {
         }
     }
 
-    /// V2: a block that was committed before anybody here could vote for it has ordered its
-    /// requests as well. It ends no round of the performance rule, since it may have come late for
-    /// other reasons than its leader's (P11).
+    /// V2: marks the requests of a block that was committed before this replica could vote for it.
+    /// The block does not count towards the leader's speed, because the delay may not be the
+    /// leader's fault (P11).
     pub(crate) fn on_ordered_late(&mut self, id: &Digest, block: &Block) {
         if self.chain.entries.get(id).is_some_and(|entry| !entry.ordered) {
             self.take_note(block);
         }
     }
 
-    /// Marks a block's requests as proposed; says how many were new, and how many bytes these have.
+    /// Marks a block's requests as proposed. Returns the count and total size of the new ones.
     fn take_note(&mut self, block: &Block) -> (usize, usize) {
         let (mut fresh, mut bytes) = (0usize, 0usize);
         let most_us = self.window_us().saturating_mul(WINDOWS_PATIENCE);
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);
             self.relays.measure(&name, self.now);
-            // N17: a repeated request is legal. P11: it counts as nothing proposed.
+            // N17: a repeated request is allowed. P11: the leader gets no credit for it.
             let Some(since) = self.pool.note_proposed(&name, self.now) else { continue };
             self.relays.on_earlier(&name, self.now, most_us);
             fresh = fresh.saturating_add(1);
@@ -71,8 +72,8 @@ impl Replica {
         self.add_to_backlog(sequence, work);
     }
 
-    /// P7: a new view: what the old one's blocks held and did not commit waits again, ahead of
-    /// newer requests.
+    /// P7: on entering a view, returns the uncommitted requests of earlier views to the pool, ahead
+    /// of newer requests.
     pub(crate) fn return_requests(&mut self) {
         let leads = self.is_leader();
         self.returning = Returning::default();
@@ -93,7 +94,7 @@ impl Replica {
         for request in returned {
             let _ = self.pool.offer(request, Source::Returned, self.now);
         }
-        // P1: the new leader gets everything relayed at once.
+        // P1: relay all pending requests to the new leader immediately.
         for entry in &mut self.pool.lowest {
             entry.0 = Instant(0);
         }

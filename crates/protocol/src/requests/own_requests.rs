@@ -1,40 +1,39 @@
-//! The waiting requests of our own clients, counted (P4, P5).
+//! Counts the pending requests of this replica's own clients (P4, P5).
 
 use crate::requests::session::Waiting;
 use alloc::collections::BTreeSet;
 use outvote_types::PublicKey;
 
-/// Those of one session.
+/// The request counts of one session.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Share {
-    /// Bounded by `REQUESTS_PER_SESSION`.
+    /// The number of pending requests, at most `REQUESTS_PER_SESSION`.
     pub(crate) count: usize,
-    /// Those that no proposal of this view holds.
+    /// The number of those requests that have not been proposed in this view.
     free: usize,
 }
 
 impl Share {
-    /// Its place among the sessions that could give way.
+    /// Returns the session's key in the eviction order, or `None` if it has no request to evict.
     fn place(self, key: PublicKey) -> Option<(usize, PublicKey)> {
-        // P4: what a proposal holds is on its way and takes no place for long, so it is not given
-        // up.
+        // P4: a proposed request is never evicted, because it will leave the pool soon anyway.
         let gives = self.free > 0;
         (self.count > 0 && gives).then_some((self.count, key))
     }
 }
 
-/// Those of all sessions, proposed or not.
+/// Totals over the pending requests of all sessions, proposed or not.
 #[derive(Debug, Default)]
 pub(crate) struct OwnRequests {
     pub(crate) count: usize,
     pub(crate) bytes: usize,
     pub(crate) operations: usize,
-    /// Sessions by how many of them wait, as long as one of those is free (P4).
+    /// The sessions with an unproposed request, ordered by their number of pending requests (P4).
     load: BTreeSet<(usize, PublicKey)>,
 }
 
 impl OwnRequests {
-    /// One more of this session waits.
+    /// Counts a new pending request of this session.
     pub(crate) fn add(&mut self, key: PublicKey, share: &mut Share, one: &Waiting) {
         self.count = self.count.saturating_add(1);
         self.bytes = self.bytes.saturating_add(one.bytes);
@@ -44,7 +43,7 @@ impl OwnRequests {
         self.change(key, share, Share { count, free });
     }
 
-    /// One less of this session waits.
+    /// Removes a request of this session from the counts.
     pub(crate) fn remove(&mut self, key: PublicKey, share: &mut Share, one: &Waiting) {
         self.count = self.count.saturating_sub(1);
         self.bytes = self.bytes.saturating_sub(one.bytes);
@@ -54,13 +53,13 @@ impl OwnRequests {
         self.change(key, share, Share { count, free });
     }
 
-    /// A proposal of this view holds one more of this session.
+    /// Records that one more of this session's requests has been proposed in this view.
     pub(crate) fn take(&mut self, key: PublicKey, share: &mut Share) {
         let (count, free) = (share.count, share.free.saturating_sub(1));
         self.change(key, share, Share { count, free });
     }
 
-    /// No proposal holds any of this session any more.
+    /// Marks all of this session's requests as unproposed again.
     pub(crate) fn release(&mut self, key: PublicKey, share: &mut Share) {
         let count = share.count;
         self.change(key, share, Share { count, free: count });
@@ -77,7 +76,7 @@ impl OwnRequests {
         }
     }
 
-    /// The session with the most of them among those that could give way, and how many it has.
+    /// Returns the request count and key of the largest session that has a request to evict.
     pub(crate) fn most(&self) -> Option<(usize, PublicKey)> {
         self.load.last().copied()
     }

@@ -1,4 +1,4 @@
-//! Requests that wait to be ordered: bounded, fair between clients and between peers (P rules).
+//! The bounded pool of pending requests, which is fair among clients and among peers (P rules).
 
 use crate::limits::{
     NONCES_REMEMBERED, RELAY_PLACES, REQUESTS_PER_SESSION, RETURNED_MAX, RETURNED_PER_SESSION,
@@ -15,59 +15,60 @@ use alloc::vec::Vec;
 use outvote_types::limits::MAX_OPERATIONS_PER_BLOCK;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, ReplicaId, Request, Sequence};
 
-/// Through whom a request came.
+/// How a request reached this replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Source {
-    /// It was in a block that was dropped with its view; goes first (P7).
+    /// From a block that a view change dropped. These requests are proposed first (P7).
     Returned,
-    /// One of our own clients.
+    /// From one of this replica's own clients.
     Own,
-    /// Relayed by a peer; each has its own places (P3).
+    /// Relayed by a peer. Each peer has reserved places in the pool (P3).
     Peer(ReplicaId),
 }
 
-/// A request's name: session and nonce.
+/// A request's ID: its session key and nonce.
 pub(crate) type Name = (PublicKey, Nonce);
 
-/// The pool.
+/// The pending requests, grouped by session.
 #[derive(Debug, Default)]
 pub(crate) struct Pool {
-    /// Sessions of which something waits or was ordered lately.
+    /// The sessions with pending or recently committed requests.
     sessions: BTreeMap<PublicKey, Session>,
-    /// Those of which something was ordered, in the order in which they are forgotten.
+    /// The sessions with committed requests, in eviction order.
     remembered: VecDeque<PublicKey>,
     turns: RoundRobin,
     unproposed: Unproposed,
     own: OwnRequests,
     total: usize,
-    /// Requests that became their session's lowest free one from our own side, for relays (P2).
+    /// Candidates for relaying (P2): each session's lowest unproposed request that no peer relayed,
+    /// with the time since which it has been the lowest.
     pub(crate) lowest: VecDeque<(Instant, PublicKey, Nonce)>,
-    /// The counter of the batches that we cut.
+    /// The number of batches that this replica has created.
     pub(crate) lane_sequence: u64,
 }
 
 impl Pool {
-    /// Requests that wait, proposed or not.
+    /// Returns the number of pending requests, proposed or not.
     pub(crate) const fn len(&self) -> usize {
         self.total
     }
 
-    /// Requests that no proposal of this view holds.
+    /// Returns the number of requests that have not been proposed in this view.
     pub(crate) const fn unproposed(&self) -> usize {
         self.unproposed.len()
     }
 
-    /// Those of them that no peer's places hold (P3).
+    /// Returns the number of unproposed requests that were not relayed by a peer (P3).
     pub(crate) const fn unproposed_own(&self) -> usize {
         self.unproposed.len().saturating_sub(self.unproposed.places())
     }
 
-    /// Operations in our own clients' requests that wait, proposed or not.
+    /// Returns the number of operations in own clients' pending requests, proposed or not.
     pub(crate) const fn own_operations(&self) -> usize {
         self.own.operations
     }
 
-    /// Those that peers' places hold.
+    /// Returns the number of unproposed requests that peers have relayed.
     pub(crate) const fn relayed(&self) -> usize {
         self.unproposed.places()
     }
@@ -80,8 +81,8 @@ impl Pool {
         self.unproposed.oldest()
     }
 
-    /// Everything that waits is forgotten: a state was installed that may hold the outcome of any
-    /// of it, in blocks that are never seen here. Clients that still wait send again (R4, T6).
+    /// Discards all pending requests after a state transfer, because they may have been executed in
+    /// blocks that this replica never sees. Clients that are still waiting will resend (R4, T6).
     pub(crate) fn forget_waiting(&mut self) {
         let mut sessions = core::mem::take(&mut self.sessions);
         sessions.retain(|_, session| {
@@ -97,13 +98,13 @@ impl Pool {
         };
     }
 
-    /// Whether a place is free for an own client's request of this size.
+    /// Returns true if the pool has room for an own client's request of this size.
     pub(crate) const fn has_room(&self, bytes: usize, requests_max: usize, bytes_max: usize) -> bool {
         self.own.count < requests_max && self.own.bytes.saturating_add(bytes) <= bytes_max
     }
 
-    /// P4: of the sessions that have a free request, the one with the most waiting gives up its
-    /// newest, if it has more than `session` would have.
+    /// P4: evicts the newest unproposed request of the session with the most pending requests,
+    /// provided that it has more than `session` would have.
     pub(crate) fn give_way(&mut self, session: &PublicKey) -> Option<Request> {
         let (most, key) = self.own.most()?;
         let mine = self.sessions.get(session).map_or(0, |session| session.own.count);
@@ -115,25 +116,26 @@ impl Pool {
         self.remove(&(key, nonce))
     }
 
-    /// Whether any request of this session waits.
+    /// Returns true if this session has a pending request.
     pub(crate) fn has_waiting(&self, session: &PublicKey) -> bool {
         self.sessions.get(session).is_some_and(|session| !session.waiting.is_empty())
     }
 
-    /// Whether this request waits already, or was ordered.
+    /// Returns true if this request is already pending or committed.
     pub(crate) fn knows(&self, request: &Request) -> bool {
         let session = self.sessions.get(&request.body.session);
         session.is_some_and(|session| session.knows(request))
     }
 
-    /// Offers a request; the caller has made room for it.
+    /// Adds a request unless it is known or exceeds its source's limit. The caller checks the
+    /// pool's overall capacity.
     pub(crate) fn offer(&mut self, request: Request, source: Source, now: Instant) -> Admission {
         let (key, nonce) = (request.body.session, request.body.nonce);
         let session = self.sessions.get(&key);
         if session.is_some_and(|session| session.knows(&request)) {
             return Admission::Known;
         }
-        // B1, P3: bounded per session for our own clients, and per peer for relays.
+        // B1, P3: own clients are limited per session, and relayed requests per peer.
         let is_full = match source {
             Source::Own => session.is_some_and(|session| session.own.count >= REQUESTS_PER_SESSION),
             Source::Peer(peer) => self.unproposed.places_of(peer) >= RELAY_PLACES,
@@ -160,9 +162,8 @@ impl Pool {
         Admission::Added
     }
 
-    /// V2: our own client asks for what a peer has relayed: from now on it is looked after like all
-    /// that came from our side. Else a censor could keep a replica quiet by being the first to show
-    /// it a request.
+    /// V2: treats a relayed request as this replica's own, because a client has now sent it too.
+    /// Otherwise a censor could stop this replica from monitoring a request by relaying it first.
     pub(crate) fn adopt(&mut self, name: &Name, now: Instant) {
         let Some(session) = self.sessions.get_mut(&name.0) else { return };
         let relayed = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_ours());
@@ -183,12 +184,13 @@ impl Pool {
         self.watch(name.0, lowest, now);
     }
 
-    /// P2: a session's lowest free request counts from the moment at which it became that.
+    /// P2: starts the relay timer for a request that has become its session's lowest unproposed
+    /// one.
     fn watch(&mut self, key: PublicKey, lowest: Option<Nonce>, now: Instant) {
         let Some(nonce) = lowest else { return };
         self.lowest.push_back((now, key, nonce));
         if self.lowest.len() > WATCHED_MAX {
-            // B1: entries that were overtaken leave when there are too many.
+            // B1: remove outdated entries when the queue is too long.
             let sessions = &self.sessions;
             self.lowest.retain(|(_, key, nonce)| {
                 sessions.get(key).and_then(|session| session.ours).is_some_and(|lowest| lowest == *nonce)
@@ -196,7 +198,8 @@ impl Pool {
         }
     }
 
-    /// Takes requests for a batch: in order per client, in turn across clients and sources (P6).
+    /// Takes requests for a batch, in nonce order per client and round-robin across clients and
+    /// sources (P6).
     pub(crate) fn take(&mut self, count_max: usize, bytes_max: usize) -> Vec<Request> {
         let mut taken = Vec::new();
         let (mut bytes, mut operations) = (0usize, 0usize);
@@ -206,7 +209,7 @@ impl Pool {
             let Some((_, nonce)) = session.ready else { break };
             let Some(waiting) = session.waiting.get(nonce) else { break };
             bytes = bytes.saturating_add(waiting.bytes);
-            // N8: one too many, and no replica votes for the block.
+            // N8: a block with too many operations would be invalid.
             operations += waiting.request.body.operations.len();
             if !taken.is_empty() && (bytes > bytes_max || operations > MAX_OPERATIONS_PER_BLOCK) {
                 break;
@@ -221,8 +224,8 @@ impl Pool {
         taken
     }
 
-    /// The request is in a proposal of this view. Says when it was first seen, or nothing if one of
-    /// its name was committed lately.
+    /// Marks a request as proposed in this view. Returns when it was first seen, or `None` if a
+    /// request with the same ID was recently committed.
     pub(crate) fn note_proposed(&mut self, name: &Name, now: Instant) -> Option<Instant> {
         let Some(session) = self.sessions.get_mut(&name.0) else { return Some(now) };
         if session.ordered.get(name.1).is_some() {
@@ -236,8 +239,8 @@ impl Pool {
         Some(since)
     }
 
-    /// P7: a view ended: what its proposals held waits again, and relays to its leader are the
-    /// senders' business.
+    /// P7: marks all requests as unproposed after a view change. Relayed requests are dropped
+    /// unless `keeps_relays` is set, because their senders will relay them to the new leader.
     pub(crate) fn release_all(&mut self, now: Instant, keeps_relays: bool) {
         self.unproposed = Unproposed::default();
         self.lowest.clear();
@@ -272,8 +275,8 @@ impl Pool {
         Some(waiting.request)
     }
 
-    /// The request was committed: it waits no more, and is not proposed again. Whether it is the
-    /// first one of its name, as far as is remembered.
+    /// Removes a committed request and remembers it, so that it is not proposed again. Returns true
+    /// if no earlier commit with the same ID is remembered.
     pub(crate) fn commit(&mut self, name: &Name, digest: Digest, at: Sequence) -> bool {
         let session = self.sessions.entry(name.0).or_default();
         if !core::mem::replace(&mut session.is_remembered, true) {
@@ -293,18 +296,18 @@ impl Pool {
         is_first
     }
 
-    /// The block at `at` ordered this request, which left its session as it was. So it may be
-    /// ordered again when its client repeats it.
+    /// Forgets that the block at `at` committed this request, because its nonce was not used up.
+    /// The client can then have it ordered again.
     pub(crate) fn put_off(&mut self, name: &Name, at: Sequence) {
         let Some(session) = self.sessions.get_mut(&name.0) else { return };
-        // What a later block has ordered is judged when that is executed.
+        // If a later block contains the request too, wait for that block's result.
         if session.ordered.get(name.1).is_some_and(|ordered| ordered.at == at) {
             session.ordered.remove(name.1);
         }
     }
 
-    /// A peer that has committed everything up to `committed` relays this request. If it was
-    /// ordered by then, and only then, it may be proposed once more (N17).
+    /// Handles a request relayed by a peer that has committed all blocks up to `committed`. The
+    /// request may be proposed again only if one of those blocks contained it (N17).
     pub(crate) fn note_missed(&mut self, name: &Name, committed: Sequence) {
         let session = self.sessions.get_mut(&name.0);
         if let Some(ordered) = session.and_then(|session| session.ordered.get_mut(name.1)) {
@@ -312,7 +315,7 @@ impl Pool {
         }
     }
 
-    /// B1: of the sessions that have been remembered for longest, nothing is.
+    /// B1: forgets the committed nonces of the oldest sessions once too many are remembered.
     fn forget_sessions(&mut self) {
         while self.remembered.len() > SESSIONS_REMEMBERED
             && let Some(key) = self.remembered.pop_front()
@@ -326,17 +329,17 @@ impl Pool {
         }
     }
 
-    /// Whether all that is remembered of this session's ordered requests came later.
+    /// Returns true if `nonce` is below all remembered committed nonces of this session.
     pub(crate) fn is_long_past(&self, key: &PublicKey, nonce: Nonce) -> bool {
         self.sessions.get(key).and_then(|session| session.ordered.first()).is_some_and(|first| nonce < first)
     }
 
-    /// Whether the request is its session's lowest free one from our own side.
+    /// Returns true if the request is its session's lowest unproposed one that no peer relayed.
     pub(crate) fn is_relayable(&self, name: &Name) -> bool {
         self.sessions.get(&name.0).is_some_and(|session| session.ours == Some(name.1))
     }
 
-    /// The request, if it is that.
+    /// Returns the request if `is_relayable` holds for it.
     pub(crate) fn relayable(&self, name: &Name) -> Option<&Request> {
         let session = self.sessions.get(&name.0).filter(|session| session.ours == Some(name.1))?;
         session.waiting.get(name.1).map(|waiting| &waiting.request)
@@ -360,11 +363,10 @@ impl Pool {
     }
 }
 
-/// What is counted and lined up over all sessions.
+/// The indexes and counters that span all sessions.
 type Tables<'a> = (&'a mut RoundRobin, &'a mut Unproposed, &'a mut OwnRequests);
 
-/// The request is in a proposal. Gives its session's lowest free one from our own side, if that is
-/// another one now.
+/// Marks a request as proposed. Returns the session's next nonce to relay, if that has changed.
 fn mark_proposed(session: &mut Session, name: &Name, (turns, unproposed, own): Tables<'_>) -> Option<Nonce> {
     let waiting = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_proposed)?;
     waiting.is_proposed = true;
@@ -375,7 +377,8 @@ fn mark_proposed(session: &mut Session, name: &Name, (turns, unproposed, own): T
     session.line_up(&name.0, turns)
 }
 
-/// The request waits no more. Gives it, and its session's lowest free one as above.
+/// Removes a pending request. Returns it, with the session's next nonce to relay if that has
+/// changed.
 fn take_out(
     session: &mut Session,
     name: &Name,

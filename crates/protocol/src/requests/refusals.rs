@@ -1,19 +1,21 @@
-//! Requests that were refused because too many wait (P5). What comes behind one of them in its
-//! session would be ordered and held until the refused one comes back, and the session would stand
-//! still meanwhile: so it is refused as well.
+//! Remembers requests that were rejected as busy, so that later requests of the same session are
+//! rejected too (P5).
+//!
+//! Requests execute in nonce order. A later request would only be ordered and then held, and the
+//! session would stall until the rejected one is retried.
 
 use crate::limits::{REFUSAL_COUNTS_US, REFUSAL_LASTS_US, REFUSALS_MAX};
 use alloc::collections::BTreeMap;
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Instant, Nonce, PublicKey};
 
-/// A request that was refused.
+/// A request that was rejected as busy.
 #[derive(Clone, Copy, Debug)]
 struct Refused {
     nonce: Nonce,
-    /// When that began.
+    /// When the request was first rejected.
     since: Instant,
-    /// When it was last.
+    /// When the request was last rejected.
     at: Instant,
 }
 
@@ -23,12 +25,12 @@ impl Refused {
     }
 }
 
-/// What is remembered of refusals.
+/// The recent rejections, by session.
 #[derive(Debug, Default)]
 pub(crate) struct Refusals {
-    /// The lowest refused request of each session.
+    /// The lowest rejected request of each session.
     lowest: BTreeMap<PublicKey, Refused>,
-    /// When those that are over were last dropped.
+    /// When expired entries were last removed.
     swept: Instant,
 }
 
@@ -37,46 +39,47 @@ impl Refusals {
         self.lowest.len()
     }
 
-    /// Whether an earlier request of this session was refused, and has yet to come back.
+    /// Returns true if an earlier request of this session was rejected and has not been accepted
+    /// since.
     pub(crate) fn precede(&self, session: &PublicKey, nonce: Nonce, now: Instant) -> bool {
         let refused = self.lowest.get(session);
-        // An old request that somebody repeats says nothing of those that are under way now.
+        // A replayed request from long ago must not block the session's current requests.
         let is_behind = |lowest: Nonce| lowest < nonce && nonce.since(lowest) < NONCE_WINDOW;
         refused.is_some_and(|refused| is_behind(refused.nonce) && refused.is_recent(now))
     }
 
-    /// Whether this request has come again and again, and was refused for long. Of a session that
-    /// is one at a time.
+    /// Returns true if this request has been rejected repeatedly for a long time. That can apply to
+    /// only one request per session.
     pub(crate) fn have_lasted(&self, session: &PublicKey, nonce: Nonce, now: Instant) -> bool {
         self.since(session, nonce, now).is_some_and(|since| now.since(since) >= REFUSAL_COUNTS_US)
     }
 
-    /// Since when this request has been refused, each time that it came.
+    /// Returns the time since which every attempt to submit this request has been rejected.
     fn since(&self, session: &PublicKey, nonce: Nonce, now: Instant) -> Option<Instant> {
         let refused = self.lowest.get(session)?;
         (refused.nonce == nonce && refused.is_recent(now)).then_some(refused.since)
     }
 
-    /// This request is refused.
+    /// Records that a request was rejected.
     pub(crate) fn add(&mut self, session: PublicKey, nonce: Nonce, now: Instant) {
         if self.precede(&session, nonce, now) {
-            // The earlier one counts from its own refusal: if it never comes back, it holds up no
-            // request for good.
+            // Do not refresh the earlier rejection. It must expire if that request is never
+            // retried.
             return;
         }
         if self.lowest.len() >= REFUSALS_MAX && now.since(self.swept) >= REFUSAL_LASTS_US / 4 {
             self.swept = now;
             self.lowest.retain(|_, refused| refused.is_recent(now));
         }
-        // B1: beyond the bound a request may be held, as it may when replicas hear a session's
-        // requests in another order.
+        // B1: when the table is full, later requests may be admitted and then held. That is
+        // harmless, and also happens when requests arrive out of order.
         if self.lowest.len() < REFUSALS_MAX || self.lowest.contains_key(&session) {
             let since = self.since(&session, nonce, now).unwrap_or(now);
             self.lowest.insert(session, Refused { nonce, since, at: now });
         }
     }
 
-    /// This request waits after all, or was ordered.
+    /// Clears the rejection of a request that has now been accepted or committed.
     pub(crate) fn end(&mut self, session: &PublicKey, nonce: Nonce) {
         if self.lowest.get(session).is_some_and(|refused| refused.nonce == nonce) {
             self.lowest.remove(session);

@@ -1,4 +1,4 @@
-//! Requests on their way to the leader, and when one counts as bypassed (P1, P2, V2).
+//! Relays pending requests to the leader, and detects a leader that censors them (P1, P2, V2).
 
 use crate::limits::RELAY_PLACES;
 use crate::output::Recipients;
@@ -10,37 +10,36 @@ use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, Instant, Message, Nonce, Request};
 
-/// V2: a relay is late after a window and so many times what relays to this leader wait on average,
-/// ...
+/// V2: a relayed request is overdue after one view timeout plus this multiple of the average wait.
 const WAITS_PATIENCE: u64 = 4;
-/// ... but never later than after so many windows: a censor must not hide behind an overload that
-/// it feigns.
+/// The maximum wait in view timeouts, so that a censor cannot hide behind a feigned overload.
 pub(super) const WINDOWS_PATIENCE: u64 = 8;
-/// V2: that average is over about as many relays as are under way, and over so many at least.
+/// V2: the minimum span of the moving average, which otherwise covers as many requests as are
+/// outstanding.
 const WAITS_AVERAGED_MIN: u64 = 8;
 
-/// A request that was relayed and is not ordered yet.
+/// A request that was relayed to the leader and is not ordered yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Relay {
-    /// When it was relayed.
+    /// When the request was first relayed.
     first: Instant,
-    /// Since when it has been the lowest one of its session (P2).
+    /// The time since which it has been its session's lowest unordered request (P2).
     at: Instant,
-    /// When it was sent last.
+    /// When the request was last sent.
     sent: Instant,
 }
 
-/// What this replica has relayed to the leader of this view.
+/// The requests that this replica has relayed to the current leader.
 #[derive(Debug, Default)]
 pub(crate) struct Relays {
-    /// At most `RELAY_PLACES`.
+    /// The relayed requests that are not ordered yet, at most `RELAY_PLACES`.
     pub(super) outstanding: BTreeMap<Name, Relay>,
-    /// When anything new was last ordered.
+    /// When a new request was last ordered.
     pub(super) ordered_at: Instant,
-    /// The latest first sight among all requests that were ordered in this view.
+    /// The latest arrival time of any request ordered in this view.
     pub(super) newest_ordered: Instant,
-    /// How long relays to this leader wait for their order, a moving average; 0 while none was
-    /// ordered.
+    /// The moving average of the time from relaying a request to its being ordered, or 0 without
+    /// samples.
     wait_us: u64,
 }
 
@@ -49,25 +48,24 @@ impl Relays {
         self.outstanding.len()
     }
 
-    /// A view begins: everything goes to its leader anew.
+    /// Resets the state, so that all requests are relayed again to the new leader.
     pub(crate) fn begin(&mut self) {
         *self = Self::default();
     }
 
-    /// A relayed request is ordered.
+    /// Updates the average wait when a relayed request is ordered.
     pub(super) fn measure(&mut self, name: &Name, now: Instant) {
         let Some(relay) = self.outstanding.remove(name) else { return };
         let (us, old) = (now.since(relay.at), self.wait_us);
-        // Under load a block or two may hold only such as were quick, and the others are no later
-        // for that.
+        // Average over many requests, because under load a block or two may contain only fast ones.
         let under_way = u64::try_from(self.outstanding.len()).unwrap_or(u64::MAX);
         let over = under_way.max(WAITS_AVERAGED_MIN);
         self.wait_us = if old == 0 { us } else { old.saturating_sub(old / over).saturating_add(us / over) };
     }
 
-    /// P2: an earlier request of the session is ordered, of which only the leader knew, so what was
-    /// relayed is the lowest from now on. That excuses a leader for so long and no longer: the
-    /// client may be in league with it.
+    /// P2: restarts the timers of a session's relayed requests, because the leader has ordered an
+    /// earlier request that only it knew. This excuses a delay of at most `most_us`, because the
+    /// client may be colluding with the leader.
     pub(super) fn on_earlier(&mut self, (session, nonce): &Name, now: Instant, most_us: u64) {
         let later = (*session, nonce.next())..=(*session, Nonce(u64::MAX));
         for (_, relay) in self.outstanding.range_mut(later) {
@@ -79,14 +77,15 @@ impl Relays {
 }
 
 impl Replica {
-    /// How long a request may wait for a proposal before it is relayed.
+    /// Returns how long a request may wait for a proposal before it is relayed to the leader.
     fn relay_patience_us(&self) -> u64 {
         if self.quorum.relays_at_once() {
-            // P1: clients send to the leader alone (R4), so whoever came here knew another one.
+            // P1: in this mode clients send only to the leader (R4), so this client has the wrong
+            // leader.
             return 0;
         }
-        // P1: the debt time of the performance rule, after the block that is under way and the
-        // pause behind it. Else all that waits for its turn under load would travel once more.
+        // P1: allow the leader's deadline, plus time for the block in flight and the pause after
+        // it. Otherwise, under load, every queued request would be sent twice.
         let turn_us = self.timers.commit_time_us.saturating_mul(2);
         let debt_us = self.performance_debt_us().map(|debt| debt.saturating_add(turn_us.min(debt)));
         debt_us.map_or_else(|| self.window_us(), |us| us.min(self.window_us()))
@@ -94,7 +93,7 @@ impl Replica {
 
     pub(crate) fn relay_on_time(&mut self) {
         if self.is_leader() {
-            // Nothing of it is for anybody else; with the next view the list begins anew.
+            // The leader relays nothing. The queue is rebuilt in the next view.
             return self.pool.lowest.clear();
         }
         if self.pool.lowest.is_empty() {
@@ -105,7 +104,7 @@ impl Replica {
         while self.relays.len() < RELAY_PLACES {
             let Some((since, key, nonce)) = self.pool.lowest.front().copied() else { break };
             let name = (key, nonce);
-            // P2: only a session's lowest unordered nonce is relayed; the others' turn comes.
+            // P2: relay only a session's lowest unordered nonce. Later ones follow in turn.
             let is_current = self.pool.is_relayable(&name) && !self.relays.outstanding.contains_key(&name);
             if is_current && since.plus(patience) > self.now && !self.hands_on(since) {
                 break;
@@ -145,7 +144,8 @@ impl Replica {
         }
     }
 
-    /// T6: relays are sent again while they are not ordered; the leader knows them by their names.
+    /// T6: resends relayed requests until they are ordered. The leader ignores duplicates by their
+    /// ID.
     pub(crate) fn resend_relays(&mut self) {
         if self.is_leader() {
             return;
@@ -177,38 +177,38 @@ impl Replica {
         Some(if self.hands_on(first.0) { self.now } else { first.0.plus(self.relay_patience_us()) })
     }
 
-    /// V2: when a relayed request counts as bypassed.
+    /// V2: returns the earliest time at which a relayed request counts as skipped by the leader.
     pub(crate) fn bypassed_at(&self) -> Option<Instant> {
         if self.relays.len() == 0 {
             return None;
         }
-        // D8: a replica that sits out may be the last one that a quorum needs against a leader that
-        // serves no client any more.
+        // D8: an abstaining replica checks this too, because a quorum against a leader that serves
+        // no clients may need its SUSPECT.
         let has_begun = self.is_open() || (self.current.has_committed && !self.is_lagging());
-        // E10: while execution is behind here, it is the load and not the leader that holds
-        // requests back.
-        // H8: above a change the leader may order none.
+        // E10: while execution is behind, the delay is due to load and not to the leader. H8: after
+        // a membership change, the leader must not order requests.
         if self.is_execution_behind() || !has_begun || self.is_closing() {
             return None;
         }
         let window = self.window_us();
-        // A leader that more is asked of than it can order serves all in turn, so no wait is many
-        // times as long as another; a censor's victim waits for ever.
+        // An overloaded leader serves clients in turn, so all waits are similar to the average. A
+        // censored request waits forever.
         let patience = window.saturating_add(self.relays.wait_us.saturating_mul(WAITS_PATIENCE));
         let patience = patience.min(window.saturating_mul(WINDOWS_PATIENCE));
         let due_of = |at: Instant| {
             if self.relays.newest_ordered > at {
-                // Requests that were relayed or first seen later were ordered.
+                // The leader has ordered requests that arrived after this one was relayed.
                 at.plus(patience)
             } else {
-                // Nothing at all was ordered.
+                // No later request was ordered, so count from when the leader last ordered
+                // anything.
                 at.max(self.relays.ordered_at).plus(window)
             }
         };
         let mut earliest: Option<Instant> = None;
         for (name, Relay { at, .. }) in &self.relays.outstanding {
             let due = due_of(*at);
-            // Asked at each step, so the pool is looked at only where it matters.
+            // This runs at every step, so look in the pool only if the result could change.
             if earliest.is_none_or(|earliest| due < earliest) && self.pool.is_relayable(name) {
                 earliest = Some(due);
             }

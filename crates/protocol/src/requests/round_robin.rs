@@ -1,17 +1,17 @@
-//! Whose request is proposed next: in turn across sources, and of each across its sessions (P3, P6,
-//! P7).
+//! Round-robin scheduling of requests: first across sources, then across each source's sessions
+//! (P3, P6, P7).
 
 use crate::requests::pool::Source;
 use alloc::collections::{BTreeMap, BTreeSet};
 use outvote_types::PublicKey;
 
-/// Sessions whose lowest free request came through the same source, served in rounds. A newcomer
-/// waits for the next round: otherwise a stream of new sessions could keep all others waiting.
+/// The sessions whose next request came from the same source. They are served in rounds. A new
+/// session waits for the next round, so that a stream of new sessions cannot starve the others.
 #[derive(Debug, Default)]
 struct Line {
-    /// Whose turn in this round is still to come.
+    /// The sessions still to be served in this round.
     round: BTreeSet<PublicKey>,
-    /// Who waits for the next round.
+    /// The sessions waiting for the next round.
     next: BTreeSet<PublicKey>,
 }
 
@@ -30,7 +30,7 @@ impl Line {
         }
     }
 
-    /// The first one had its turn.
+    /// Moves a session that has just been served to the next round.
     fn serve(&mut self, session: PublicKey) {
         if self.round.is_empty() {
             core::mem::swap(&mut self.round, &mut self.next);
@@ -41,17 +41,17 @@ impl Line {
     }
 }
 
-/// All sessions that have something to propose.
+/// The schedule of all sessions that have an unproposed request.
 #[derive(Debug, Default)]
 pub(crate) struct RoundRobin {
     lines: BTreeMap<Source, Line>,
-    /// Which source was served last.
+    /// The source that was served last.
     last: Option<Source>,
 }
 
 impl RoundRobin {
-    /// A session's lowest free request comes through another source now, or through one at last, or
-    /// there is none any more.
+    /// Moves a session between queues when the source of its next request changes. `None` means
+    /// that it has no unproposed request.
     pub(crate) fn change(&mut self, session: &PublicKey, from: Option<Source>, to: Option<Source>) {
         if from == to {
             return;
@@ -64,18 +64,18 @@ impl RoundRobin {
         }
     }
 
-    /// The source and session whose turn it is.
+    /// Returns the source and session to serve next.
     pub(crate) fn next(&self) -> Option<(Source, PublicKey)> {
         let mut busy = self.lines.iter().filter_map(|(source, line)| Some((*source, *line.first()?)));
         let first = busy.next()?;
-        // P7: what a dropped block held goes first. P3: relays and own clients in turn.
+        // P7: requests from dropped blocks go first. P3: peers and own clients take turns.
         let is_next =
             |source: Source| source == Source::Returned || self.last.is_none_or(|last| source > last);
         let mut turns = core::iter::once(first).chain(busy);
         Some(turns.find(|(source, _)| is_next(*source)).unwrap_or(first))
     }
 
-    /// It had its turn.
+    /// Records that this source and session have been served.
     pub(crate) fn served(&mut self, source: Source, session: PublicKey) {
         self.last = Some(source);
         self.lines.entry(source).or_default().serve(session);

@@ -1,4 +1,4 @@
-//! What is known of a session: its requests that wait, and those that were ordered lately.
+//! Per-session state: a client's pending and recently committed requests.
 
 use crate::requests::nonce_map::NonceMap;
 use crate::requests::own_requests::Share;
@@ -6,70 +6,72 @@ use crate::requests::pool::Source;
 use crate::requests::round_robin::RoundRobin;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request, Sequence};
 
-/// What became of a request that was offered to the pool.
+/// The result of offering a request to the pool.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Admission {
-    /// It waits.
+    /// The request was added.
     Added,
-    /// It waits already, or was ordered.
+    /// The request is already pending or committed.
     Known,
-    /// There is no room for it.
+    /// The pool has no room for the request.
     Full,
 }
 
-/// A request that waits.
+/// A pending request.
 #[derive(Debug)]
 pub(crate) struct Waiting {
     pub(crate) request: Request,
     pub(crate) bytes: usize,
     pub(crate) operations: usize,
     pub(crate) source: Source,
-    /// When it was first seen.
+    /// When the request first arrived.
     pub(crate) since: Instant,
-    /// In a block of this view that we voted for or proposed.
+    /// Whether the request is in a block of this view that this replica proposed or voted for.
     pub(crate) is_proposed: bool,
 }
 
 impl Waiting {
-    /// Whether it came from our own side, so that we see to it that it is ordered.
+    /// Returns true if no peer relayed the request, so that this replica must ensure that it is
+    /// ordered.
     pub(crate) const fn is_ours(&self) -> bool {
         !matches!(self.source, Source::Peer(_))
     }
 }
 
-/// A request that was ordered lately.
+/// A recently committed request.
 #[derive(Debug)]
 pub(crate) struct Ordered {
     pub(crate) digest: Digest,
     pub(crate) at: Sequence,
-    /// A peer that has passed this block knows nothing of it, so it may be proposed again.
+    /// Whether a peer has committed this block but forgotten the request, so that it may be
+    /// proposed again.
     pub(crate) is_missed: bool,
 }
 
-/// What is known of a session.
+/// The pool's state for one client session.
 #[derive(Debug, Default)]
 pub(crate) struct Session {
     pub(crate) waiting: NonceMap<Waiting>,
-    /// Those of them that are our own client's.
+    /// The counts of the pending requests that came directly from the client.
     pub(crate) own: Share,
-    /// Its lowest free request, and its place among the sessions that have something to propose.
+    /// The source and nonce of the lowest unproposed request, which determine the session's queue.
     pub(crate) ready: Option<(Source, Nonce)>,
-    /// The lowest free one from our own side, for relays (P2).
+    /// The lowest unproposed nonce that no peer relayed, which is the next to relay (P2).
     pub(crate) ours: Option<Nonce>,
-    /// What was ordered lately, to avoid proposing it again. The executor alone decides what is
-    /// executed.
+    /// Recently committed requests, to avoid proposing them again. This is only an optimisation,
+    /// because the executor decides what is executed.
     pub(crate) ordered: NonceMap<Ordered>,
-    /// Whether it has its place among the sessions that are remembered, also when all that it had
-    /// ordered was put off.
+    /// Whether the session is in the pool's `remembered` queue, even if `ordered` is empty again.
     pub(crate) is_remembered: bool,
 }
 
 impl Session {
-    /// Whether a request of this nonce waits, or this very one is known to be committed. Another
-    /// one under a committed nonce is ordered too, and the executor answers "nonce reused".
+    /// Returns true if a request with this nonce is pending, or if this exact request is committed.
+    /// A different request with a used nonce is ordered anyway, so that the executor can answer
+    /// "nonce reused".
     pub(crate) fn knows(&self, request: &Request) -> bool {
         let nonce = request.body.nonce;
-        // It is hashed only where that matters: most are new.
+        // Hash the request only if its nonce was committed, because most requests are new.
         let ordered = self.ordered.get(nonce).filter(|ordered| !ordered.is_missed);
         self.waiting.get(nonce).is_some() || ordered.is_some_and(|held| held.digest == request.digest())
     }
@@ -78,14 +80,14 @@ impl Session {
         self.waiting.is_empty() && !self.is_remembered
     }
 
-    /// Goes where its lowest free request belongs. Gives the lowest one from our own side if it was
-    /// another before.
+    /// Moves the session to the queue of its lowest unproposed request. Returns the next nonce to
+    /// relay, if that has changed.
     pub(crate) fn line_up(&mut self, key: &PublicKey, turns: &mut RoundRobin) -> Option<Nonce> {
         let mut free = self.waiting.iter().filter(|(_, waiting)| !waiting.is_proposed);
         let lowest = free.next();
         let ready = lowest.map(|(nonce, waiting)| (waiting.source, nonce));
-        // V2: a lower one that a peer relayed, perhaps long ago executed, hides nothing of what our
-        // own clients wait for.
+        // V2: skip requests that peers relayed. One with a lower nonce, perhaps executed long ago,
+        // must not hide a request that this replica's own client is waiting for.
         let ours = lowest.into_iter().chain(free).find(|(_, waiting)| waiting.is_ours());
         let ours = ours.map(|(nonce, _)| nonce);
         let before = core::mem::replace(&mut self.ready, ready);

@@ -1,21 +1,21 @@
-//! The waiting requests that no proposal of this view holds, counted.
+//! Counts the pending requests that have not been proposed in this view.
 
 use crate::requests::pool::Source;
 use crate::requests::session::Waiting;
 use alloc::collections::BTreeMap;
 use outvote_types::{Instant, ReplicaId};
 
-/// How many they are, how large, how old, and whose.
+/// The count, size, age and sources of the unproposed requests.
 #[derive(Debug, Default)]
 pub(crate) struct Unproposed {
     count: usize,
     bytes: usize,
-    /// How many were first seen at each moment.
+    /// The number of requests by arrival time.
     since: BTreeMap<Instant, usize>,
-    /// P3: how many places each peer's relays hold: from the relay to the proposal, as the peer
-    /// counts them too.
+    /// P3: the number of reserved places that each peer is using. A request uses a place until it
+    /// is proposed, which matches the peer's own count.
     places: BTreeMap<ReplicaId, usize>,
-    /// All of them: each step of a replica asks for it.
+    /// The sum of `places`, cached because every step reads it.
     held: usize,
 }
 
@@ -57,22 +57,22 @@ impl Unproposed {
         self.bytes
     }
 
-    /// When the oldest was first seen.
+    /// Returns when the oldest unproposed request arrived.
     pub(crate) fn oldest(&self) -> Option<Instant> {
         self.since.first_key_value().map(|(since, _)| *since)
     }
 
-    /// Places that this peer's relays hold.
+    /// Returns the number of unproposed requests that `peer` has relayed.
     pub(crate) fn places_of(&self, peer: ReplicaId) -> usize {
         self.places.get(&peer).copied().unwrap_or(0)
     }
 
-    /// The most that one peer's relays hold.
+    /// Returns the highest number of unproposed requests relayed by any one peer.
     pub(crate) fn places_of_one(&self) -> usize {
         if self.held == 0 { 0 } else { self.places.values().copied().max().unwrap_or(0) }
     }
 
-    /// All that peers' relays hold.
+    /// Returns the number of unproposed requests relayed by all peers.
     pub(crate) const fn places(&self) -> usize {
         self.held
     }

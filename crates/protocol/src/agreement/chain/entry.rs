@@ -1,39 +1,40 @@
-//! A block as its parts come in.
+//! Assembles a block from its header and batches, which may arrive separately.
 
 use crate::agreement::member_set::MemberSet;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::{Batch, Block, BoundedVec, Digest, Instant, Sealed, SignedHeader, WallTime};
 
-/// A header that was heard of, and its batches as they come in.
+/// A known header, together with the batches received for it so far.
 #[derive(Debug)]
 pub(crate) struct HeldBlock {
     pub(crate) header: SignedHeader,
-    /// By the header's positions; emptied when the block is whole.
+    /// The received batches, in the header's order. Emptied once the block is complete.
     pub(crate) parts: Vec<Option<Sealed<Batch>>>,
-    /// The whole, consistent block.
+    /// The block, once it is complete and its batches match its header.
     pub(crate) block: Option<Arc<Block>>,
-    /// The header is known to tell the truth of the batches: it was just made from them here, they
-    /// were compared before, or its leader is trusted.
+    /// Whether the header is already known to match the batches: this replica built it, compared
+    /// them earlier, or trusts the leader.
     pub(crate) is_compared: bool,
-    /// Breaks a rule that only its batches show (N8); never voted for.
+    /// Whether the batches break a validity rule (N8). An invalid block never gets a vote.
     pub(crate) invalid: bool,
-    /// Whether the block was handed to the disk.
+    /// Whether the block has been queued for writing to the log.
     pub(crate) written: bool,
-    /// Whether it was read from the log at the start.
+    /// Whether the block was read from the log at startup.
     pub(crate) from_log: bool,
-    /// Whether all ancestors down to the committed block are held too. A memory of
+    /// Whether all uncommitted ancestors are stored too. Caches the result of
     /// [`Chain::holds`](super::Chain::holds).
     pub(super) attached: bool,
-    /// The wall-clock time of first receipt, which the timely rule judges (W2).
+    /// The wall-clock time at which the header first arrived, for the timestamp check (W2).
     pub(crate) received_wall: WallTime,
-    /// When it became whole, or its header came.
+    /// When the block became complete. Until then, when its latest part arrived.
     pub(super) whole_at: Instant,
-    /// Whether its requests were taken note of in this view.
+    /// Whether the block's requests have been marked as ordered in this view.
     pub(crate) ordered: bool,
-    /// Who prepared it, hence holds it; of no use, and not kept, once all blocks are whole.
+    /// The replicas that prepared the block and can therefore supply it. Updated only while some
+    /// block is incomplete.
     pub(crate) echoers: MemberSet,
-    /// When its missing batches are asked for next, and how often they were.
+    /// When to request the missing batches next. `fetches` counts the attempts so far.
     pub(crate) fetch_due: Instant,
     pub(crate) fetches: usize,
 }
@@ -61,14 +62,14 @@ impl HeldBlock {
         entry
     }
 
-    /// Bytes of the batches that are here.
+    /// Returns the total size of the batches received so far.
     pub(super) fn held(&self) -> usize {
         let is_here = |at: usize| self.block.is_some() || self.parts.get(at).is_some_and(Option::is_some);
         let named = self.header.body.batches.iter().enumerate().filter(|(at, _)| is_here(*at));
         named.map(|(_, batch)| usize::try_from(batch.bytes).unwrap_or(usize::MAX)).sum()
     }
 
-    /// The digests of batches that are not here yet.
+    /// Returns the digests of the batches that are still missing.
     pub(crate) fn missing(&self) -> Vec<Digest> {
         if self.block.is_some() {
             return Vec::new();
@@ -77,15 +78,15 @@ impl HeldBlock {
         named.filter(|(_, part)| part.is_none()).map(|(named, _)| named.digest).collect()
     }
 
-    /// Puts a batch in its place. The block may be whole then, or found invalid.
+    /// Adds a batch, which may complete the block or reveal that it is invalid.
     pub(crate) fn fill(&mut self, batch: &Sealed<Batch>, now: Instant) {
         if self.block.is_some() || self.invalid {
             return;
         }
         for (named, part) in self.header.body.batches.iter().zip(&mut self.parts) {
             if named.digest == batch.digest() && part.is_none() {
-                // N8, B2: under a false size it would be held uncounted for as long as the rest
-                // does not come.
+                // N8, B2: a header that understates a batch's size could bypass the memory budget
+                // for as long as the block stays incomplete.
                 if usize::try_from(named.bytes) != Ok(batch.encoded_bytes()) {
                     self.invalid = true;
                     return;
@@ -103,7 +104,7 @@ impl HeldBlock {
         }
         let batches = core::mem::take(&mut self.parts).into_iter().flatten().collect();
         let block = Block { header: self.header.clone(), batches: BoundedVec::truncated(batches) };
-        // N8: counts, sizes and payload root must be those of the batches.
+        // N8: the header's counts, sizes and payload root must match the batches.
         if self.is_compared || block.is_consistent() {
             self.block = Some(Arc::new(block));
         } else {

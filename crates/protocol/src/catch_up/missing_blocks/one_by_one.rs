@@ -1,4 +1,4 @@
-//! Blocks that no peer sends in a row: each is asked for by itself (C5, D23).
+//! Fetches blocks individually when no peer can send them as a range (C5, D23).
 
 use crate::limits::ONE_BY_ONE_MAX;
 use crate::replica::Replica;
@@ -6,65 +6,64 @@ use alloc::vec::Vec;
 use outvote_types::{Certificate, Digest, ReplicaId, Sequence};
 
 impl Replica {
-    /// Whether blocks are known to be agreed on that are not here.
+    /// Returns true if this replica knows of committed blocks that it does not have.
     pub(crate) const fn is_lagging(&self) -> bool {
         self.catch_up.committed.is_some()
     }
 
-    /// The highest slot that is known to be final, whether its block is here or not.
+    /// Returns the highest sequence number known to be committed, even if its block is missing.
     pub(crate) fn known_final(&self) -> Sequence {
         let agreed = self.agreed();
         self.catch_up.committed.as_ref().map_or(agreed, |certificate| certificate.sequence.max(agreed))
     }
 
-    /// Starts to obtain the block that a view begins on, and its ancestors.
+    /// Starts fetching a view's base block and its ancestors.
     pub(crate) fn need_base(&mut self, id: Digest, sequence: Sequence, sources: Vec<ReplicaId>) {
         let is_new = sequence > self.chain.committed && !self.catch_up.needs.contains_key(&id);
         if is_new && !self.is_lagging() {
-            // C9: one that was perhaps abandoned with its view makes room, as it does for what was
-            // agreed on. That comes first: the two would otherwise push each other out, and be
-            // asked for anew, with each block that comes.
+            // C9: like a committed block, the base may evict a block that was perhaps dropped.
+            // Committed blocks take priority, or the two fetches would keep evicting each other.
             self.catch_up.has_room(true, sequence);
         }
         self.need(id, sequence, sources);
     }
 
-    /// Whether blocks up to here are gathered one by one.
+    /// Returns true if the blocks up to `height` are being fetched individually.
     pub(super) fn takes_one_by_one(&self, height: Sequence) -> bool {
         if let Some(end) = &self.catch_up.one_by_one_until {
             return height <= end.sequence;
         }
-        // D23: each view that fails may leave one block more that is certified and not agreed on,
-        // and all of them are needed.
+        // D23: there is no distance limit for uncommitted blocks. Each failed view may leave one
+        // more certified block, and all of them are needed.
         let is_near =
             self.catch_up.committed.is_none() || height.since(self.chain.committed) <= ONE_BY_ONE_MAX;
-        // B2: a certificate covers them, so they may take more than the room where nothing else
-        // leads on.
+        // B2: these blocks are certified, so they may exceed the budget if nothing else makes
+        // progress.
         let has_room = self.catch_up.in_vain > 1 || self.chain.has_room_for(0);
         self.catch_up.in_vain > 0 && is_near && has_room
     }
 
-    /// D23: whether more blocks are gathered one by one once it is found that no peer has the
-    /// range.
+    /// D23: returns true if a failed range fetch should fall back to fetching blocks individually.
     pub(crate) fn may_gather(&self) -> bool {
         self.catch_up.in_vain == 0 || (self.catch_up.in_vain == 1 && !self.chain.has_room_for(0))
     }
 
-    /// D23: no peer has the range; each of its blocks may be left somewhere.
+    /// D23: switches to individual fetches. No peer has the whole range, but each block may survive
+    /// on some peer.
     pub(crate) fn gather_one_by_one(&mut self) {
         self.catch_up.in_vain = self.catch_up.in_vain.saturating_add(1);
         self.catch_up.end_range(self.now);
         self.pursue_all();
     }
 
-    /// C5: no message has room for the blocks up to this certificate.
+    /// C5: fetches the blocks up to `end` individually, because they do not fit into one message.
     pub(crate) fn gather_up_to(&mut self, end: &Certificate) {
         self.catch_up.one_by_one_until = Some(end.clone());
         self.need_certified(end, None);
         self.gather_one_by_one();
     }
 
-    /// C5: once they are here, what follows comes in a row again.
+    /// C5: returns to range fetches once the individually fetched blocks have all arrived.
     pub(super) fn end_one_by_one(&mut self) {
         let chain = &mut self.chain;
         let is_here = |end: &mut Certificate| chain.holds(end.id, end.sequence);
@@ -74,7 +73,7 @@ impl Replica {
         }
     }
 
-    /// C10: the next piece is asked first of the peer that is quick to send a missing block.
+    /// C10: records who delivered a missing block, so that a fast peer is asked first next time.
     pub(crate) fn on_missing_block(&mut self, id: &Digest, from: ReplicaId) {
         let quick_us = self.fetch_retry_us() / 2;
         if let Some(piece_fetch) = self.catch_up.piece_fetches.get(id) {
@@ -82,9 +81,9 @@ impl Replica {
         }
     }
 
-    /// C10: "gone" would end what a peer sends of a state as well. So while one is fetched, no peer
-    /// is asked for a block below it that the peer has given up, or that was perhaps never agreed
-    /// on.
+    /// C10: returns true if `source` may be asked for this block. A "gone" response would also
+    /// cancel a state transfer from that peer. During a transfer, a block up to the checkpoint is
+    /// therefore requested only if it is committed and the peer has not reported discarding it.
     pub(super) fn may_ask_for_block(&self, source: ReplicaId, piece: Digest, height: Sequence) -> bool {
         let is_replaced = self.checkpoints.is_fetching() && height <= self.checkpoints.stable_sequence();
         if !is_replaced {

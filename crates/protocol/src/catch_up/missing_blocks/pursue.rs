@@ -1,4 +1,4 @@
-//! Asking for what a wanted block lacks, until it is here (C9, C10).
+//! Requests the missing pieces of needed blocks, and retries until they arrive (C9, C10).
 
 use crate::agreement::Missing;
 use crate::catch_up::missing_blocks::{CatchUp, Need};
@@ -12,7 +12,8 @@ use alloc::vec::Vec;
 use outvote_types::{BoundedVec, Certificate, Digest, Fetch, Phase, ReplicaId, Sequence};
 
 impl Replica {
-    /// The time that a proposal's batches may take after its echo before they are asked for.
+    /// Returns how long to wait for a block's batches, after its header arrives, before fetching
+    /// them.
     pub(crate) fn fetch_delay_us(&self) -> u64 {
         self.config.tunables.timeout_base_us / 20
     }
@@ -21,16 +22,15 @@ impl Replica {
         self.config.tunables.timeout_base_us / 4
     }
 
-    /// Starts to obtain a block and its ancestors from these replicas.
+    /// Starts fetching a block and its ancestors from `sources`.
     pub(crate) fn need(&mut self, id: Digest, sequence: Sequence, sources: Vec<ReplicaId>) {
         self.need_as(id, sequence, sources, false);
     }
 
-    /// Starts to obtain a certified block and its ancestors from those who voted for it, and from
-    /// `shown_by`.
+    /// Starts fetching a certified block and its ancestors from its voters and from `shown_by`.
     pub(crate) fn need_certified(&mut self, certificate: &Certificate, shown_by: Option<ReplicaId>) {
-        // C12: where only the leader shows its blocks, somebody else shows this one because that
-        // one cannot be reached.
+        // C12: in crash-tolerant mode, a certificate from another peer suggests that the leader is
+        // unreachable, so ask that peer first.
         let (first, last) =
             if self.quorum.only_leader_shows_blocks() { (shown_by, None) } else { (None, shown_by) };
         let voters = certificate.votes.iter().map(|(replica, _)| *replica);
@@ -71,11 +71,11 @@ impl Replica {
         }
     }
 
-    /// Sees to it that the next missing piece of a needed block is asked for.
+    /// Requests the next missing piece of a needed block, unless a request is outstanding.
     fn pursue(&mut self, id: Digest) {
         let now = self.now;
         let Some(need) = self.catch_up.needs.get(&id) else { return };
-        // This runs at every step, and the way down to what is missing can be long.
+        // Return early if possible: this runs at every step, and walking the chain can be slow.
         if need.due > now && need.missing.is_some_and(|missing| self.chain.still_lacks(missing)) {
             return;
         }
@@ -98,7 +98,7 @@ impl Replica {
             self.catch_up.piece_fetches.entry(piece).or_insert_with(|| PieceFetch::new(now, first));
         piece_fetch.add_sources(need.sources.iter().copied());
         if piece_fetch.due > now {
-            // C10: another need waits for the same piece, and it was asked for.
+            // C10: the same piece has already been requested for another `Need`.
             need.due = piece_fetch.due;
             return;
         }
@@ -110,7 +110,7 @@ impl Replica {
         }
     }
 
-    /// Asks the next peer for a piece, or for the range that it lies in.
+    /// Asks the next peer for a piece, or for a range that contains it.
     fn ask(&mut self, piece: Digest, missing: Missing) {
         let entry = self.chain.entries.get(&piece);
         let height = match (missing, entry) {
@@ -120,8 +120,7 @@ impl Replica {
         };
         let lacking = entry.map_or_else(Vec::new, |entry| entry.missing());
         let holds_some = entry.is_some_and(|entry| lacking.len() < entry.parts.len());
-        // C5: far behind, so committed blocks come as a range, also where their headers are known
-        // already.
+        // C5: when far behind, fetch committed blocks as a range, even if their headers are known.
         let is_far = height.since(self.chain.committed) > RANGE_FROM_SLOTS && !self.takes_one_by_one(height);
         let (now, retry_us) = (self.now, self.fetch_retry_us());
         let is_one_by_one = self.catch_up.one_by_one_until.is_some();
@@ -132,12 +131,11 @@ impl Replica {
         piece_fetch.waits_for_range = is_far;
         piece_fetch.turn(missing);
         if is_far && is_paused {
-            // E10, C5: no peer is asked, so none fails to answer.
+            // E10, C5: the range is paused, so this does not count as an unanswered request.
             piece_fetch.forgive();
         }
         if piece_fetch.rounds_unanswered() > 0 {
-            // D23: those who are said to hold it may have lost it, and another may have it all the
-            // same.
+            // D23: the expected sources may have lost the block, so try every replica.
             piece_fetch.add_sources(all);
         }
         piece_fetch.wait(now, retry_us);
@@ -151,14 +149,14 @@ impl Replica {
             }
         }
         if is_far {
-            // C5: what lies beyond them comes once they are here.
+            // C5: later blocks are fetched after the individually fetched ones have arrived.
             if !is_one_by_one {
                 self.start_range(height, &sources);
             }
             return;
         }
-        // C9: batches alone are served from memory only, and a replica that committed the block
-        // long ago has it in its archive.
+        // C9: retry by requesting the whole block. Peers serve single batches only from memory, but
+        // whole blocks also from their archive.
         let fetch = if holds_some && !is_repeated {
             Fetch::Batches { digests: BoundedVec::truncated(lacking), replica: me }
         } else {
@@ -169,7 +167,8 @@ impl Replica {
         }
     }
 
-    /// The peer does not have what it was asked for: the next one is asked at once.
+    /// Handles a peer's response that it lacks a requested block by asking the next peer
+    /// immediately.
     pub(crate) fn on_block_gone(&mut self, from: ReplicaId) {
         let now = self.now;
         let mut goes_on = BTreeSet::new();
@@ -186,7 +185,7 @@ impl Replica {
         self.pursue_all();
     }
 
-    /// D25: an agreed block that no peer sends is named, once.
+    /// D25: reports to the operator, once, a committed block that no peer can supply.
     pub(crate) fn report_missing(&mut self, sequence: Sequence, id: Option<Digest>) {
         if self.catch_up.reported != sequence {
             self.catch_up.reported = sequence;
@@ -194,13 +193,13 @@ impl Replica {
         }
     }
 
-    /// Data came in: whatever waited for it goes on.
+    /// Resumes every step that was waiting for block data.
     pub(crate) fn on_block_held(&mut self) {
         self.end_one_by_one();
         for phase in [Phase::Commit, Phase::Prepare] {
             if phase == Phase::Prepare && self.catch_up.prepared.is_some() {
-                // N12: below the highest one there may be others. What is agreed on was taken
-                // before them, and needs no COMMIT of each.
+                // N12: lower prepare certificates may be waiting too. Commit certificates were
+                // handled first, so blocks that are already committed need no COMMIT vote.
                 self.accept_early();
             }
             let chain = &mut self.chain;
@@ -208,7 +207,7 @@ impl Replica {
             if let Some(certificate) = self.catch_up.kept(phase).take_if(is_here) {
                 self.on_certificate(certificate, None);
             } else if phase == Phase::Commit && self.catch_up.committed.is_some() {
-                // N14: there may be others below this one, too.
+                // N14: lower commit certificates may be waiting too.
                 self.commit_early();
             }
         }
@@ -229,7 +228,7 @@ impl Replica {
         }
     }
 
-    /// C9: certificates that came while there was no room for more needs are pursued once there is.
+    /// C9: starts fetching the blocks of certificates that arrived while `needs` was full.
     fn need_what_is_kept(&mut self) {
         for phase in [Phase::Commit, Phase::Prepare] {
             let CatchUp { needs, prepared, committed, .. } = &self.catch_up;
@@ -240,7 +239,7 @@ impl Replica {
         }
     }
 
-    /// Asks again where an answer is overdue.
+    /// Retries the fetches whose responses are overdue.
     pub(crate) fn fetch_on_time(&mut self) {
         if !self.catch_up.needs.is_empty() {
             self.pursue_all();
