@@ -1,8 +1,10 @@
 //! The BFT consensus protocol of one replica, as a deterministic state machine. This crate is
 //! internal to Outvote; applications should depend on `outvote` instead.
 //!
-//! Everything that can happen to a replica is an [`Input`]; everything that it can ask for is an
-//! [`Output`]. The rules carry the numbers of `docs/reference/protocol-rules.md`.
+//! A `Replica` consumes [`Input`] events and produces [`Output`] actions. It does no signing or
+//! I/O, and reads no clock: `outvote-replica` and the layers above it do that. Codes such as N11 in
+//! comments refer to `docs/reference/protocol-rules.md`. As there, `n` is the number of replicas,
+//! `f` the number that may lie, `q` a quorum, and `w` is `f + 1`.
 //!
 //! If you are new to BFT, read `docs/bft.md` first. Then read `replica`, which dispatches the
 //! inputs, and these modules in order. Only the first two can break safety.
