@@ -1,4 +1,4 @@
-//! Everything that a replica can ask for.
+//! The replica's outputs: the actions that it asks its caller to perform.
 
 use crate::event::JobId;
 use outvote_crypto::Check;
@@ -7,58 +7,58 @@ use outvote_types::evidence::Charge;
 use outvote_types::{BorderProof, Evidence, Nonce, PublicKey, ReplicaId, ToLedger};
 use std::sync::Arc;
 
-/// One effect, for ring 3 or the simulator to carry out. The order within one step is the order in
-/// which they are meant; nothing in it has to be waited for.
+/// An action for the node or the simulator to perform. A step's actions should be started in order,
+/// but the caller need not wait for one to finish.
 #[derive(Clone, Debug)]
 pub enum Action {
-    /// Append these records as one group, flush, then say [`crate::Event::Durable`]. A failed write
-    /// stops the node (D20).
+    /// Append these records to the log as one group, fsync, and then report
+    /// [`crate::Event::Durable`]. A failed write must stop the node (D20).
     Write {
-        /// The group's name; tickets rise.
+        /// The ID of this write. Tickets increase.
         ticket: Ticket,
         /// The records, in order.
         records: Vec<Record>,
     },
-    /// Send these bytes: one canonical [`outvote_types::Message`].
+    /// Send one canonically encoded [`outvote_types::Message`].
     Send {
-        /// To whom; never [`Recipients::Myself`].
+        /// The recipients, which are never [`Recipients::Myself`].
         to: Recipients,
-        /// Whether it travels on the connection that bulk data never blocks. Proposals do, whatever
-        /// their size, so that no state transfer ever delays one (ADR 0005).
+        /// Whether to use the priority connection, which bulk data never blocks. Proposals of any
+        /// size use it, so that a state transfer cannot delay them (ADR 0005).
         urgent: bool,
-        /// The bytes, encoded once and shared by all recipients.
+        /// The encoded message, shared by all recipients.
         frame: Arc<[u8]>,
     },
-    /// Check these signatures on some other thread, then say [`crate::Event::Checked`].
+    /// Verify these signatures on another thread, and then report [`crate::Event::Checked`].
     Verify {
-        /// The job's name.
+        /// The ID to report with the results.
         job: JobId,
-        /// Who brought them: peers are to take turns (B3).
+        /// The peer that sent the signatures, so that the caller can schedule peers fairly (B3).
         from: ReplicaId,
-        /// The signatures.
+        /// The signatures to verify.
         checks: Vec<Check>,
     },
-    /// Tell the ledger.
+    /// Pass this input to the ledger.
     ToLedger(ToLedger),
-    /// The epoch is over, and the ledger has been told of its border. Said once; every signature
-    /// in the proof holds.
+    /// The epoch has ended, and its final block has been passed to the ledger. This is reported
+    /// once, and every signature in the proof is verified.
     Ended(Box<BorderProof>),
-    /// A request of our client was refused.
+    /// Tell a client that its request was rejected.
     Refuse {
-        /// The session.
+        /// The client's session key.
         session: PublicKey,
-        /// Its nonce.
+        /// The rejected request's nonce.
         nonce: Nonce,
-        /// Whether trying again later may help.
+        /// Whether a later retry may succeed.
         busy: bool,
     },
-    /// Proof of misbehaviour: keep it, show it.
+    /// Store and report evidence that a replica lied.
     Accuse {
-        /// The signed bytes.
+        /// The signed messages that prove the lie.
         evidence: Box<Evidence>,
-        /// What they say.
+        /// The accused replica and the rule that it broke.
         charge: Charge,
     },
-    /// Something that people, tests and traces may want to know.
+    /// A diagnostic event for operators, tests and traces.
     Note(Note),
 }

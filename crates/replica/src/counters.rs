@@ -1,8 +1,8 @@
-//! What a replica counts, for tests. Nothing is ever decided from a count.
+//! Statistics for tests. The replica's behaviour never depends on them.
 
 use outvote_types::Message;
 
-/// The type of a message between replicas, for counting.
+/// The type of a message between replicas, used as a key for counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[expect(missing_docs, reason = "each is the message of the same name")]
 pub enum MessageType {
@@ -26,7 +26,7 @@ pub enum MessageType {
 }
 
 impl MessageType {
-    /// The type of `message`.
+    /// Returns the type of `message`.
     #[must_use]
     pub const fn of(message: &Message) -> Self {
         match message {
@@ -50,7 +50,7 @@ impl MessageType {
         }
     }
 
-    /// The type's name for people: lower case, words joined by underscores.
+    /// Returns the type's name in `snake_case`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -75,28 +75,28 @@ impl MessageType {
     }
 }
 
-/// How many types there are.
+/// The number of message types.
 const TYPES: usize = MessageType::Reminder as usize + 1;
 
-/// Counts since the start. They only rise.
+/// Totals since startup, which only increase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Frames that peers sent, readable or not.
+    /// Frames received from peers, including malformed ones.
     pub frames_in: u64,
-    /// Messages from peers that reached the rules, by type.
+    /// Peer messages that passed verification, by type.
     messages_in: [u64; TYPES],
-    /// Signatures checked in place, on the core's own thread.
+    /// Signatures verified inline on the consensus thread.
     pub signatures_in_place: u64,
-    /// Signatures that did not hold.
+    /// Signatures that failed verification.
     pub signatures_bad: u64,
-    /// Signatures made with this replica's key.
+    /// Signatures created with this replica's key.
     pub signatures_made: u64,
-    /// Messages that had to wait for the disk before they were signed and sent.
+    /// Outgoing messages that had to wait for a disk write.
     pub withheld: u64,
 }
 
 impl Counters {
-    /// Messages of this type from peers that reached the rules.
+    /// Returns how many peer messages of this type passed verification.
     #[must_use]
     pub const fn messages_in(&self, message_type: MessageType) -> u64 {
         self.messages_in[message_type as usize]

@@ -1,8 +1,8 @@
-//! Messages in words, for traces and for people who watch a demonstration.
+//! Human-readable summaries of messages, for traces and demonstrations.
 
 use outvote_types::{Data, Message, Phase, Signable};
 
-/// One line about a message.
+/// Returns a one-line summary of a message.
 #[must_use]
 pub fn in_words(message: &Message) -> String {
     match message {

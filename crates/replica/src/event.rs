@@ -1,4 +1,4 @@
-//! Everything that can happen to a replica.
+//! The replica's inputs: the events that its caller reports.
 
 use crate::frame::SharedFrame;
 use outvote_protocol::Ticket;
@@ -6,66 +6,65 @@ use outvote_types::{Control, FromLedger, Message, ReplicaId, Request, Verified, 
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// Names one verification job that was handed out.
+/// The ID of a signature verification job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct JobId(pub u64);
 
-/// One event. Each comes with the monotonic time and the wall-clock time at which it happened.
+/// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// One message from a peer whose link is authenticated.
+    /// An encoded message from an authenticated peer connection.
     Frame {
-        /// The link's other end.
+        /// The peer that sent the frame.
         from: ReplicaId,
-        /// Whatever it sent; nothing about it is believed yet.
+        /// The received bytes, which are untrusted.
         bytes: Vec<u8>,
     },
-    /// The same, of bytes that other replicas of this process are given as well.
+    /// Like `Frame`, but the bytes are shared with other replicas in this process.
     Shared {
-        /// The link's other end.
+        /// The peer that sent the frame.
         from: ReplicaId,
-        /// Whatever it sent.
+        /// The received bytes, which are untrusted.
         frame: Arc<SharedFrame>,
     },
-    /// Requests of our own clients that came together, already verified through `outvote-crypto`.
+    /// Requests that arrived together from this replica's clients, verified by `outvote-crypto`.
     Requests(Vec<Verified<Request>>),
-    /// The change of the members that is complete and may be ordered now, or that there is none any
-    /// more. The leader has been shown it, and is suspected if it holds it back (H7).
+    /// The fully signed membership change that may now be proposed, or `None` if none is pending
+    /// any more. The leader has been sent the change, and is suspected if it delays it (H7).
     Change(Option<Verified<Control>>),
-    /// The answer to an [`crate::Action::Verify`]: one verdict per check, in order.
+    /// The results of an [`crate::Action::Verify`] job, one per signature, in order.
     Checked {
-        /// The job.
+        /// The ID of the finished job.
         job: JobId,
-        /// Whether each signature holds.
+        /// Whether each signature is valid.
         verdicts: Vec<bool>,
     },
-    /// The records of this ticket, and of all earlier ones, are on disk.
+    /// The writes with this ticket and all earlier tickets are durable.
     Durable(Ticket),
-    /// The ledger said something. When it has executed a block, clients have this replica's
-    /// [`ReplySigner`](crate::ReplySigner) on it by then, as far as
-    /// [`may_reply`](crate::Replica::may_reply) allows that.
+    /// An output of the ledger. When it reports an executed block, clients have already been sent
+    /// the replies from the [`ReplySigner`](crate::ReplySigner), if
+    /// [`may_reply`](crate::Replica::may_reply) allows it.
     FromLedger(FromLedger),
-    /// A link went up or down.
+    /// The connection to a peer was established or lost.
     Link {
-        /// The other end.
+        /// The peer at the other end.
         peer: ReplicaId,
-        /// Whether it is usable.
+        /// Whether the connection is now usable.
         up: bool,
     },
-    /// The disk has not finished a write for so long that nothing may rest on it, or it has at
-    /// last.
+    /// A disk write has been pending for too long, or has finally completed.
     Disk {
-        /// Whether it is stuck.
+        /// Whether the disk is stuck.
         is_stuck: bool,
     },
-    /// The process is about to stop in order. Its farewell is the answer.
+    /// The process is shutting down cleanly. The resulting actions notify the peers.
     Stopping,
-    /// Time passed.
+    /// Time has passed, so timers may have expired.
     Tick,
 }
 
 impl Event {
-    /// The bytes of a frame, shared or not.
+    /// Returns the frame's bytes, or `None` if the event is not a frame.
     #[must_use]
     pub fn bytes(&self) -> Option<&[u8]> {
         match self {
@@ -75,8 +74,7 @@ impl Event {
         }
     }
 
-    /// What a frame says, if it can be read. One that others have as well is read once for all of
-    /// them.
+    /// Decodes the event's frame, if it has a valid one. A shared frame is decoded only once.
     #[must_use]
     pub fn message(&self) -> Option<Cow<'_, Message>> {
         match self {

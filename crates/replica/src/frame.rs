@@ -1,36 +1,35 @@
-//! What peers send: bytes of this replica's own, or bytes that several replicas of one process are
-//! given.
+//! Encoded messages from peers, either owned by one replica or shared within a process.
 
 use crate::intake::NOT_CANONICAL;
 use outvote_types::{Message, decode};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-/// One message for several replicas of one process, as simulated ones are. It is read once for all
-/// of them, by the decoder that each of them would ask, and what they keep of it lies in memory
-/// once, too.
+/// A message shared by several replicas in one process, as in the simulator. It is decoded only
+/// once, with the normal decoder, and the replicas share the memory of the parts that they keep.
 #[derive(Debug)]
 pub struct SharedFrame {
     bytes: Arc<[u8]>,
-    /// Nothing inside if it cannot be read.
+    /// The cached result of decoding, which is `None` if the bytes are malformed.
     message: OnceLock<Option<Message>>,
 }
 
 impl SharedFrame {
-    /// These bytes, unread so far.
+    /// Wraps the bytes without decoding them yet.
     #[must_use]
     pub const fn new(bytes: Arc<[u8]>) -> Self {
         Self { bytes, message: OnceLock::new() }
     }
 
-    /// What it says; `None` if that is no message.
+    /// Returns the decoded message, or `None` if the bytes are malformed.
     #[must_use]
     pub fn message(&self) -> Option<&Message> {
-        // M1: one canonical encoding, bounds checked before anything is allocated.
+        // M1: the decoder accepts only the canonical encoding, and checks lengths before
+        // allocating.
         self.message.get_or_init(|| decode(&self.bytes).ok()).as_ref()
     }
 
-    /// The same for a replica that keeps it. The last one that has it takes it as it lies.
+    /// Returns an owned copy of the decoded message. The last holder takes it without cloning.
     fn into_message(self: Arc<Self>) -> Option<Message> {
         match Arc::try_unwrap(self) {
             Ok(last) => last.message.into_inner().flatten(),
@@ -46,19 +45,19 @@ impl Deref for SharedFrame {
     }
 }
 
-/// One frame on its way in.
+/// An incoming encoded message.
 pub(crate) enum Frame {
-    /// No other replica has it.
+    /// Bytes that only this replica has.
     Own(Vec<u8>),
-    /// Others may have it as well.
+    /// Bytes that other replicas in this process may share.
     Shared(Arc<SharedFrame>),
 }
 
 impl Frame {
-    /// What it says, if that is wanted.
+    /// Decodes the message, and returns it if `is_wanted` accepts it.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// Fails if the bytes are not a canonical message encoding.
     #[inline]
     pub(crate) fn read(
         self,
@@ -66,7 +65,7 @@ impl Frame {
     ) -> Result<Option<Message>, &'static str> {
         match self {
             Self::Own(bytes) => {
-                // M1, as above.
+                // M1: the decoder accepts only the canonical encoding.
                 let message = decode(&bytes).map_err(|_| NOT_CANONICAL)?;
                 Ok(is_wanted(&message).then_some(message))
             }

@@ -1,50 +1,49 @@
-//! The gate: what D1 to D5 name leaves only after its records are durable.
+//! Holds back outgoing messages until the log records that they depend on are durable (D1 to D5).
 
 use outvote_protocol::{Draft, Recipients, Ticket};
 use outvote_types::Vote;
 use outvote_types::planted::{self, Bug};
 use std::collections::BTreeMap;
 
-/// Drafts that wait for the disk at most. Ring 1 sends again whatever still matters, so a draft
-/// that finds the gate full costs time and nothing else; it takes a disk that has been stuck for
-/// long to fill it.
+/// The maximum number of messages waiting for the disk, which only a long-stuck disk reaches.
+/// Further messages are dropped. That only costs time, because the protocol retransmits them.
 pub(crate) const MAX_WITHHELD: usize = 4096;
 
-/// A draft and where it goes.
+/// An unsigned outgoing message and its recipients.
 #[derive(Clone, Debug)]
 pub(crate) struct Outgoing {
     pub(crate) to: Recipients,
     pub(crate) draft: Draft,
 }
 
-/// Withholds drafts until their ticket is durable.
+/// Holds outgoing messages until the writes that they depend on are durable.
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
-    /// The highest durable ticket; none before the first flush of this process.
+    /// The highest durable ticket, or `None` before this process's first flush.
     durable: Option<Ticket>,
-    /// Drafts by the ticket that they wait for, in the order in which ring 1 wanted them. No key is
-    /// durable yet.
+    /// The held messages in their original order, keyed by the ticket that they wait for. None of
+    /// these tickets is durable yet.
     waiting: BTreeMap<Ticket, Vec<Outgoing>>,
-    /// How many drafts wait; never above [`MAX_WITHHELD`].
+    /// The number of held messages, at most [`MAX_WITHHELD`].
     count: usize,
 }
 
-/// What the gate says of a draft.
+/// The gate's decision about an outgoing message.
 #[derive(Debug)]
 pub(crate) enum Passage {
-    /// Nothing stands in its way.
+    /// The message may be sent now.
     Free(Outgoing),
-    /// It waits.
+    /// The message is held until its write is durable.
     Withheld,
-    /// There is no room to wait; ring 1 will send it again.
+    /// The message was dropped because the gate is full. The protocol will retransmit it.
     Full,
 }
 
 impl Gate {
-    /// Lets a draft pass or keeps it.
+    /// Passes a message through, or holds it until the write `after` is durable.
     pub(crate) fn admit(&mut self, outgoing: Outgoing, after: Option<Ticket>) -> Passage {
-        // D1, D2, D3, D5: only what names a ticket waits; D6: everything else leaves at once, so
-        // that a slow disk never looks like a liar.
+        // D1, D2, D3, D5: a message with a ticket waits for that write. D6: all others are sent
+        // immediately, so that a replica with a slow disk is not mistaken for a liar.
         let Some(ticket) = after.filter(|ticket| Some(*ticket) > self.durable) else {
             return Passage::Free(outgoing);
         };
@@ -52,8 +51,8 @@ impl Gate {
             return Passage::Full;
         }
         let line = self.waiting.entry(ticket).or_default();
-        // A repeated SUSPECT or HEARTBEAT replaces the one that still waits: a stuck disk must not
-        // pile them up.
+        // A repeated message, such as SUSPECT or HEARTBEAT, replaces the waiting one, so that
+        // copies do not pile up while the disk is stuck.
         if let Some(same) = line.iter_mut().find(|earlier| supersedes(&outgoing, earlier)) {
             *same = outgoing;
         } else {
@@ -63,14 +62,14 @@ impl Gate {
         Passage::Withheld
     }
 
-    /// Everything up to `ticket` is durable: gives back, in order, what waited for it.
+    /// Marks all writes up to `ticket` as durable, and returns the released messages in order.
     pub(crate) fn open(&mut self, ticket: Ticket) -> Vec<Outgoing> {
         self.durable = self.durable.max(Some(ticket));
         let last = Ticket(ticket.0.saturating_add(u64::from(planted::is_on(Bug::GateOffByOne))));
         let mut free = Vec::new();
         while let Some(first) = self.waiting.first_entry().filter(|first| *first.key() <= last) {
             let mut line = first.remove();
-            // One as a rule, which is given back as it lies.
+            // Usually only one ticket is released, and its vector can be reused.
             if free.is_empty() {
                 free = line;
             } else {
@@ -81,7 +80,7 @@ impl Gate {
         free
     }
 
-    /// The COMMIT that waits, if nothing else does.
+    /// Returns the waiting COMMIT vote, if it is the only held message.
     pub(crate) fn only_commit(&self) -> Option<Vote> {
         match self.waiting.values().next().map(Vec::as_slice) {
             Some([Outgoing { draft: Draft::Commit(vote), .. }]) if self.count == 1 => Some(*vote),
@@ -89,7 +88,7 @@ impl Gate {
         }
     }
 
-    /// How many drafts wait.
+    /// Returns the number of held messages.
     pub(crate) const fn count(&self) -> usize {
         self.count
     }
@@ -108,7 +107,7 @@ impl Gate {
     }
 }
 
-/// Whether `new` says everything that `old` says.
+/// Returns true if `new` makes `old` redundant.
 fn supersedes(new: &Outgoing, old: &Outgoing) -> bool {
     new.to == old.to
         && match (&new.draft, &old.draft) {

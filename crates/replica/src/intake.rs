@@ -1,5 +1,7 @@
-//! The way in: decode, pre-filter, verify. Each peer has its own bounded queue, in which its order
-//! is kept although jobs finish out of order; a slow job of one peer holds up no other peer.
+//! The incoming pipeline: decodes, filters and verifies messages from peers.
+//!
+//! Each peer has its own bounded queue. The queue preserves the peer's message order even if
+//! verification jobs finish out of order, and one peer's slow job never delays another peer.
 
 use crate::action::Action;
 use crate::counters::Counters;
@@ -12,20 +14,20 @@ use outvote_types::{Message, Propose, ReplicaId, Request, Verified};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// A message with no more unchecked signatures than this is verified in place; more go out as a
-/// job.
+/// A message with at most this many unverified signatures is verified inline. Larger ones become a
+/// job for another thread.
 pub const IN_PLACE_CHECKS: usize = 8;
-/// Jobs in work per peer at most. Enough for the proposals of a full pipeline to be verified side
-/// by side.
+/// The maximum number of running jobs per peer, enough to verify a full pipeline of proposals in
+/// parallel.
 pub const MAX_JOBS_PER_PEER: usize = 8;
-/// Bytes of one peer's frames that may wait behind its jobs. Two frames of the largest size fit.
+/// The maximum number of bytes queued per peer, enough for two maximum-size frames.
 pub const MAX_WAITING_BYTES_PER_PEER: usize = 2 * MAX_MESSAGE_BYTES;
-/// Frames of one peer that may wait behind its jobs.
+/// The maximum number of frames queued per peer.
 pub const MAX_WAITING_FRAMES_PER_PEER: usize = 4096;
-/// Waiting frames of one peer that are kept decoded. A decoded message takes more room than its
-/// bytes, so the rest waits as bytes.
+/// The maximum number of a peer's queued frames that are decoded in advance. The rest stay encoded,
+/// which takes less memory.
 pub const MAX_OPENED_PER_PEER: usize = 64;
-/// Bytes of waiting frames of one peer that are kept decoded, counted as they came.
+/// The maximum encoded size of a peer's queued frames that are decoded in advance.
 pub const MAX_OPENED_BYTES_PER_PEER: usize = MAX_MESSAGE_BYTES;
 
 const _: () = assert!(
@@ -33,30 +35,30 @@ const _: () = assert!(
     "a peer none of whose frames only waits has room for another one"
 );
 
-/// Why a frame never came to anything.
+/// This and the following constants are the reasons for which input is ignored.
 pub(crate) const NOT_CANONICAL: &str = "M1: not the canonical encoding of a message";
 pub(crate) const TOO_LONG: &str = "M1: longer than a message may be";
 pub(crate) const NOT_A_PEER: &str = "M4: not from a peer";
 pub(crate) const NO_ROOM: &str = "B2: too much of this peer is waiting for its signatures to be checked";
 pub(crate) const UNKNOWN_JOB: &str = "a verdict for a job that nobody waits for";
 
-/// Says whether the rules could use a message at all, before any curve operation is spent on it.
+/// Decides whether the protocol could use a message, before time is spent on its signatures.
 pub(crate) trait Filter {
     fn is_worth_verifying(&self, from: ReplicaId, message: &Message) -> bool;
 }
 
-/// What comes out of a peer's queue.
+/// The verification result for one frame.
 pub(crate) type Arrival = Result<Vouched, Rejected>;
 
-/// One frame on its way.
+/// A queued frame and its progress through the pipeline.
 enum Waiting {
-    /// Not looked at yet.
+    /// Not decoded yet.
     Raw(Frame),
-    /// Decoded, and few enough signatures are open to check them in place when its turn comes.
+    /// Decoded, with few enough signatures to verify inline when it reaches the front.
     Opened { pending: Pending, bytes: usize },
-    /// Its signatures are being checked elsewhere.
+    /// Decoded, with its signatures handed to a verification job.
     Checking { job: JobId, pending: Pending, verdicts: Option<Vec<bool>>, bytes: usize },
-    /// Refused by its structure; reported when its turn comes.
+    /// Rejected as malformed. The error is reported when it reaches the front.
     Refused { rejected: Rejected, bytes: usize },
 }
 
@@ -69,15 +71,15 @@ impl Waiting {
     }
 }
 
-/// One peer's frames, in the order in which they came.
+/// One peer's queue of frames, in arrival order.
 #[derive(Default)]
 struct Peer {
     line: VecDeque<Waiting>,
-    /// The sum over the line; never above [`MAX_WAITING_BYTES_PER_PEER`].
+    /// The total size of the queued frames, at most [`MAX_WAITING_BYTES_PER_PEER`].
     bytes: usize,
-    /// Entries in the state `Checking` without verdicts; never above [`MAX_JOBS_PER_PEER`].
+    /// The number of unfinished verification jobs, at most [`MAX_JOBS_PER_PEER`].
     jobs: usize,
-    /// Signatures that it brought and that did not hold, since the start.
+    /// The number of invalid signatures that this peer has sent since startup.
     bad: u64,
 }
 
@@ -89,13 +91,13 @@ impl Peer {
     }
 }
 
-/// All peers' queues and the one checker.
+/// The queues of all peers, and the signature checker that they share.
 pub(crate) struct Intake {
     checker: Checker,
     scheme: Arc<dyn Scheme>,
     peers: Vec<Peer>,
     me: ReplicaId,
-    /// Who waits for which job.
+    /// The peer whose frame each running job belongs to.
     jobs: BTreeMap<JobId, ReplicaId>,
     next_job: JobId,
 }
@@ -110,14 +112,14 @@ impl Intake {
         &self.checker
     }
 
-    /// Takes a frame into its peer's queue; [`Self::next`] gets it out.
+    /// Appends a frame to its peer's queue. [`Self::next`] returns it after verification.
     pub(crate) fn push(&mut self, from: ReplicaId, frame: Frame) -> Result<(), &'static str> {
         let me = self.me;
         let peer = self.peers.get_mut(from.index()).filter(|_| from != me).ok_or(NOT_A_PEER)?;
         if frame.len() > MAX_MESSAGE_BYTES {
             return Err(TOO_LONG);
         }
-        // B2: a peer that floods fills only its own queue, and that has an end.
+        // B2: a flooding peer can fill only its own bounded queue.
         let fits = peer.bytes.saturating_add(frame.len()) <= MAX_WAITING_BYTES_PER_PEER;
         if !fits || peer.line.len() >= MAX_WAITING_FRAMES_PER_PEER {
             return Err(NO_ROOM);
@@ -127,18 +129,18 @@ impl Intake {
         Ok(())
     }
 
-    /// Remembers the signatures of a request that was vouched for outside, so that no proposal with
-    /// it costs them again.
+    /// Caches the signatures of a request that was verified elsewhere, so that they are not
+    /// verified again in a proposal.
     pub(crate) fn remember(&mut self, request: &Verified<Request>) {
         self.checker.remember(request);
     }
 
-    /// Remembers the header of a proposal that this replica has just signed.
+    /// Caches the header signature of a proposal that this replica has just signed.
     pub(crate) fn remember_own(&mut self, propose: &Propose) {
         self.checker.remember_own(propose);
     }
 
-    /// Takes the verdicts of a job; gives back whose queue may go on.
+    /// Stores a job's results, and returns the peer whose queue can now advance.
     pub(crate) fn checked(&mut self, job: JobId, verdicts: Vec<bool>) -> Option<ReplicaId> {
         let from = self.jobs.remove(&job)?;
         let peer = self.peers.get_mut(from.index())?;
@@ -155,8 +157,8 @@ impl Intake {
         Some(from)
     }
 
-    /// The next message of `from` that is ready, in the peer's own order. Call it until it gives
-    /// nothing.
+    /// Returns the next fully processed message from `from`, in arrival order. Call this repeatedly
+    /// until it returns `None`.
     pub(crate) fn next(
         &mut self,
         from: ReplicaId,
@@ -179,7 +181,7 @@ impl Intake {
                     }
                     Err(rejected) => return Some(Err(rejected)),
                 },
-                // It waited, so the rules may have gone on without it.
+                // Filter again, because the message may have become useless while it was queued.
                 Waiting::Opened { pending, .. } if !filter.is_worth_verifying(from, pending.message()) => {}
                 Waiting::Opened { pending, .. } => {
                     return Some(self.verify_in_place(from, pending, counters));
@@ -203,8 +205,8 @@ impl Intake {
         peer.line.push_front(waiting);
     }
 
-    /// While the first of the line is in work, hands out the jobs behind it, so that they are done
-    /// side by side.
+    /// Starts the jobs for later frames while the first is being verified, so that they run in
+    /// parallel.
     fn look_ahead(&mut self, from: ReplicaId, filter: &impl Filter, actions: &mut Vec<Action>) {
         let (mut index, mut opened_bytes) = (0, 0usize);
         while index < MAX_OPENED_PER_PEER {
@@ -239,14 +241,15 @@ impl Intake {
         }
     }
 
-    /// Decodes a frame and lists its open signatures; `None` if the rules have no use for it.
+    /// Decodes a frame and lists its unverified signatures. Returns `None` if the protocol has no
+    /// use for the message.
     fn open(
         &mut self,
         from: ReplicaId,
         frame: Frame,
         filter: &impl Filter,
     ) -> Result<Option<Pending>, Rejected> {
-        // P8, Q7: the cheap checks come first.
+        // P8, Q7: run the cheap checks before verifying any signature.
         let message =
             frame.read(|message| filter.is_worth_verifying(from, message)).map_err(Rejected::because)?;
         let Some(message) = message else { return Ok(None) };
@@ -271,7 +274,7 @@ impl Intake {
     fn verify_in_place(&mut self, from: ReplicaId, pending: Pending, counters: &mut Counters) -> Arrival {
         let checks = pending.checks();
         counters.signatures_in_place = counters.signatures_in_place.saturating_add(checks.len() as u64);
-        // As a rule a vote's own and no other.
+        // The common case is a vote with a single unverified signature.
         if let [only] = checks {
             let verdict = self.scheme.verify_one(only);
             return self.finish(from, pending, &[verdict], counters);
@@ -296,20 +299,20 @@ impl Intake {
         self.checker.finish(pending, verdicts)
     }
 
-    /// Bytes of this peer that wait.
+    /// Returns the total size of this peer's queued frames.
     pub(crate) fn waiting_bytes(&self, peer: ReplicaId) -> usize {
         self.peers.get(peer.index()).map_or(0, |peer| peer.bytes)
     }
 
-    /// Whether one more frame of this peer would be looked at, and not only wait behind its jobs.
-    /// It has room then, however long.
+    /// Returns true if another frame from this peer would be processed right away instead of only
+    /// being queued. The queue then has room for a frame of any size.
     pub(crate) fn looks_at_more(&self, peer: ReplicaId) -> bool {
         self.peers.get(peer.index()).is_none_or(|peer| {
             peer.line.len() < MAX_OPENED_PER_PEER && peer.bytes <= MAX_OPENED_BYTES_PER_PEER
         })
     }
 
-    /// Signatures that this peer brought and that did not hold.
+    /// Returns how many invalid signatures this peer has sent.
     pub(crate) fn bad_signatures(&self, peer: ReplicaId) -> u64 {
         self.peers.get(peer.index()).map_or(0, |peer| peer.bad)
     }

@@ -1,13 +1,17 @@
-//! Ring 2: a whole replica without its sockets, disk and threads: bytes in and bytes out.
+//! A complete replica without sockets, disk or threads. This crate is internal to Outvote;
+//! applications should depend on `outvote` instead.
 //!
-//! It puts the steps of one replica in order: decode, pre-filter, verify, decide (ring 1,
-//! `outvote-protocol`), persist, sign, send. It does no I/O, has no clock and no threads: an
-//! [`Event`] goes in, [`Action`]s come out, and the owner of the sockets and the disk carries them
-//! out. The simulator and the node run exactly this code.
+//! It wraps the consensus state machine of `outvote-protocol` in a pipeline: decode, filter,
+//! verify, decide, persist, sign and send. It does no I/O and reads no clock. The caller passes in
+//! an [`Event`] and performs the returned [`Action`]s, so the simulator and the real node run the
+//! same code.
 //!
-//! Two promises are kept here and nowhere else: nothing that ring 1 gates on a ticket leaves before
-//! that ticket is durable (nor is it signed before, but for a COMMIT that alone waits), and ring 1
-//! never sees a message whose signatures were not checked.
+//! This crate alone enforces two guarantees:
+//!
+//! - A message that depends on a disk write is not sent until that write is durable. It is not
+//!   signed before then either, except for a COMMIT that is the only waiting message.
+//!
+//! - The protocol never sees a message whose signatures have not been verified.
 
 mod action;
 mod counters;

@@ -1,4 +1,5 @@
-//! The way out: what ring 1 wants is withheld, signed, fed back and sent.
+//! The outgoing pipeline: holds the protocol's messages until they may be sent, and then signs
+//! them, sends them and loops them back.
 
 use crate::action::Action;
 use crate::gate::{Outgoing, Passage};
@@ -11,18 +12,18 @@ use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{BoundedVec, Evidence, Fetch, Message, ToLedger, encode};
 use std::sync::Arc;
 
-/// A relay of at most this many bytes travels on the urgent connection, so that no state transfer
-/// makes an honest leader look as if it ignored clients.
+/// Relayed requests up to this size use the priority connection. Otherwise a state transfer could
+/// delay them and make an honest leader appear to ignore clients.
 pub const URGENT_RELAY_BYTES: usize = 64 * 1024;
-/// What a message takes besides batches, as a rule.
+/// The typical size of a message without its batches.
 const USUAL_BYTES: usize = 1024;
-/// Room that is kept for the next message. A proposal may take hundreds of times as much.
+/// The largest encoding buffer that is kept for reuse. A proposal can be hundreds of times larger.
 const SCRATCH_BYTES: usize = 16 * 1024;
-/// Room that is kept for what the next step leads to.
+/// The capacity of the output queue that is kept between steps.
 const SPARE_WORK: usize = 64;
-/// Outputs that one step may lead to, our own messages fed back included. Ring 1 answers each own
-/// message with a bounded number of outputs and never with the same message again, so this many
-/// mean an endless loop of ours.
+/// The maximum number of outputs per step, including those caused by looped-back messages. Each
+/// such message causes a bounded number of outputs and never itself, so reaching this limit
+/// indicates an infinite loop.
 const MAX_OUTPUTS_PER_STEP: usize = 1 << 20;
 
 const GATE_IS_FULL: &str = "B1: the disk is stuck and the gate is full";
@@ -32,8 +33,8 @@ const NO_BORDER_PROOF: &str = "H10: the border's proof does not hold; another on
 const PROVES_NOTHING: &str = "X1: evidence that proves nothing";
 
 impl Replica {
-    /// Carries out what ring 1 wants, and what it wants next when it meets its own messages, until
-    /// it is quiet.
+    /// Processes the protocol's outputs until none remain, including those caused by looping back
+    /// this replica's own messages.
     pub(crate) fn carry_out(&mut self, at: Moment, actions: &mut Vec<Action>) {
         let mut done = 0usize;
         while let Some(output) = self.work.pop_front() {
@@ -53,7 +54,7 @@ impl Replica {
         self.work.shrink_to(SPARE_WORK);
     }
 
-    /// Passes on what is not a message.
+    /// Converts an output other than a message into an action.
     fn hand_over(&mut self, output: Output, actions: &mut Vec<Action>) {
         let action = match output {
             Output::Send { .. } => unreachable!("sends are carried out before"),
@@ -61,7 +62,8 @@ impl Replica {
             Output::Commit(block) => Action::ToLedger(ToLedger::Ordered(block)),
             Output::Certified(certificate) => Action::ToLedger(ToLedger::Certified(certificate)),
             Output::Ended(_) if self.has_ended => return,
-            // H10: members that refuse the proof would stay behind.
+            // H10: wait for a valid proof, because replicas that reject it would stay in the old
+            // epoch.
             Output::Ended(proof) if !self.intake.checker().is_border(&proof) => {
                 return ignore(self.me, NO_BORDER_PROOF, actions);
             }
@@ -80,7 +82,7 @@ impl Replica {
             Output::Refuse { session, nonce, busy } => Action::Refuse { session, nonce, busy },
             Output::Accuse(evidence) => match self.charge(&evidence) {
                 Some(charge) => Action::Accuse { evidence, charge },
-                // B4: what proves nothing is no reason to stop.
+                // B4: invalid evidence is ignored and must not cause a panic.
                 None => return ignore(self.me, PROVES_NOTHING, actions),
             },
             Output::Note(note) => Action::Note(note),
@@ -92,15 +94,15 @@ impl Replica {
         evidence.charge(self.quorum, self.epoch)
     }
 
-    /// Signs a draft, sends it, and gives ring 1 its own copy. What ring 1 wants then is carried
-    /// out after all that it wanted before.
+    /// Signs and sends a message, and loops it back to the protocol. The resulting outputs are
+    /// queued after the existing ones.
     fn send(&mut self, at: Moment, outgoing: Outgoing, actions: &mut Vec<Action>) {
         let Outgoing { to, draft } = outgoing;
         if !self.rules.may_sign(&draft) {
             return ignore(self.me, LOST_ITS_VOTE, actions);
         }
-        // N16: a replica counts its own message like any other's once it is signed. It has the
-        // ready ones already, and its own question would ask itself.
+        // N16: a replica counts its own message once it is signed. Complete messages are already
+        // known to it, and looping back a fetch would make it ask itself.
         let is_counted = !matches!(draft, Draft::Ready(_) | Draft::Fetch(_));
         if let (Recipients::One(peer), Draft::Fetch(Fetch::Range { .. } | Fetch::Block { .. })) = (to, &draft)
         {
@@ -124,7 +126,7 @@ impl Replica {
         }
     }
 
-    /// Encodes a message once for all its recipients.
+    /// Encodes a message once for all recipients, and emits the send action.
     fn dispatch(&mut self, to: Recipients, message: &mut Message, actions: &mut Vec<Action>) {
         let mut bytes = std::mem::take(&mut self.scratch);
         bytes.reserve(expected_bytes(message));
@@ -132,8 +134,8 @@ impl Replica {
         if bytes.len() > MAX_MESSAGE_BYTES
             && let Message::Propose(propose) = message
         {
-            // N9: a proposal too large for one message goes without its batches; who lacks them
-            // fetches them.
+            // N9: send an oversized proposal without its batches. Peers fetch the ones that they
+            // lack.
             propose.batches = BoundedVec::default();
             bytes = encode(message);
         }
@@ -150,17 +152,18 @@ impl Replica {
     }
 }
 
-/// Room for a message. Under load a proposal has hundreds of kilobytes, which would move again and
-/// again while it is written.
+/// Estimates a message's encoded size. This avoids repeated reallocation for proposals, which reach
+/// hundreds of kilobytes under load.
 fn expected_bytes(message: &Message) -> usize {
     let Message::Propose(propose) = message else { return USUAL_BYTES };
-    // Its header and two signatures are short.
+    // `USUAL_BYTES` covers the header and the two signatures.
     let batches = propose.batches.iter().zip(propose.header.body.batches.iter());
     USUAL_BYTES + batches.map(|(_, named)| named.bytes as usize).sum::<usize>()
 }
 
-/// Whether a message travels on the connection that bulk data never blocks. Proposals always do:
-/// all replicas wait for them, and elsewhere they would stand behind chunks of state.
+/// Returns true if a message should use the priority connection, which bulk data never blocks.
+/// Proposals always do, because every replica waits for them and they must not queue behind a state
+/// transfer.
 const fn is_urgent(message: &Message, bytes: usize) -> bool {
     message.is_urgent() || matches!(message, Message::Relay(_)) && bytes <= URGENT_RELAY_BYTES
 }

@@ -1,4 +1,5 @@
-//! One replica: `intake` verifies, the rules decide, `outgoing` persists, signs and sends.
+//! The replica's event loop: `intake` verifies, the protocol (`rules`) decides, and `outgoing`
+//! persists, signs and sends.
 
 use crate::action::Action;
 use crate::counters::Counters;
@@ -18,14 +19,14 @@ use std::sync::Arc;
 
 const NOT_ASKED: &str = "C10: nobody asked for this";
 
-/// The time of a step.
+/// The monotonic and wall-clock time of a step.
 #[derive(Clone, Copy)]
 pub(crate) struct Moment {
     pub(crate) now: Instant,
     pub(crate) wall: WallTime,
 }
 
-/// A whole replica without its sockets, disk and threads: events in, actions out.
+/// A complete replica without sockets, disk or threads, which turns events into actions.
 pub struct Replica {
     pub(crate) rules: outvote_protocol::Replica,
     pub(crate) intake: Intake,
@@ -35,16 +36,16 @@ pub struct Replica {
     pub(crate) me: ReplicaId,
     pub(crate) quorum: Quorum,
     pub(crate) epoch: Epoch,
-    /// Where that begins.
+    /// The sequence number at which the current epoch starts.
     base: Sequence,
     pub(crate) has_ended: bool,
     pub(crate) counters: Counters,
-    /// Where short messages are written before they are shared out.
+    /// A reusable buffer for encoding small messages.
     pub(crate) scratch: Vec<u8>,
-    /// What ring 1 wants and was not carried out yet. Empty after each step.
+    /// The protocol's outputs that have not been processed yet. Empty after each step.
     pub(crate) work: VecDeque<Output>,
     has_stepped: bool,
-    /// Whether the last step was a frame of no use.
+    /// Whether the last step only discarded a useless frame.
     was_idle: bool,
 }
 
@@ -54,7 +55,8 @@ impl Filter for (&outvote_protocol::Replica, &StateFetches, ReplicaId) {
             Message::Data(data @ (Data::Manifest(_) | Data::Bucket { .. })) => {
                 self.1.is_answer(from, data, self.2)
             }
-            // It does not say what is gone, so it counts for both who may have asked.
+            // "Gone" does not say which data is gone, so it may answer a state fetch or a block
+            // fetch.
             Message::Data(Data::Gone { .. }) if self.1.owes(from) => true,
             message => self.0.is_worth_verifying(from, message),
         }
@@ -62,11 +64,11 @@ impl Filter for (&outvote_protocol::Replica, &StateFetches, ReplicaId) {
 }
 
 impl Replica {
-    /// Starts a replica from what its disk holds. Nothing is sent before the whole log was read
-    /// back (D11): that is the caller's `recovered`, and the actions are all that a restart may
-    /// send.
+    /// Starts a replica from the data on its disk, and returns it with its initial actions.
+    /// `recovered` must cover the whole log, because nothing may be sent before that has been read
+    /// (D11).
     ///
-    /// `scheme` holds this replica's key.
+    /// `scheme` holds this replica's signing key.
     #[must_use]
     pub fn recover(
         config: Config,
@@ -108,14 +110,13 @@ impl Replica {
         (replica, actions)
     }
 
-    /// One event. Never fails and never waits.
+    /// Processes one event and returns the resulting actions. It never fails or blocks.
     #[must_use]
     pub fn step(&mut self, now: Instant, wall: WallTime, event: Event) -> Vec<Action> {
         self.step_into(now, wall, event, Vec::new())
     }
 
-    /// The same for callers that take one step after the other: the actions come in `actions`, an
-    /// empty list whose memory serves again.
+    /// Like `step`, but reuses the allocation of `actions`, which must be empty.
     #[must_use]
     pub fn step_into(
         &mut self,
@@ -140,11 +141,11 @@ impl Replica {
                 None => ignore(self.me, UNKNOWN_JOB, &mut actions),
             },
             Event::Durable(ticket) => {
-                // What waited leaves first.
+                // Queue the released messages ahead of any new outputs.
                 let free = self.gate.open(ticket).into_iter();
                 self.work.extend(free.map(|Outgoing { to, draft }| Output::Send { to, draft, after: None }));
-                // Ring 1 learns of it before that, so that it meets its own messages knowing that
-                // they were allowed to go.
+                // Tell the protocol that the write is durable before those messages are looped back
+                // to it.
                 self.feed(at, Input::Durable(ticket), &mut actions);
             }
             Event::FromLedger(told) => self.on_ledger(at, told, &mut actions),
@@ -158,11 +159,11 @@ impl Replica {
         actions
     }
 
-    /// Uses the time until the disk has written: a COMMIT that alone waits for that is signed now,
-    /// and leaves so much sooner then. For callers that have nothing else to do; a replica that is
-    /// never told to does the same, a little later.
+    /// Signs a COMMIT in advance if it is the only message waiting for the disk, so that it can be
+    /// sent sooner afterwards. This is an optional optimisation for a caller that is otherwise
+    /// idle.
     pub fn sign_ahead(&mut self) {
-        // D17, D18: not with a key that votes no more.
+        // D17, D18: an observer must not sign votes.
         let waits = self.gate.only_commit();
         if let Some(vote) = waits.filter(|vote| self.rules.may_sign(&Draft::Commit(*vote))) {
             self.signer.sign_ahead(vote);
@@ -170,87 +171,86 @@ impl Replica {
         }
     }
 
-    /// Whether the last step was a frame that the rules have no use for. Then all stands as it did
-    /// after the step before: status, sizes, and when to wake it.
+    /// Returns true if the last step only discarded a useless frame. The status, the sizes and the
+    /// wake-up time are then unchanged.
     #[must_use]
     pub const fn was_idle(&self) -> bool {
         self.was_idle
     }
 
-    /// When the next [`Event::Tick`] is due, if any.
+    /// Returns when the next [`Event::Tick`] is due, if any.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.rules.wake_at()
     }
 
-    /// Where the replica stands, for people and tests.
+    /// Returns a summary of the replica's state for monitoring and tests.
     #[must_use]
     pub fn status(&self) -> Status {
         self.rules.status()
     }
 
-    /// Whether clients may be given this replica's word on what it executes. It may change with
-    /// each step.
+    /// Returns true if this replica may send clients signed replies. This can change with each
+    /// step.
     #[must_use]
     pub fn may_reply(&self) -> bool {
         self.rules.may_reply()
     }
 
-    /// No final block that this replica has voted COMMIT for lies beyond this one. It may change
-    /// with each step.
+    /// Returns an upper bound on the sequence numbers of the committed blocks for which this
+    /// replica has voted COMMIT. This can change with each step.
     #[must_use]
     pub fn locked(&self) -> outvote_types::Sequence {
         self.rules.locked()
     }
 
-    /// Whether this replica's state is known to be wrong and not repaired yet. It may change with
+    /// Returns true if the state is known to be wrong and is not repaired yet. This can change with
     /// each step.
     #[must_use]
     pub const fn is_diverged(&self) -> bool {
         self.rules.is_diverged()
     }
 
-    /// What other members last said of themselves in STATUS, in their order. Hints, never believed
+    /// Iterates over the peers' latest STATUS messages in replica order. They are unproven hints
     /// (C8).
     pub fn peer_statuses(&self) -> impl Iterator<Item = &outvote_types::Status> {
         self.rules.peer_statuses()
     }
 
-    /// What it counted since the start.
+    /// Returns the statistics collected since startup.
     #[must_use]
     pub const fn counters(&self) -> &Counters {
         &self.counters
     }
 
-    /// Bytes of this peer's frames that wait for signatures to be checked.
+    /// Returns the total size of this peer's frames that are waiting for verification.
     #[must_use]
     pub fn waiting_bytes(&self, peer: ReplicaId) -> usize {
         self.intake.waiting_bytes(peer)
     }
 
-    /// Whether one more frame of this peer would be looked at, and not only wait behind those whose
-    /// signatures are being checked. All that wait there have their turn in the one step that
-    /// brings the verdicts, so they are better kept outside (B3).
+    /// Returns true if another frame from this peer would be processed right away instead of only
+    /// being queued. Otherwise the caller should keep the frame, because all queued frames are
+    /// handled in a single step, which would delay other peers (B3).
     #[must_use]
     pub fn looks_at_more(&self, peer: ReplicaId) -> bool {
         self.intake.looks_at_more(peer)
     }
 
-    /// Signatures that this peer brought and that did not hold, since the start. A correct replica
-    /// passes on what it has checked and nothing else, so the caller that hands in frames may let
-    /// this peer wait (B3).
+    /// Returns how many invalid signatures this peer has sent since startup. An honest replica
+    /// forwards only verified messages, so the caller may throttle a peer that sends any (B3).
     #[must_use]
     pub fn bad_signatures(&self, peer: ReplicaId) -> u64 {
         self.intake.bad_signatures(peer)
     }
 
-    /// Messages that wait for the disk.
+    /// Returns the number of outgoing messages that are waiting for the disk.
     #[must_use]
     pub const fn withheld(&self) -> usize {
         self.gate.count()
     }
 
-    /// Stops the program if a thing that must always hold does not. For tests, after any step.
+    /// Panics if an internal invariant is violated. Tests can call this after any step.
     pub fn assert_invariants(&self) {
         self.rules.assert_invariants();
         self.intake.assert_invariants();
@@ -277,7 +277,8 @@ impl Replica {
                 return self.send_to(at, to, Draft::Fetch(fetch), actions);
             }
             FromLedger::Served { to, mut data } => {
-                // B3: a former committee's signatures would count against us as bad ones.
+                // B3: do not serve a checkpoint signed by an earlier committee, because the peer
+                // would hold its signatures against this replica as invalid.
                 if matches!(&data, Data::Manifest(snapshot) if snapshot.certificate.sequence < self.base) {
                     data = Data::Gone { oldest: Sequence(0) };
                 }
@@ -289,7 +290,7 @@ impl Replica {
 
     fn on_frame(&mut self, at: Moment, from: ReplicaId, frame: Frame, actions: &mut Vec<Action>) {
         self.counters.frames_in = self.counters.frames_in.saturating_add(1);
-        // Before the first step there was none.
+        // The first step never counts as idle, because there is no earlier state to compare with.
         self.was_idle = self.has_stepped;
         match self.intake.push(from, frame) {
             Ok(()) => self.drain(at, from, actions),
@@ -300,7 +301,7 @@ impl Replica {
         }
     }
 
-    /// Gives ring 1 everything of this peer that is ready.
+    /// Passes all of this peer's verified messages to the protocol.
     fn drain(&mut self, at: Moment, from: ReplicaId, actions: &mut Vec<Action>) {
         loop {
             let filter = (&self.rules, &self.fetches, self.me);
@@ -319,7 +320,8 @@ impl Replica {
                     self.counters.message_in(&message);
                     self.on_verified(at, from, message, actions);
                 }
-                // N8: after the header that names it, so that ring 1 knows whose fault it is.
+                // N8: report invalid batches after their header, so that the protocol can blame the
+                // leader.
                 for digest in vouched.invalid_batches {
                     self.feed(at, Input::InvalidBatch { digest }, actions);
                 }
@@ -329,7 +331,8 @@ impl Replica {
                 if rejected.why == Rejected::INVALID_CHANGE {
                     self.feed(at, Input::InvalidChange { from }, actions);
                 }
-                // V4: what no rule allows, under its signer's own signature, is proof by itself.
+                // V4: a validly signed message that breaks the rules is evidence against its
+                // signer.
                 if let Some(evidence) = rejected.evidence {
                     let message = Checker::own(Message::Evidence(evidence));
                     self.feed(at, Input::Message { from, message }, actions);

@@ -1,6 +1,7 @@
-//! What a replica tells clients in its own name. The thread that executes blocks and answers
-//! questions signs that: from the thread that orders them it would come later, and nothing there
-//! waits for it.
+//! Signs the replies and query responses that a replica sends to clients.
+//!
+//! The execution thread signs these itself. Consensus does not depend on them, and going through
+//! the consensus thread would only add latency.
 
 use outvote_crypto::{Scheme, sign_body};
 use outvote_types::reply::Outcomes;
@@ -10,7 +11,7 @@ use outvote_types::{
 };
 use std::sync::Arc;
 
-/// Signs what clients are told.
+/// Signs a replica's messages to clients.
 #[derive(Clone)]
 pub struct ReplySigner {
     scheme: Arc<dyn Scheme>,
@@ -19,29 +20,31 @@ pub struct ReplySigner {
 }
 
 impl ReplySigner {
-    /// This member's; `scheme` holds its key.
+    /// Creates the reply signer for replica `me`. `scheme` holds that replica's signing key.
     #[must_use]
     pub fn new(scheme: Arc<dyn Scheme>, committee: &Committee, me: ReplicaId) -> Self {
         Self { scheme, domain: committee.domain(), me }
     }
 
-    /// R1: the REPLY for an executed block; whether clients may be given it
-    /// [`may_reply`](crate::Replica::may_reply) says. Signed again it has the same bytes.
+    /// R1: signs the REPLY for an executed block. Signing is deterministic, so repeating it gives
+    /// the same bytes. Check [`may_reply`](crate::Replica::may_reply) before sending the reply.
     #[must_use]
     pub fn on_block(&self, sequence: Sequence, id: Digest, result_root: Digest) -> Signed<Reply> {
         let reply = Reply { sequence, id, result_root, replica: self.me };
         sign_body(&*self.scheme, &self.domain, reply)
     }
 
-    /// R7: an answer to a question that was not ordered names the sequence at which it was read.
+    /// R7: signs the response to an unordered query, together with the sequence number at which the
+    /// state was read.
     #[must_use]
     pub fn on_question(&self, question: Digest, sequence: Sequence, answer: &Answer) -> Signed<Outcome> {
         let outcome = Outcome { question, sequence, answer: answer.digest(), replica: self.me };
         sign_body(&*self.scheme, &self.domain, outcome)
     }
 
-    /// R12: this replica's word on several answers, each behind its question's id and digest and
-    /// the sequence at which it read. More than a message holds are left out.
+    /// R12: signs the responses to several queries with one signature. Each entry has the query's
+    /// ID, its digest, the sequence number read, and the response. Entries that exceed the message
+    /// limit are omitted.
     #[must_use]
     pub fn on_questions(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) -> ToClient {
         let word = |(id, question, sequence, answer): (_, _, _, Answer)| {
@@ -53,7 +56,7 @@ impl ReplySigner {
         ToClient::Answers { outcomes, answers: BoundedVec::truncated(answers) }
     }
 
-    /// R9: what this replica says of itself, and of no other.
+    /// R9: signs a status statement, always in this replica's own name.
     #[must_use]
     pub fn on_itself(&self, statement: StatusStatement) -> Signed<StatusStatement> {
         sign_body(&*self.scheme, &self.domain, StatusStatement { replica: self.me, ..statement })

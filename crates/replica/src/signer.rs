@@ -1,4 +1,4 @@
-//! Turns drafts into messages: signs the bodies that ring 1 left unsigned.
+//! Signs the protocol's drafts to turn them into complete messages.
 
 use outvote_crypto::Scheme;
 use outvote_protocol::Draft;
@@ -8,14 +8,14 @@ use outvote_types::{
 };
 use std::sync::Arc;
 
-/// This replica's key and the domain that it signs in.
+/// This replica's signing key and signing domain.
 pub(crate) struct Signer {
     scheme: Arc<dyn Scheme>,
     domain: Domain,
     me: ReplicaId,
-    /// How many signatures were made.
+    /// The number of signatures created so far.
     made: u64,
-    /// A COMMIT that was signed before it may leave.
+    /// A COMMIT that was signed in advance while it waits for the disk.
     ahead: Option<Signed<Vote>>,
 }
 
@@ -28,33 +28,33 @@ impl Signer {
         self.made
     }
 
-    /// Signs one body in this replica's own name.
+    /// Signs a message body that names this replica as its signer.
     pub(crate) fn sign<B: Signable>(&mut self, body: B) -> Signed<B> {
         let digest = body.digest();
         self.sign_as(body, &digest)
     }
 
-    /// The same where the body's digest is known already.
+    /// Like `sign`, but takes the body's precomputed digest.
     fn sign_as<B: Signable>(&mut self, body: B, digest: &Digest) -> Signed<B> {
         assert_eq!(body.signer(), self.me, "a replica was about to sign in another's name");
         self.made = self.made.saturating_add(1);
-        // M2: what is signed is domain, kind and digest of the canonical body.
+        // M2: a signature covers the domain, the message kind and the digest of the canonical body.
         let signature = self.scheme.sign(&self.domain.signing_bytes(body.kind(), digest));
         Signed::new(body, signature)
     }
 
-    /// Signs a COMMIT that will be completed later, if it is not signed yet.
+    /// Signs a COMMIT in advance and caches it for `complete`, unless it is already cached.
     pub(crate) fn sign_ahead(&mut self, vote: Vote) {
         if self.ahead.as_ref().is_none_or(|ahead| ahead.body != vote) {
             self.ahead = Some(self.sign(vote));
         }
     }
 
-    /// The finished message of a draft.
+    /// Signs a draft and returns the complete message.
     pub(crate) fn complete(&mut self, draft: Draft) -> Message {
         match draft {
             Draft::Propose { header, batches } => Message::Propose(Box::new(self.propose(*header, batches))),
-            // N4: a PREPARE carries the header that its leader signed.
+            // N4: a PREPARE includes the leader-signed header.
             Draft::Prepare { vote, header } => {
                 Message::Prepare(Box::new(Prepare { vote: self.sign(vote), header: *header }))
             }
@@ -79,8 +79,8 @@ impl Signer {
         }
     }
 
-    /// Header, own PREPARE and the batches inline: three message delays to commit need no separate
-    /// vote of the leader.
+    /// Builds a proposal from the signed header, the leader's PREPARE and the batches. Including
+    /// the PREPARE saves the leader from sending a separate vote.
     fn propose(&mut self, header: Header, batches: Vec<Sealed<Batch>>) -> Propose {
         let vote = Vote {
             phase: Phase::Prepare,
@@ -92,7 +92,7 @@ impl Signer {
         Propose {
             header: self.sign_as(header, &vote.id),
             prepare: self.sign(vote),
-            // A header names no more batches than fit; where they do not, peers fetch them by
+            // A valid header's batches always fit. If they did not, peers would fetch them by
             // digest.
             batches: BoundedVec::new(batches).unwrap_or_default(),
         }

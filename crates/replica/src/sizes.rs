@@ -1,26 +1,26 @@
-//! How full a replica is, for tests and the simulator (B1, B2).
+//! Reports queue sizes, so that tests and the simulator can check memory limits (B1, B2).
 
 use crate::replica::Replica;
 
 /// The sizes of a replica's tables and queues.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sizes {
-    /// Those of the rules.
+    /// The table sizes of the consensus state machine.
     pub rules: outvote_protocol::Sizes,
-    /// Messages that wait for the disk.
+    /// Outgoing messages that are waiting for the disk.
     pub withheld: usize,
-    /// The most frames of one peer that wait.
+    /// The highest number of frames queued for any one peer.
     pub frames_of_one: usize,
-    /// The most bytes of one peer that wait.
+    /// The highest number of bytes queued for any one peer.
     pub bytes_of_one: usize,
-    /// The most jobs of one peer that are in work.
+    /// The highest number of running verification jobs for any one peer.
     pub jobs_of_one: usize,
-    /// Questions of a state transfer that are open.
+    /// Outstanding state transfer requests.
     pub open_fetches: usize,
 }
 
 impl Replica {
-    /// How full the tables and queues are. Cheap enough for every step.
+    /// Returns the sizes of the tables and queues. This is cheap enough to call after every step.
     #[must_use]
     pub fn sizes(&self) -> Sizes {
         let mut sizes = Sizes {

@@ -1,17 +1,17 @@
-//! Which questions of the state transfer are open, so that only answers to them reach it.
+//! Tracks outstanding state transfer requests, so that unrequested responses can be dropped.
 
 use outvote_types::{Data, Fetch, ReplicaId};
 use std::collections::BTreeSet;
 
-/// Open questions to one peer at most. It is asked for one thing at a time: the others are those
-/// that it never answered.
+/// The maximum number of outstanding requests per peer. A peer gets one request at a time, so any
+/// others are ones that it never answered.
 const OPEN_PER_PEER_MAX: usize = 4;
 
-/// The open questions, each with the peer that was asked.
+/// The outstanding state transfer requests, each with the peer that was asked.
 #[derive(Debug, Default)]
 pub(crate) struct StateFetches {
     open: BTreeSet<(ReplicaId, Fetch)>,
-    /// Who was asked for blocks by ring 1, and has not answered that.
+    /// The peers that have not yet answered a request for blocks from the protocol.
     blocks: BTreeSet<ReplicaId>,
 }
 
@@ -20,8 +20,8 @@ impl StateFetches {
         self.open.len()
     }
 
-    /// Remembers a question. What this peer left open takes no other peer's place: a silent one
-    /// would end a long transfer.
+    /// Records a request. The limit is per peer, so that a silent peer cannot displace requests to
+    /// other peers and thereby end a long transfer.
     pub(crate) fn ask(&mut self, to: ReplicaId, fetch: Fetch) {
         if self.open.iter().filter(|(peer, _)| *peer == to).count() >= OPEN_PER_PEER_MAX {
             self.open.retain(|(peer, _)| *peer != to);
@@ -29,35 +29,38 @@ impl StateFetches {
         self.open.insert((to, fetch));
     }
 
-    /// Whether `from` was asked what `data` answers; only looks.
+    /// Returns true if `data` answers an outstanding request to `from`, without closing that
+    /// request.
     pub(crate) fn is_answer(&self, from: ReplicaId, data: &Data, me: ReplicaId) -> bool {
         question(data, me).is_some_and(|fetch| self.open.contains(&(from, fetch)))
     }
 
-    /// Whether `from` was asked what `data` answers. Each question is answered once.
+    /// Closes the request to `from` that `data` answers. Returns false if there is none.
     pub(crate) fn close(&mut self, from: ReplicaId, data: &Data, me: ReplicaId) -> bool {
-        // C10: answers without a question are dropped.
+        // C10: drop responses that were not requested.
         question(data, me).is_some_and(|fetch| self.open.remove(&(from, fetch)))
     }
 
-    /// Whether `from` owes an answer at all.
+    /// Returns true if any state transfer request to `from` is outstanding.
     pub(crate) fn owes(&self, from: ReplicaId) -> bool {
         self.open.iter().any(|(peer, _)| *peer == from)
     }
 
-    /// Ring 1 asks this peer for blocks.
+    /// Records that the protocol has asked this peer for blocks.
     pub(crate) fn ask_for_blocks(&mut self, to: ReplicaId) {
         self.blocks.insert(to);
     }
 
-    /// Blocks came from there.
+    /// Records that this peer has answered a request for blocks.
     pub(crate) fn on_blocks(&mut self, from: ReplicaId) {
         self.blocks.remove(&from);
     }
 
-    /// Whether `from` has nothing more of the state that it was asked for. "Gone" does not say what
-    /// is gone. If blocks were asked for as well, it counts for those: each peer that has a state
-    /// gives up the blocks below it. A state that was meant is asked for again when it is late.
+    /// Handles a "gone" response, and returns true if it applies to the state transfer.
+    ///
+    /// The response does not say which data is gone. If blocks were requested too, it is applied to
+    /// them, because a peer discards the blocks below its checkpoint. If it meant the state, that
+    /// request is retried after a timeout.
     pub(crate) fn gone(&mut self, from: ReplicaId) -> bool {
         if self.blocks.remove(&from) {
             return false;
@@ -67,13 +70,13 @@ impl StateFetches {
         owed
     }
 
-    /// A transfer began or ended: what was asked before does not matter any more.
+    /// Discards all outstanding requests when a transfer starts or ends.
     pub(crate) fn clear(&mut self) {
         self.open.clear();
     }
 }
 
-/// The question that `data` answers, if it is one of the state transfer's.
+/// Returns the state transfer request that `data` answers, or `None` for other data.
 fn question(data: &Data, me: ReplicaId) -> Option<Fetch> {
     match data {
         Data::Manifest(_) => Some(Fetch::Manifest { replica: me }),
