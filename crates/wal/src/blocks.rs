@@ -1,6 +1,8 @@
-//! Where the log has which block, for peers that lack one that nobody has in memory or in the
-//! archive (C9): it was proposed here and forgotten with its view (B2), and whoever is locked on it
-//! has lost it.
+//! An index of the blocks in the log, for serving blocks that are neither in memory nor in the
+//! archive (C9).
+//!
+//! A block can be discarded from memory after a view change (B2), and later be needed by a peer
+//! that is locked on it but has lost its copy.
 
 use outvote_replica::Record;
 use outvote_storage::{LogReader, Position, RealDisk};
@@ -8,34 +10,33 @@ use outvote_types::{Block, Digest, Header, Sequence, decode};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Blocks whose places are known at most (B1): many times what lies between two checkpoints.
+/// The maximum number of indexed blocks (B1), which is many checkpoint intervals.
 const PLACES_MAX: usize = 1 << 16;
 
 type ById = BTreeMap<Digest, (Sequence, Position)>;
 
-/// The places of the blocks that the log still has. The log's thread notes them, and others look
-/// them up.
+/// Maps block IDs to log positions. The log thread updates the map, and other threads read it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BlockPlaces(Arc<Mutex<ById>>);
 
 impl BlockPlaces {
     fn lock(&self) -> MutexGuard<'_, ById> {
-        // Places are put in and taken out whole: a panic elsewhere leaves the map whole.
+        // Ignoring poisoning is safe, because no panic can leave an entry half updated.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The block with this header is there.
+    /// Records the log position of the block with this header.
     pub(crate) fn note(&self, header: &Header, position: Position) {
         let id = header.id();
         let mut places = self.lock();
         places.insert(id, (header.sequence, position));
         if places.len() > PLACES_MAX {
-            // Names are digests: which one goes is chance.
+            // The keys are hashes, so this evicts an effectively random entry.
             places.pop_first();
         }
     }
 
-    /// The log may drop what lies below.
+    /// Removes the blocks below `below`, which the log may now delete.
     pub(crate) fn release(&self, below: Sequence) {
         self.lock().retain(|_, (sequence, _)| *sequence >= below);
     }
@@ -45,7 +46,7 @@ impl BlockPlaces {
     }
 }
 
-/// Reads blocks from the log, beside the thread that writes it.
+/// Reads blocks from the log concurrently with the thread that writes it.
 pub struct LoggedBlocks {
     places: BlockPlaces,
     log: LogReader<RealDisk>,
@@ -56,8 +57,9 @@ impl LoggedBlocks {
         Self { places, log }
     }
 
-    /// The block with this identity. One that is not on the disk yet is in memory, and one that
-    /// cannot be read is another's to send.
+    /// Reads the block with this ID. Returns `None` if the block is unknown, unreadable or not yet
+    /// written. An unwritten block is still in memory, and another peer can supply an unreadable
+    /// one.
     #[must_use]
     pub fn block(&self, id: &Digest) -> Option<Box<Block>> {
         let stored = self.log.afresh().read(self.places.find(id)?).ok()?;

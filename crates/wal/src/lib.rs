@@ -1,7 +1,11 @@
-//! A replica's write-ahead log: how its records and promises lie in an `outvote-storage` log, where
-//! each block is, what may go, and what a restart reads.
+//! A replica's write-ahead log. This crate is internal to Outvote; applications should depend on
+//! `outvote` instead.
 //!
-//! The node's log thread writes it on a real disk, the simulator on one that loses power at will.
+//! It stores the protocol's records and voting state (`Promise`) in an `outvote-storage` log,
+//! indexes the blocks, and deletes old records. At startup it reads the log back and decides
+//! whether the replica may still vote.
+//!
+//! The node uses it on a real disk, and the simulator on a simulated disk that can lose power.
 
 mod blocks;
 mod recovery;

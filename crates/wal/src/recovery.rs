@@ -1,5 +1,5 @@
-//! What a replica knows when it starts: the log's intact records, the latest promise, whether it
-//! may vote, and how far the state has come.
+//! Reads the log at startup: the intact records, the latest voting state, and whether the replica
+//! may vote.
 
 use crate::blocks::BlockPlaces;
 use crate::replica_log::{RECORD, ReplicaLog};
@@ -8,48 +8,49 @@ use outvote_storage::{Damage, Disk, Log, LogEntry, Promises, StorageError};
 use outvote_types::{Digest, Sequence, SignedHeader, decode};
 use std::collections::BTreeMap;
 
-/// Why a log cannot be read.
+/// An error in reading the log.
 #[derive(Debug, thiserror::Error)]
 pub enum WalError {
-    /// The disk or the log failed.
+    /// The underlying storage failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// A record that is whole says nothing that this program knows.
+    /// A record has a valid checksum but cannot be decoded.
     #[error(
         "record {index} of the log cannot be read: {reason}. Was it written by a newer program? Use that one"
     )]
     Record {
-        /// Its number.
+        /// The record's index in the log.
         index: u64,
-        /// Why.
+        /// The decoder's error message.
         reason: String,
     },
-    /// The same of a promise.
+    /// The voting state has a valid checksum but cannot be decoded.
     #[error("promise {counter} of the log cannot be read: {reason}")]
     Promise {
-        /// Its number.
+        /// The voting state record's counter.
         counter: u64,
-        /// Why.
+        /// The decoder's error message.
         reason: String,
     },
 }
 
-/// How far the state has come: what was executed and archived is not read from the log.
+/// The last block included in the stored state. Recovery skips the blocks up to it.
 #[derive(Clone, Debug)]
 pub struct Executed {
-    /// The last executed block's place; 0 at genesis.
+    /// The last executed block's sequence number, or 0 at genesis.
     pub sequence: Sequence,
-    /// The block.
+    /// The last executed block's ID.
     pub id: Digest,
-    /// Its header; `None` at genesis.
+    /// The last executed block's header, or `None` at genesis.
     pub header: Option<SignedHeader>,
 }
 
-/// Whether the log holds nothing but promises. They never go down (D21), so whoever keeps them, in
-/// whichever cluster, may do less for it and never more. Damage counts as something.
+/// Returns true if the log is undamaged and contains only voting state records. Keeping such a log
+/// is safe in any cluster, because voting state never decreases (D21) and can only restrict a
+/// replica.
 ///
 /// # Errors
-/// When the disk cannot be read.
+/// Fails if the disk cannot be read.
 pub fn is_blank<D: Disk>(log: &Log<D>) -> Result<bool, StorageError> {
     for entry in log.records() {
         match entry? {
@@ -61,10 +62,12 @@ pub fn is_blank<D: Disk>(log: &Log<D>) -> Result<bool, StorageError> {
 }
 
 impl<D: Disk> ReplicaLog<D> {
-    /// Reads a whole log once, and says what a replica is to recover from, and what is damaged.
+    /// Reads the whole log once. Returns the log ready for writing, the data to recover the replica
+    /// from, and any damage found.
     ///
     /// # Errors
-    /// When the disk cannot be read, or holds what a later program wrote.
+    /// Fails if the disk cannot be read, or if a record cannot be decoded because a newer version
+    /// wrote it.
     pub fn recover(log: Log<D>, executed: Executed) -> Result<(Self, Recovered, Vec<Damage>), WalError> {
         let (mut records, mut blocks, mut damages) = (Vec::new(), BTreeMap::new(), Vec::new());
         let places = BlockPlaces::default();
@@ -73,8 +76,8 @@ impl<D: Disk> ReplicaLog<D> {
                 LogEntry::Record(stored) if stored.kind == RECORD => stored,
                 LogEntry::Record(_) => continue,
                 LogEntry::Damage(damage) => {
-                    // D23: damage in the middle is never cut away; what is missing is fetched from
-                    // peers.
+                    // D23: never truncate the log at damage in the middle. Missing data is fetched
+                    // from peers.
                     damages.push(damage);
                     continue;
                 }
@@ -82,8 +85,8 @@ impl<D: Disk> ReplicaLog<D> {
             if let Some(sequence) = Record::block_sequence(&stored.payload) {
                 blocks.entry(sequence).or_insert(stored.position);
                 if sequence <= executed.sequence {
-                    // Executed and archived: the protocol needs only its identity, which the state
-                    // has.
+                    // Skip executed blocks. The protocol needs only the last one's ID, which the
+                    // state has.
                     continue;
                 }
             }
@@ -102,7 +105,7 @@ impl<D: Disk> ReplicaLog<D> {
             executed: (executed.sequence, executed.id),
             executed_header: executed.header,
             voting,
-            // D7: nobody knows what was in a damaged place.
+            // D7: damaged records could have contained anything, so they rule out a first start.
             first_start: is_untouched && damages.is_empty(),
         };
         let mut log = Self { log, blocks, places, stable: None, bytes: Vec::new(), lasting: Vec::new() };
@@ -110,11 +113,12 @@ impl<D: Disk> ReplicaLog<D> {
         Ok((log, recovered, damages))
     }
 
-    /// What of this log matters to the next epoch, without reading it again: its latest promise,
-    /// whether that is whole, and its evidence. Of the state it says nothing.
+    /// Returns the data that carries over to the next epoch, without rereading the log: the latest
+    /// voting state, whether it is intact, and the evidence. The `executed` fields are
+    /// placeholders.
     ///
     /// # Errors
-    /// When a later program wrote that promise.
+    /// Fails if the voting state cannot be decoded because a newer version wrote it.
     pub fn legacy(&self) -> Result<Recovered, WalError> {
         let mut records = self.lasting.clone();
         let (voting, _) = promise(&self.log, &mut records)?;
@@ -133,8 +137,8 @@ fn promise<D: Disk>(log: &Log<D>, records: &mut Vec<Record>) -> Result<(Voting, 
             let promise = read(&held.payload)?;
             let first_start = held.counter == 1 && records.is_empty();
             records.push(Record::Promise(promise));
-            // D13: where what was promised before the gap is lost, the later promise stands, and
-            // the proof of its lock is asked for.
+            // D13: if the voting state from before the gap is lost too, the later one applies, and
+            // its lock's certificate is fetched from peers.
             let before = held.before_gap.as_deref().map(read).transpose()?;
             let voting = before.map_or(Voting::Allowed, |before| Voting::AllowedAfterGap { before });
             Ok((voting, first_start))

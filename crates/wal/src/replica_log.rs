@@ -1,4 +1,4 @@
-//! The log that a replica writes, and where what is in it lies.
+//! Writes a replica's records to the log, and tracks their positions for truncation.
 
 use crate::blocks::{BlockPlaces, LoggedBlocks};
 use outvote_replica::Record;
@@ -8,32 +8,32 @@ use outvote_types::limits::MAX_BLOCK_BYTES;
 use outvote_types::{Sequence, encode};
 use std::collections::BTreeMap;
 
-/// The storage kind of every record that is not a promise; the record's own tag is in its bytes.
+/// The storage-level kind of all records except voting state. The payload has its own type tag.
 pub(crate) const RECORD: u8 = 1;
 
-// D20: a record that the log refuses stops the node, so no leader may sign a block that makes one.
+// D20: a record that is too large would stop the node, so every valid block must fit.
 const _: () = assert!(MAX_BLOCK_BYTES <= RECORD_MAX_BYTES, "a block fits into a record");
 
-/// The log, and where what is in it lies.
+/// A replica's write-ahead log, with an index of its blocks.
 pub struct ReplicaLog<D> {
     pub(crate) log: Log<D>,
-    /// Where the first record that belongs to a block lies, for truncation; one entry per block.
+    /// The position of the first block record for each sequence number, used for truncation.
     pub(crate) blocks: BTreeMap<Sequence, Position>,
     pub(crate) places: BlockPlaces,
-    /// Where the latest stable checkpoint lies, with which all was written again that must stay
-    /// (C3). Nothing is released before this process has written one.
+    /// The position of the latest stable checkpoint that this process wrote. All records that must
+    /// be kept were rewritten after it (C3), so `release` never truncates past it.
     pub(crate) stable: Option<Position>,
-    /// The bytes of the record that was appended last. Their room is used again: blocks are large.
+    /// The encoding buffer, which is reused because blocks are large.
     pub(crate) bytes: Vec<u8>,
-    /// What outlives the log's epoch: evidence, and that its key is retired.
+    /// The records that carry over to the next epoch: evidence, and the key's retirement.
     pub(crate) lasting: Vec<Record>,
 }
 
 impl<D: Disk> ReplicaLog<D> {
-    /// Gathers a record; it is durable after the next [`sync`](Self::sync).
+    /// Buffers a record. It is durable after the next [`sync`](Self::sync).
     ///
     /// # Errors
-    /// When the disk fails, now or before.
+    /// Fails if this or an earlier disk operation has failed.
     pub fn append(&mut self, record: &Record) -> Result<(), StorageError> {
         if let Record::Promise(promise) = record {
             self.log.promise(&encode(promise))?;
@@ -55,63 +55,64 @@ impl<D: Disk> ReplicaLog<D> {
     }
 
     pub(crate) fn note_lasting(&mut self, record: &Record) {
-        // They are written again with each stable checkpoint.
+        // Skip duplicates, because these records are rewritten at every stable checkpoint.
         if matches!(record, Record::Evidence(_) | Record::Retired) && !self.lasting.contains(record) {
             self.lasting.push(record.clone());
         }
     }
 
-    /// Makes all that was gathered durable.
+    /// Writes all buffered records and makes them durable.
     ///
     /// # Errors
-    /// When the disk fails, now or before.
+    /// Fails if this or an earlier disk operation has failed.
     pub fn sync(&mut self) -> Result<(), StorageError> {
         self.log.sync()
     }
 
-    /// A clean stop: damage to the last write is damage from now on, and no torn tail.
+    /// Marks the last write as complete, for a clean shutdown. Later damage to that write is then
+    /// reported as corruption instead of being treated as an unfinished write.
     ///
     /// # Errors
-    /// When the disk fails, now or before.
+    /// Fails if this or an earlier disk operation has failed.
     pub fn seal(&mut self) -> Result<(), StorageError> {
         self.log.seal()
     }
 
-    /// Bytes that wait for a sync.
+    /// Returns the number of buffered bytes that are not yet synced.
     #[must_use]
     pub fn pending_bytes(&self) -> usize {
         self.log.pending_bytes()
     }
 
-    /// Drops what is older than both the first block from `below` on and the latest stable
-    /// checkpoint.
+    /// Deletes the records that precede both the latest stable checkpoint and every block from
+    /// sequence number `below` on.
     ///
     /// # Errors
-    /// When the disk fails, now or before.
+    /// Fails if this or an earlier disk operation has failed.
     pub fn release(&mut self, below: Sequence) -> Result<(), StorageError> {
         self.blocks = self.blocks.split_off(&below);
         self.places.release(below);
         if let Some(first) = self.blocks.values().min().copied() {
-            // C3: after a state transfer, or where blocks rotted, the first one may lie behind the
-            // lock's certificate.
+            // C3: after a state transfer or corruption, the first block may come after the lock's
+            // certificate, which must be kept.
             let position = self.stable.map_or(first, |stable| first.min(stable));
             self.log.truncate_before(position)?;
         }
         Ok(())
     }
 
-    /// The disk, for copying.
+    /// Returns the underlying disk, for example to copy it.
     #[must_use]
     pub fn disk(&self) -> &D {
         self.log.disk()
     }
 
-    /// The disk, for injecting faults.
+    /// Returns the underlying disk mutably, for injecting faults.
     pub fn disk_mut(&mut self) -> &mut D {
         self.log.disk_mut()
     }
 
-    /// Gives the disk back; what was not synced is gone.
+    /// Closes the log and returns its disk. Unsynced records are lost.
     #[must_use]
     pub fn into_disk(self) -> D {
         self.log.into_disk()
@@ -119,7 +120,7 @@ impl<D: Disk> ReplicaLog<D> {
 }
 
 impl ReplicaLog<RealDisk> {
-    /// Reads blocks beside whoever writes the log.
+    /// Returns a reader for blocks that another thread can use while the log is being written.
     #[must_use]
     pub fn logged_blocks(&self) -> LoggedBlocks {
         LoggedBlocks::new(self.places.clone(), self.log.reader(self.log.disk().reader()))
