@@ -1,51 +1,51 @@
-//! What can go wrong with a disk, said so that a person can mend it.
+//! Storage errors, with messages that tell the operator how to fix the problem.
 
 use std::fmt;
 use std::io;
 use std::sync::{Arc, OnceLock};
 
-/// The world failed: what was tried, on which file, why, and how to mend it. It is cloneable
-/// because a store that failed once gives the same error for ever.
+/// A storage failure, with the operation, the file, the cause and a suggested fix. It is cloneable
+/// because a failed store keeps returning the same error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StorageError {
-    /// The operating system refused an operation.
+    /// An operating system call failed.
     #[error("cannot {operation} {file}: {cause}")]
     Io {
-        /// What was tried, as a verb.
+        /// The failed operation, as a verb.
         operation: &'static str,
-        /// The file or folder.
+        /// The affected file or directory.
         file: String,
-        /// Why, with the cure.
+        /// The cause, whose message suggests a fix.
         cause: Cause,
     },
-    /// Another process uses the folder.
+    /// Another process is using the directory.
     #[error("{folder} is in use by {holder}: stop it first, or give this one a folder of its own")]
     Locked {
-        /// The folder with the lock.
+        /// The locked directory.
         folder: String,
-        /// The process that holds it, as far as it is known.
+        /// The process that holds the lock, if known.
         holder: String,
     },
-    /// The file was written by a later version of this program.
+    /// The file was written by a newer version of this program.
     #[error("{file} has format version {found}, this program knows up to {known}: start a newer program")]
     Newer {
-        /// The file.
+        /// The affected file.
         file: String,
-        /// Its version.
+        /// The file's format version.
         found: u32,
-        /// The latest version this program can read.
+        /// The latest format version that this program can read.
         known: u32,
     },
-    /// The database was written by a version of this program that keeps it in another way.
+    /// The database was written in an incompatible format by another version of this program.
     #[error(
         "{file} was written by another version of this program ({what}): start that version. Or move the file away, on one replica \
          after the other: it is filled again from the log and the other replicas. Never do so where there are none"
     )]
     OtherFormat {
-        /// The file.
+        /// The database file.
         file: String,
-        /// Which format it has.
+        /// A description of the file's format.
         what: String,
     },
     /// The file belongs to another replica or another cluster.
@@ -54,86 +54,86 @@ pub enum StorageError {
          Beside keys that came back from a copy belongs no data/ of a new `outvote init`: move that away"
     )]
     Foreign {
-        /// The file.
+        /// The affected file.
         file: String,
     },
-    /// The folder holds the data of another cluster.
+    /// The directory holds another cluster's data.
     #[error(
         "{folder} holds the data of cluster {found}, and this is cluster {expected}: install the committee file that belongs \
          to the data, or, for another cluster, make another home with keys of its own"
     )]
     OtherOwner {
-        /// The folder.
+        /// The data directory.
         folder: String,
-        /// Whose data it holds.
+        /// The cluster that the data belongs to.
         found: String,
-        /// Who asked.
+        /// The cluster that tried to open it.
         expected: String,
     },
-    /// The content of a file is not what was written.
+    /// A file is corrupted.
     #[error("{file} is damaged at byte {offset}: {what}; {cure}")]
     Damaged {
-        /// The file.
+        /// The corrupted file.
         file: String,
-        /// Where in the file, in bytes, as far as it is known.
+        /// The byte offset of the damage, if known.
         offset: u64,
-        /// What is wrong.
+        /// A description of the damage.
         what: String,
-        /// What to do.
+        /// The suggested fix.
         cure: &'static str,
     },
-    /// What only this disk had is lost, wholly or in part.
+    /// Data was lost, and there is no other replica to restore it from.
     #[error(
         "{file} {what}, and this replica is alone: no other one has a copy, and nothing new was begun over what is left. {cure}"
     )]
     OnlyCopy {
-        /// Which file or folder.
+        /// The affected file or directory.
         file: String,
-        /// What is wrong with it, as the rest of a sentence.
+        /// The problem, phrased to follow the file name in a sentence.
         what: String,
-        /// What to do.
+        /// The suggested fix.
         cure: String,
     },
-    /// Something is larger than its bound.
+    /// A value exceeds its size limit.
     #[error("{what} has {size}, at most {max} are allowed: {cure}")]
     TooLarge {
-        /// What is too large.
+        /// A description of the value.
         what: &'static str,
-        /// How large it is, in the unit of `max`.
+        /// The actual size, in the same unit as `max`.
         size: u64,
-        /// How large it may be.
+        /// The maximum allowed size.
         max: u64,
-        /// What to do.
+        /// The suggested fix.
         cure: &'static str,
     },
-    /// A promise was to be made on a disk that lost an earlier one.
+    /// New voting state cannot be written, because this disk has lost earlier voting state.
     #[error("this disk lost the promises made with its key ({reason}): it may only observe from now on")]
     PromiseLost {
-        /// How it is known.
+        /// How the loss was detected.
         reason: String,
     },
-    /// The first promise was to be made where something is already kept.
+    /// The first voting state record cannot be written, because the log is not empty.
     #[error("this log is in use already: only a new key starts a new log, never an old one")]
     PromiseExists,
 }
 
-/// Why the operating system refused; its text names the cure.
+/// The reason why an operating system call failed. Its message suggests a fix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Cause {
-    /// No space or no quota left.
+    /// The disk is full, or the quota is exceeded.
     Full,
     /// The file system is mounted read-only.
     ReadOnly,
-    /// This user may not.
+    /// Permission was denied.
     Denied,
-    /// There is no such file.
+    /// The file does not exist.
     Missing,
-    /// There is such a file already.
+    /// The file already exists.
     Exists,
-    /// Too many open files.
+    /// The process has too many open files.
     OpenFiles,
-    /// The device failed, or anything else, in the system's own words.
+    /// A device failure or any other error, with the operating system's message.
     Device(String),
 }
 
@@ -174,31 +174,31 @@ impl From<&io::Error> for Cause {
 }
 
 impl StorageError {
-    /// An error of the operating system, with what was tried on which file.
+    /// Wraps an I/O error with the failed operation and the affected file.
     pub(crate) fn io(operation: &'static str, file: impl fmt::Display, error: &io::Error) -> Self {
         Self::Io { operation, file: file.to_string(), cause: Cause::from(error) }
     }
 
-    /// The same for a cause that is known already.
+    /// Like `io`, but takes a `Cause` directly.
     pub(crate) fn cause(operation: &'static str, file: impl fmt::Display, cause: Cause) -> Self {
         Self::Io { operation, file: file.to_string(), cause }
     }
 }
 
-/// Remembers the first failed write or sync. After it, nobody knows what the disk holds: a sync
-/// that is tried again may report success for data that the system has already thrown away. So
-/// nothing is ever tried again.
+/// Remembers the first failed write or sync, so that nothing is ever retried. After a failure the
+/// disk's contents are unknown, and a retried fsync may report success for data that the operating
+/// system has already discarded.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Poison(Arc<OnceLock<StorageError>>);
 
 impl Poison {
-    /// The first failure, if there was one.
+    /// Returns the first failure, if there was one.
     pub(crate) fn check(&self) -> Result<(), StorageError> {
-        // D20: a failed write or flush is the end; the node stops on this error.
+        // D20: a failed write or flush is fatal, and the node stops on this error.
         self.0.get().map_or(Ok(()), |error| Err(error.clone()))
     }
 
-    /// Passes a result through and remembers its error.
+    /// Records the result's error if it is the first. Any error is replaced with that first one.
     pub(crate) fn keep<T>(&self, result: Result<T, StorageError>) -> Result<T, StorageError> {
         result.map_err(|error| self.0.get_or_init(|| error).clone())
     }

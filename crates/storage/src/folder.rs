@@ -1,4 +1,4 @@
-//! A replica's `data/` folder: one process at a time, one version, and where its parts are.
+//! A replica's `data/` directory: its lock, its format version and its layout.
 
 use crate::planted::{self, Bug};
 use std::fs::{File, OpenOptions, TryLockError};
@@ -11,9 +11,9 @@ use crate::disk::real::{RealDisk, create_folder, sync_folder};
 use crate::error::StorageError;
 use crate::state::error_guard::Guard;
 
-/// The latest layout of the data folder that this program reads: one with a log for each epoch.
+/// The latest directory layout that this program can read, which has one log per epoch.
 pub const DATA_VERSION: u32 = 2;
-/// The layout of a folder that knows one epoch alone. Programs that know no other still open it.
+/// The layout with only one epoch. Older programs can still open such a directory.
 const FIRST_VERSION: u32 = 1;
 
 const VERSION_FILE: &str = "VERSION";
@@ -27,15 +27,14 @@ const LOCK_FILE: &str = "LOCK";
 const STATE_FILE: &str = "state.redb";
 const STATE_ASIDE_FILE: &str = "state.redb.damaged";
 const STATE_DRAFT: &str = "state.redb.new";
-/// How long a lock is waited for that this very process took. A program that it starts has a copy
-/// of each of its locks until it has become that program, also of those that are let go of
-/// meanwhile: whoever starts a replica again just then would find its folder in use.
+/// How long to wait for a lock that this same process took earlier. A child process holds copies of
+/// all locks between fork and exec, even ones released meanwhile. A replica restarted at that
+/// moment would otherwise find its directory locked.
 const OWN_LOCK_PATIENCE: Duration = Duration::from_secs(1);
-/// How often it is tried meanwhile.
+/// The retry interval while waiting for that lock.
 const LOCK_TRIED_EVERY: Duration = Duration::from_millis(5);
 
-/// An open data folder. It stays locked until this is dropped, or until the process ends in any
-/// way.
+/// An open data directory. It stays locked until this value is dropped or the process ends.
 #[derive(Debug)]
 pub struct DataFolder {
     path: PathBuf,
@@ -43,8 +42,8 @@ pub struct DataFolder {
 }
 
 impl DataFolder {
-    /// Opens `home/data`, and creates it when it is missing. Refuses a folder that another process
-    /// uses, one of a later version, and one that cannot be written.
+    /// Opens `home/data`, creating it if necessary. Fails if another process is using it, if its
+    /// format is newer, or if it is not writable.
     pub fn open(home: impl AsRef<Path>) -> Result<Self, StorageError> {
         let path = home.as_ref().join("data");
         create_folder(&path)?;
@@ -52,12 +51,12 @@ impl DataFolder {
         let mut disk = RealDisk::open(&path)?;
         check_version(&mut disk, &path.display().to_string())?;
         let folder = Self { path, _lock: lock };
-        // Whoever wrote it was killed: it is half a state, and takes room.
+        // Remove an incomplete state left by a killed process, because it only wastes space.
         let _ = std::fs::remove_file(folder.state_draft());
         Ok(folder)
     }
 
-    /// Refuses another owner's data; data of which nothing says whose it is passes.
+    /// Fails if the data belongs to a cluster other than `owner`. Unclaimed data is accepted.
     pub fn check_owner(&self, owner: &str) -> Result<(), StorageError> {
         let mut disk = RealDisk::open(&self.path)?;
         if disk.list()?.iter().all(|name| name != OWNER_FILE) {
@@ -66,30 +65,31 @@ impl DataFolder {
         check_owner(&mut disk, &self.path.display().to_string(), owner)
     }
 
-    /// Notes whose data this is, if nothing says so yet; from then on every other owner is refused.
+    /// Records `owner` as the cluster of unclaimed data. From then on, any other owner is rejected.
     pub fn claim(&self, owner: &str) -> Result<(), StorageError> {
         check_owner(&mut RealDisk::open(&self.path)?, &self.path.display().to_string(), owner)
     }
 
-    /// Notes whose data this is, whoever was noted before: for a folder that holds nothing of
-    /// anybody's yet.
+    /// Records `owner` as the cluster, replacing any earlier one. Use this only if the directory
+    /// holds no data yet.
     pub fn claim_anew(&self, owner: &str) -> Result<(), StorageError> {
         let mut disk = RealDisk::open(&self.path)?;
         let names = disk.list()?;
         write_whole(&mut disk, &names, (OWNER_DRAFT, OWNER_FILE), format!("{owner}\n").as_bytes())
     }
 
-    /// The folder itself.
+    /// Returns the data directory's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The folder of the first epoch's log.
+    /// Opens the directory of the first epoch's log.
     pub fn log_disk(&self) -> Result<RealDisk, StorageError> {
         self.log_disk_of(0)
     }
 
-    /// Keeps out programs that know one epoch alone, durably: they would run the first one again.
+    /// Durably raises the format version. This locks out older programs that know only one epoch
+    /// and would run the first epoch again.
     pub fn raise_version(&self) -> Result<(), StorageError> {
         let mut disk = RealDisk::open(&self.path)?;
         let mut bytes = [0; VERSION_FILE_MAX_BYTES];
@@ -101,14 +101,15 @@ impl DataFolder {
         write_version(&mut disk, &names, DATA_VERSION)
     }
 
-    /// The folder of snapshots.
+    /// Opens the snapshot directory.
     pub fn snapshot_disk(&self) -> Result<RealDisk, StorageError> {
         RealDisk::open(self.path.join("snapshots"))
     }
 
-    /// Gives a damaged state database another name, durably, so that a new one can take its place
-    /// and not a byte is lost. Tells the name; `None`, and nothing is done, where an earlier one
-    /// still has it: a disk that damages files again and again is for a person to look at.
+    /// Durably renames a damaged state database, preserving it while a new one takes its place.
+    ///
+    /// Returns the new path. Returns `None` and does nothing if an earlier damaged database is
+    /// still there, because repeated corruption needs an operator's attention.
     pub fn set_state_aside(&self) -> Result<Option<PathBuf>, StorageError> {
         let aside = self.path.join(STATE_ASIDE_FILE);
         if aside.exists() {
@@ -120,17 +121,18 @@ impl DataFolder {
         Ok(Some(aside))
     }
 
-    /// Where a state is put together before it is the replica's.
+    /// Returns the temporary path at which a new state database is built.
     pub fn state_draft(&self) -> PathBuf {
         self.path.join(STATE_DRAFT)
     }
 
-    /// Puts that state in its place, durably. Says whether it did: one that is there stays.
+    /// Durably moves the database at `state_draft` into place. Returns false and does nothing if a
+    /// state database already exists.
     pub fn take_state_draft(&self) -> Result<bool, StorageError> {
         if self.has_state() {
             return Ok(false);
         }
-        // What was seen in one that is gone says nothing of this one.
+        // Damage recorded for an earlier database does not apply to this one.
         Guard::of_file(&self.state_path()).forget_suspicion();
         std::fs::rename(self.state_draft(), self.state_path())
             .map_err(|error| StorageError::io("rename", self.state_draft().display(), &error))?;
@@ -138,18 +140,19 @@ impl DataFolder {
         Ok(true)
     }
 
-    /// Whether anything is in the place of the state database, be it a link that leads nowhere.
+    /// Returns true if anything exists at the state database's path, even a dangling symlink.
     pub fn has_state(&self) -> bool {
         self.state_path().symlink_metadata().is_ok()
     }
 
-    /// The file of the state database.
+    /// Returns the path of the state database.
     pub fn state_path(&self) -> PathBuf {
         self.path.join(STATE_FILE)
     }
 }
 
-/// Takes the lock and writes this process's id into it, for the message that the next one gets.
+/// Takes the directory lock, and writes this process's ID into it for other processes' error
+/// messages.
 fn lock(path: &Path) -> Result<File, StorageError> {
     let name = path.join(LOCK_FILE);
     let failed = |error: std::io::Error| StorageError::io("lock", name.display(), &error);
@@ -176,7 +179,7 @@ fn lock(path: &Path) -> Result<File, StorageError> {
     Ok(file)
 }
 
-/// The process that took this lock last, as it says itself. Without it the message is still right.
+/// Returns the process ID recorded in the lock file, if it can be read.
 fn holder(mut lock: &File) -> Option<u32> {
     let mut text = String::new();
     lock.seek(SeekFrom::Start(0)).ok()?;
@@ -184,7 +187,8 @@ fn holder(mut lock: &File) -> Option<u32> {
     text.trim().parse().ok()
 }
 
-/// Checks the version file of a folder, or writes it into a new one. `folder` is for messages.
+/// Checks a directory's version file, or creates it if it is missing. `folder` is used in error
+/// messages.
 pub fn check_version(disk: &mut impl Disk, folder: &str) -> Result<(), StorageError> {
     let names = disk.list()?;
     if !names.iter().any(|name| name == VERSION_FILE) {
@@ -207,8 +211,8 @@ pub fn check_version(disk: &mut impl Disk, folder: &str) -> Result<(), StorageEr
     }
 }
 
-/// Checks whose data a folder holds, or notes it in one that says nothing yet. `folder` is for
-/// messages.
+/// Checks that a directory belongs to `owner`, or claims it if it has no owner yet. `folder` is
+/// used in error messages.
 pub fn check_owner(disk: &mut impl Disk, folder: &str, owner: &str) -> Result<(), StorageError> {
     let names = disk.list()?;
     let expected = format!("{owner}\n");
@@ -240,7 +244,8 @@ fn write_version(disk: &mut impl Disk, names: &[String], version: u32) -> Result
     write_whole(disk, names, (VERSION_DRAFT, VERSION_FILE), text.as_bytes())
 }
 
-/// Draft, sync, rename, sync: the file is there whole or not at all.
+/// Writes a file atomically: writes a temporary file, syncs it, renames it, and syncs the
+/// directory.
 fn write_whole(
     disk: &mut impl Disk,
     names: &[String],

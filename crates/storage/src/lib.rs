@@ -1,20 +1,21 @@
-//! A crash-safe log and a state database over a [`Disk`] trait. It knows only bytes and checksums:
-//! what a record means is its caller's business.
+//! A crash-safe log and a state database, built on the [`Disk`] trait. This crate is internal to
+//! Outvote; applications should depend on `outvote` instead. It handles only bytes and checksums,
+//! and leaves the meaning of records to the caller.
 //!
-//! Reading order:
+//! Read the types in this order:
 //!
-//! 1. [`StorageError`]: what, where and how to mend it; after a failed write or sync nothing is
-//!    tried again.
-//! 2. [`Disk`]: a flat folder of files; [`RealDisk`] is a real one, [`SimDisk`] one in memory that
-//!    crashes on demand.
-//! 3. [`DataFolder`]: a replica's `data/` on a real disk: its lock, its version, its parts.
-//! 4. [`Log`]: append many records, [`Log::sync`] once, replay them with [`Log::records`] after a
-//!    restart. A torn tail is dropped; damage in the middle is reported, never cut away.
-//! 5. [`Promises`]: the one small record that cannot be fetched from peers, kept twice inside the
-//!    log's own writes.
-//! 6. [`StateStore`]: the embedded database behind the application's state.
+//! 1. [`StorageError`] describes a failure and its fix. A failed write or sync is never retried.
+//! 2. [`Disk`] is a directory of files. [`RealDisk`] uses the file system, and [`SimDisk`] is an
+//!    in-memory disk that can simulate crashes.
+//! 3. [`DataFolder`] manages a replica's `data/` directory: its lock, version and layout.
+//! 4. [`Log`] buffers records, makes them durable with one [`Log::sync`], and replays them with
+//!    [`Log::records`]. An unfinished last write (a *torn tail*) is dropped. Damage in the middle
+//!    is reported, and the records after it are kept.
+//! 5. [`Promises`] holds the replica's voting state, called a *promise* here. No peer can restore
+//!    that small record, so each write of it contains two copies.
+//! 6. [`StateStore`] is the embedded database that holds the application's state.
 //!
-//! A writer thread owns one [`Log`] and uses it so:
+//! One writer thread owns the [`Log`] and uses it like this:
 //!
 //! ```
 //! use outvote_storage::{LogEntry, Log, LogOptions, Promises, SimDisk};
@@ -73,6 +74,6 @@ pub use state::{
     StateReader, StateStore,
 };
 
-// The name that released programs know.
+// The former name, kept for compatibility with released code.
 #[doc(hidden)]
 pub use LogEntry as Entry;

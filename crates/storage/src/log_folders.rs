@@ -1,5 +1,5 @@
-//! The logs of a data folder: one for each epoch, `log` for the first and `log-N` for the others.
-//! Each comes whole or not at all, and goes so.
+//! The log directories, one per epoch: `log` for the first and `log-N` for later ones. Each is
+//! created and deleted atomically.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -9,23 +9,23 @@ use crate::disk::real::{RealDisk, sync_folder};
 use crate::error::StorageError;
 use crate::folder::DataFolder;
 
-/// A log that is being made. A crash may leave it.
+/// The temporary name of a log that is being created. A crash may leave it behind.
 const DRAFT: &str = "log.new";
-/// A log that is being deleted. So may this.
+/// The temporary name of a log that is being deleted. A crash may leave it behind.
 const DISCARDED: &str = "log.old";
 
 impl DataFolder {
-    /// Where an epoch's log lies.
+    /// Returns the path of an epoch's log directory.
     pub fn log_path(&self, epoch: u64) -> PathBuf {
         self.path().join(if epoch == 0 { "log".into() } else { format!("log-{epoch}") })
     }
 
-    /// The folder of an epoch's log; made if it is missing.
+    /// Opens an epoch's log directory, creating it if necessary.
     pub fn log_disk_of(&self, epoch: u64) -> Result<RealDisk, StorageError> {
         RealDisk::open(self.log_path(epoch))
     }
 
-    /// The epochs that have a log here, rising.
+    /// Returns the epochs that have a log, in ascending order.
     pub fn log_epochs(&self) -> Result<Vec<u64>, StorageError> {
         let failed = |error| StorageError::io("list", self.path().display(), &error);
         let mut epochs = Vec::new();
@@ -39,7 +39,8 @@ impl DataFolder {
         Ok(epochs)
     }
 
-    /// Makes the log of an epoch that has none, with what `fill` makes durable in it.
+    /// Atomically creates an epoch's log, which must not exist yet. `fill` writes and syncs its
+    /// initial contents.
     pub fn begin_log(
         &self,
         epoch: u64,
@@ -51,8 +52,8 @@ impl DataFolder {
         self.rename(&draft, &self.log_path(epoch))
     }
 
-    /// Deletes an epoch's log. It loses its name first: without its last promise, what a crash
-    /// leaves of it could pass for a log that may vote.
+    /// Deletes an epoch's log. The directory is renamed first, because a partly deleted log could
+    /// lack its last voting state record and appear to allow voting.
     pub fn delete_log(&self, epoch: u64) -> Result<(), StorageError> {
         let discarded = self.path().join(DISCARDED);
         remove(&discarded)?;

@@ -1,10 +1,10 @@
-//! Mistakes that can be switched on one at a time, to prove that the tests can fail. As
-//! `outvote_types::planted`, of which this crate must not know; no release is ever built with the
-//! feature `planted-bugs`.
+//! Injected bugs that can be enabled one at a time, to prove that the tests detect them. This
+//! mirrors `outvote_types::planted`, which this crate must not depend on. Releases are never built
+//! with the `planted-bugs` feature.
 
 macro_rules! bugs {
     ($($name:ident: $rule:literal, $what:literal;)*) => {
-        /// One planted mistake.
+        /// An injected bug.
         #[derive(Clone, Copy, Debug)]
         pub(crate) enum Bug {
             $(#[doc = concat!($what, " (", $rule, ").")] $name,)*
@@ -18,7 +18,7 @@ bugs! {
     DraftUnsynced: "row F-S05", "A small file takes its name before its content is durable";
 }
 
-/// Whether this mistake is the one with which a test program runs.
+/// Returns true if `OUTVOTE_PLANTED_BUG` selects this bug.
 #[cfg(feature = "planted-bugs")]
 pub(crate) fn is_on(bug: Bug) -> bool {
     use std::sync::OnceLock;
@@ -27,7 +27,7 @@ pub(crate) fn is_on(bug: Bug) -> bool {
     planted.as_ref().is_some_and(|name| *name == format!("{bug:?}"))
 }
 
-/// Whether this mistake is on: never.
+/// Always returns false, because this build has no injected bugs.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline(always)]
 pub(crate) const fn is_on(_: Bug) -> bool {

@@ -1,4 +1,4 @@
-//! What is left of a simulated disk after the power went.
+//! Simulated power failures: which unsynced changes survive on a simulated disk.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -7,58 +7,57 @@ use std::sync::Arc;
 use crate::disk::SECTOR_BYTES;
 use crate::disk::sim::{Change, NameChange, SimDisk, SimFile, apply, write};
 
-/// Which of the changes that were not synced are on the disk after a crash.
+/// Selects the unsynced changes that survive a simulated crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Crash {
-    /// None of them.
+    /// No unsynced change survives.
     LoseAll,
-    /// All of them, and they stay unsynced: the process was killed, the machine went on.
+    /// All changes survive but stay unsynced, as when only the process is killed.
     KillProcess,
-    /// The first so many, in the order in which they were made.
+    /// The given number of oldest changes survive.
     Prefix(u64),
-    /// Those whose bit is set: the change number n is kept when bit n is. Changes from 64 on are
-    /// lost.
+    /// Change number n survives if bit n is set. Changes from number 64 on are lost.
     Subset(u64),
-    /// All changes before `change`, and of that one only the first `sectors` sectors.
+    /// A torn write: all changes before `change` survive, but only the first `sectors` sectors of
+    /// `change` itself.
     Torn {
-        /// The number of the change, counted from 0.
+        /// The number of the torn change, counted from 0.
         change: u64,
-        /// How many of its sectors are kept.
+        /// The number of its sectors that survive.
         sectors: u64,
     },
-    /// Each sector of each change by the toss of a coin, the same for the same seed.
+    /// Each sector of each change survives at random, determined by this seed.
     Random(u64),
 }
 
-/// What a piece is a piece of.
+/// The part of a change that a `Piece` represents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PieceKind {
-    /// A file created, renamed or removed.
+    /// The creation, renaming or removal of a file.
     Name,
-    /// The new length of a file, the content still zeros.
+    /// A file's new length, without the new content.
     Length,
     /// One sector of a write, counted from the start of that write.
     Sector(u64),
 }
 
-/// The smallest thing that is kept or lost in a crash.
+/// The smallest unit that survives or is lost in a crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Piece {
-    /// The number of the unsynced change it belongs to, in the order in which they were made, from
-    /// 0.
+    /// The number of the unsynced change, counted from 0 in chronological order.
     pub change: u64,
-    /// Which part of it.
+    /// The part of that change.
     pub kind: PieceKind,
 }
 
 impl SimDisk {
-    /// How many changes are not durable.
+    /// Returns the number of changes that are not durable yet.
     pub fn unsynced_changes(&self) -> u64 {
         let contents: usize = self.files.values().map(|file| file.changes.len()).sum();
         (contents + self.name_changes.len()) as u64
     }
 
-    /// The power goes and comes back: of what was not synced, only the choice is left.
+    /// Simulates a crash and restart. `choice` selects the unsynced changes that survive.
     pub fn crash(&mut self, choice: Crash) {
         match choice {
             Crash::KillProcess => self.is_stopped = false,
@@ -81,7 +80,7 @@ impl SimDisk {
         }
     }
 
-    /// The same with a choice for each piece.
+    /// Simulates a power failure in which `keep` decides whether each piece survives.
     pub fn crash_with(&mut self, mut keep: impl FnMut(&Piece) -> bool) {
         let order = self.change_numbers();
         let number = |operation: &u64| order.get(operation).copied().unwrap_or(u64::MAX);
@@ -103,7 +102,7 @@ impl SimDisk {
         self.is_stopped = false;
     }
 
-    /// Maps the operations with unsynced changes to 0, 1, 2 and so on.
+    /// Numbers the operations with unsynced changes consecutively from 0.
     fn change_numbers(&self) -> BTreeMap<u64, u64> {
         let contents =
             self.files.values().flat_map(|file| file.changes.iter().map(|(operation, _)| *operation));
@@ -118,7 +117,7 @@ impl SimDisk {
             NameChange::Create { name, file } => {
                 self.durable_names.insert(name, file);
             }
-            // A rename whose creation was lost has nothing to rename.
+            // The rename has no effect if the file's creation was lost.
             NameChange::Rename { from, to } => {
                 if let Some(file) = self.durable_names.remove(&from) {
                     self.durable_names.insert(to, file);
@@ -131,9 +130,8 @@ impl SimDisk {
     }
 }
 
-/// What a disk holds, what of it is durable and under which names, what it cannot read and how much
-/// fits: all that a crash and a recovery can tell it by. How many operations led there, and the
-/// faults that are still to come, are not part of it.
+/// Hashes everything that a crash and recovery can observe: contents, durability, names, unreadable
+/// parts and capacity. The operation count and scheduled faults are excluded.
 impl Hash for SimDisk {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let order = self.change_numbers();
@@ -155,7 +153,8 @@ impl Hash for SimDisk {
     }
 }
 
-/// Applies those pieces of a change that are kept. Sectors are those of the disk, not of the write.
+/// Applies the surviving pieces of a change. Sector boundaries are aligned to the file, not to the
+/// start of the write.
 fn keep_pieces(
     file: &mut SimFile,
     change_number: u64,
@@ -189,7 +188,7 @@ fn keep_pieces(
     }
 }
 
-/// SplitMix64: a coin that falls the same way for the same seed.
+/// Returns a deterministic pseudo-random bit, using SplitMix64.
 fn coin(state: &mut u64) -> bool {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mut value = *state;

@@ -1,4 +1,4 @@
-//! A flat folder of files: all that the log asks of a disk.
+//! The file system interface that the log needs: one directory without subdirectories.
 
 pub(crate) mod crash;
 pub(crate) mod real;
@@ -6,33 +6,32 @@ pub(crate) mod sim;
 
 use crate::error::StorageError;
 
-/// The unit that a disk writes whole or not at all.
+/// The number of bytes that a disk writes atomically.
 pub const SECTOR_BYTES: usize = 512;
 
-/// A flat folder of files, by name. Nothing is durable before the sync that covers it:
-/// [`Disk::sync_data`] for what a file holds, [`Disk::sync_directory`] for which files there are
-/// and how they are called.
+/// A directory of named files. Changes are not durable until they are synced: file contents with
+/// [`Disk::sync_data`], and file names with [`Disk::sync_directory`].
 pub trait Disk {
-    /// The names of all files, sorted.
+    /// Returns the names of all files, sorted.
     fn list(&self) -> Result<Vec<String>, StorageError>;
-    /// The length of a file in bytes. Sectors of zeros at its end may not count, so it is of use
-    /// only for files that end with something else, as those of the log do.
+    /// Returns a file's length in bytes. Trailing all-zero sectors may be excluded, so this is
+    /// reliable only for files that end in other data, as log segments do.
     fn length(&self, file: &str) -> Result<u64, StorageError>;
-    /// Reads into `buffer` from `offset`; fewer bytes than asked for only where the file ends. A
-    /// failed read is told, but does not make the disk unusable.
+    /// Reads into `buffer` from `offset`, and returns the byte count, which is short only at the
+    /// end of the file. A failed read does not make the disk unusable.
     fn read_at(&self, file: &str, offset: u64, buffer: &mut [u8]) -> Result<usize, StorageError>;
-    /// Creates an empty file; one that exists already is an error.
+    /// Creates an empty file. Fails if the file already exists.
     fn create(&mut self, file: &str) -> Result<(), StorageError>;
-    /// Writes all of `bytes` at `offset`, lengthening the file with zeros where needed.
+    /// Writes all of `bytes` at `offset`, extending the file with zeros if necessary.
     fn write_at(&mut self, file: &str, offset: u64, bytes: &[u8]) -> Result<(), StorageError>;
-    /// Cuts or lengthens a file to `length` bytes.
+    /// Shortens or extends a file to `length` bytes.
     fn truncate(&mut self, file: &str, length: u64) -> Result<(), StorageError>;
-    /// Waits until all that was written to the file is durable, its length included.
+    /// Makes a file's contents and length durable (fsync).
     fn sync_data(&mut self, file: &str) -> Result<(), StorageError>;
-    /// Gives a file another name; a file that had that name is replaced in one step.
+    /// Renames a file, atomically replacing any file named `to`.
     fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageError>;
     /// Removes a file.
     fn remove(&mut self, file: &str) -> Result<(), StorageError>;
-    /// Waits until all that was created, renamed and removed is durable.
+    /// Makes all file creations, renames and removals durable.
     fn sync_directory(&mut self) -> Result<(), StorageError>;
 }

@@ -1,4 +1,4 @@
-//! A folder of the operating system.
+//! The `Disk` implementation for a real directory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,29 +10,29 @@ use std::path::{Path, PathBuf};
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::{Poison, StorageError};
 
-/// Files that are kept open at once; more are opened and closed as needed.
+/// The number of files kept open at once. Others are opened and closed as needed.
 const OPEN_FILES_MAX: usize = 16;
-/// Behind a small write at the end of a file that has come to this length, zeros are written up to
-/// the next multiple of it. The writes that follow find their place on the disk there, and a sync
-/// then writes them and not also where they are and how long the file is, one thing after the
-/// other.
+/// The preallocation unit. Once a file is this long, a small append pads it with zeros to the next
+/// multiple. Later appends then land in allocated space, so their fsync need not also write the
+/// file's block map and length.
 const ROOM_BYTES: u64 = 256 << 10;
-/// Longer writes need no room: beside their own bytes the rest is little, and zeros would double
-/// them.
+/// Larger writes do not preallocate. Their metadata cost is relatively small, and the zeros would
+/// double the bytes written.
 const SMALL_WRITE_BYTES: usize = 16 << 10;
 
-/// A file that is kept open. One with unsynced writes stays open: the system reports a failed
-/// write-back only to those who hold the file.
+/// An open file. It stays open while it has unsynced writes, because the operating system reports a
+/// failed write-back only to open handles.
 #[derive(Debug)]
 struct Handle {
     file: File,
-    /// As the system counts it, room included.
+    /// The physical length, including preallocated zeros.
     length: u64,
     has_unsynced_writes: bool,
 }
 
 impl Handle {
-    /// So many bytes were written up to `end`.
+    /// Updates the length after a write of `written` bytes ending at `end`, and preallocates if
+    /// useful.
     fn reached(&mut self, end: u64, written: usize) -> io::Result<()> {
         if end <= self.length {
             return Ok(());
@@ -47,7 +47,7 @@ impl Handle {
         Ok(())
     }
 
-    /// Where the last sector ends that holds anything.
+    /// Returns the end of the last sector that is not all zeros.
     fn content_end(&self) -> io::Result<u64> {
         let mut end = self.file.metadata()?.len();
         let mut page = [0; 8 * SECTOR_BYTES];
@@ -55,7 +55,7 @@ impl Handle {
             let start = (end - 1) / page.len() as u64 * page.len() as u64;
             let piece = &mut page[..(end - start) as usize];
             if self.file.read_exact_at(piece, start).is_err() {
-                // A sector that cannot be read may hold something.
+                // An unreadable sector may contain data, so count it.
                 return Ok(end);
             }
             let last = piece.chunks(SECTOR_BYTES).rposition(|sector| sector.iter().any(|byte| *byte != 0));
@@ -68,13 +68,12 @@ impl Handle {
     }
 }
 
-/// A folder of the operating system. It takes no lock: [`crate::DataFolder`] does, for the whole
-/// home.
+/// A real directory. It takes no lock, because [`crate::DataFolder`] locks all of a replica's data.
 ///
-/// What its files hold ends with a sector that is not all zeros: zeros behind that are room for
-/// small writes, and do not count as their length, however much of a write a crash has left there.
+/// A file's content ends with its last sector that is not all zeros. Any zeros after that are
+/// preallocated space and do not count towards its length, even after a partial write.
 ///
-/// After a failed write, sync, create, rename or remove it is poisoned: every later call gives the
+/// A failed write, sync, create, rename or remove poisons the disk: every later call returns the
 /// same error.
 #[derive(Debug)]
 pub struct RealDisk {
@@ -84,8 +83,7 @@ pub struct RealDisk {
 }
 
 impl RealDisk {
-    /// Opens a folder, and creates it when it is missing. Shows at once whether the folder can be
-    /// written.
+    /// Opens a directory, creating it if necessary. Fails immediately if it is not writable.
     pub fn open(folder: impl AsRef<Path>) -> Result<Self, StorageError> {
         let folder = folder.as_ref().to_path_buf();
         create_folder(&folder)?;
@@ -94,25 +92,26 @@ impl RealDisk {
         Ok(disk)
     }
 
-    /// A second handle on the same folder, for a thread that only reads. It fails when the first
-    /// one has failed.
+    /// Returns a second handle to the directory for a reading thread. It is poisoned together with
+    /// this one.
     pub fn reader(&self) -> Self {
         Self { folder: self.folder.clone(), files: RefCell::default(), poison: self.poison.clone() }
     }
 
-    /// The folder.
+    /// Returns the directory's path.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Bytes that this user may still write to the disk of this folder.
+    /// Returns the number of bytes available to this user on the directory's file system.
     pub fn free_bytes(&self) -> Result<u64, StorageError> {
         let status = rustix::fs::statvfs(&self.folder)
             .map_err(|error| StorageError::io("measure", self.folder.display(), &error.into()))?;
         Ok(status.f_bavail.saturating_mul(status.f_frsize))
     }
 
-    /// A folder that cannot be written is better found at the start than at the first vote.
+    /// Checks that the directory is writable, so that a problem shows at startup and not at the
+    /// first vote.
     fn probe(&self) -> Result<(), StorageError> {
         let path = self.folder.join(".probe");
         let result = OpenOptions::new().write(true).create(true).truncate(true).open(&path);
@@ -128,7 +127,7 @@ impl RealDisk {
         StorageError::io(operation, self.path(file).display(), error)
     }
 
-    /// Runs `action` on the open file; opens it first when needed.
+    /// Runs `action` on the file, opening it first if necessary.
     fn with_file<T>(
         &self,
         operation: &'static str,
@@ -150,7 +149,7 @@ impl RealDisk {
     }
 }
 
-/// Closes files without unsynced writes until there is room for one more.
+/// Closes files without unsynced writes until another file can be opened.
 fn close_idle(files: &mut BTreeMap<String, Handle>) {
     while files.len() >= OPEN_FILES_MAX {
         let Some(idle) =
@@ -162,7 +161,7 @@ fn close_idle(files: &mut BTreeMap<String, Handle>) {
     }
 }
 
-/// Creates a folder and those above it, and makes their names durable.
+/// Creates a directory and any missing parents, and makes their entries durable.
 pub(crate) fn create_folder(folder: &Path) -> Result<(), StorageError> {
     if folder.is_dir() {
         return Ok(());
@@ -177,7 +176,7 @@ pub(crate) fn create_folder(folder: &Path) -> Result<(), StorageError> {
     Ok(())
 }
 
-/// Makes the names in a folder durable.
+/// Makes a directory's entries durable (fsync).
 pub(crate) fn sync_folder(folder: &Path) -> Result<(), StorageError> {
     let result = File::open(folder).and_then(|open| open.sync_all());
     result.map_err(|error| StorageError::io("sync", folder.display(), &error))
@@ -190,7 +189,7 @@ impl Disk for RealDisk {
         let mut names = Vec::new();
         for entry in fs::read_dir(&self.folder).map_err(read)? {
             let entry = entry.map_err(read)?;
-            // Names that are not text are not ours.
+            // Skip names that are not UTF-8, because this program never creates any.
             if let Ok(name) = entry.file_name().into_string()
                 && entry.file_type().map_err(read)?.is_file()
             {
@@ -232,7 +231,7 @@ impl Disk for RealDisk {
     }
 
     fn write_at(&mut self, file: &str, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
-        // `write_all_at` goes on after short and interrupted writes.
+        // `write_all_at` retries after short and interrupted writes.
         let result = self.with_file("write", file, |handle| {
             handle.has_unsynced_writes = true;
             handle.file.write_all_at(bytes, offset)?;

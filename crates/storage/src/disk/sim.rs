@@ -1,4 +1,4 @@
-//! A disk in memory that fails and crashes on demand, the same way every time.
+//! An in-memory disk with deterministic fault and crash injection.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,33 +6,33 @@ use std::sync::Arc;
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::{Cause, StorageError};
 
-/// What a disk does wrong, once, at a chosen operation.
+/// A fault to inject into one disk operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
-    /// The power goes before the operation: it and all later ones fail until [`SimDisk::crash`].
+    /// The power fails before the operation. It and all later ones fail until [`SimDisk::crash`].
     Stop,
-    /// The device fails. A failed sync loses what it should have made durable, though reads still
-    /// show it and a second sync would claim success: as real systems do.
+    /// The device reports an error. As on real systems, a failed sync loses its data, although
+    /// reads still return that data and a second sync would report success.
     Device,
-    /// The disk is full: half of a write is written.
+    /// The disk is full, so only half of a write succeeds.
     Full,
-    /// The write is reported as done and lands nowhere.
+    /// The write reports success but has no effect.
     LostWrite,
-    /// The write is reported as done and lands in another place of the same file.
+    /// The write reports success but goes to a different offset in the same file.
     Misdirected {
-        /// Where it lands, in bytes.
+        /// The byte offset that is actually written.
         offset: u64,
     },
 }
 
-/// A change of a file's content that is not durable yet.
+/// A change to a file's content that is not durable yet.
 #[derive(Debug, Clone, Hash)]
 pub(crate) enum Change {
     Write { offset: u64, bytes: Arc<[u8]> },
     Truncate { length: u64 },
 }
 
-/// A change of the folder that is not durable yet.
+/// A change to the directory that is not durable yet.
 #[derive(Debug, Clone, Hash)]
 pub(crate) enum NameChange {
     Create { name: String, file: u64 },
@@ -40,8 +40,8 @@ pub(crate) enum NameChange {
     Remove { name: String },
 }
 
-/// One file: what is durable, what is seen, and the changes between the two in order. Copies of a
-/// disk share it until one writes: thousands are crashed in thousands of ways.
+/// A file's durable content, its visible content, and the ordered changes between them. Cloned
+/// disks share content copy-on-write, because tests crash thousands of clones.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SimFile {
     pub(crate) durable: Arc<Vec<u8>>,
@@ -49,8 +49,7 @@ pub(crate) struct SimFile {
     pub(crate) changes: Vec<(u64, Change)>,
 }
 
-/// A disk in memory: deterministic, cloneable (a clone is an independent copy), without clock or
-/// threads.
+/// A deterministic in-memory disk that uses no clock or threads. A clone is an independent copy.
 #[derive(Debug, Clone, Default)]
 pub struct SimDisk {
     pub(crate) files: BTreeMap<u64, SimFile>,
@@ -67,33 +66,33 @@ pub struct SimDisk {
 }
 
 impl SimDisk {
-    /// An empty disk.
+    /// Creates an empty disk.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// How many changing operations (all but list, length and read) were asked for so far.
+    /// Returns the number of mutating operations so far, which are all but list, length and read.
     pub fn operations(&self) -> u64 {
         self.operations
     }
 
-    /// Lets the changing operation with this number (the first is 0) go wrong.
+    /// Schedules a fault for the mutating operation with this number, counted from 0.
     pub fn fail_at(&mut self, operation: u64, fault: Fault) {
         self.faults.insert(operation, fault);
     }
 
-    /// Forgets the faults that are still to come.
+    /// Cancels all scheduled faults.
     pub fn clear_faults(&mut self) {
         self.faults.clear();
     }
 
-    /// Bounds the bytes of all files together; beyond it, writes find the disk full. `None` lifts
-    /// the bound.
+    /// Limits the total size of all files, beyond which writes fail as "disk full". `None` removes
+    /// the limit.
     pub fn set_capacity(&mut self, bytes: Option<u64>) {
         self.capacity = bytes;
     }
 
-    /// Lets every read of this file fail, or heals it.
+    /// Sets whether every read of this file fails.
     pub fn set_unreadable(&mut self, file: &str, is_unreadable: bool) {
         if is_unreadable {
             self.unreadable.insert(file.to_owned());
@@ -102,13 +101,13 @@ impl SimDisk {
         }
     }
 
-    /// Lets every read fail that touches this sector of a file, counted from 0: as rot mostly shows
-    /// on a real disk.
+    /// Makes every read of this sector fail, which is how corruption usually appears on a real
+    /// disk. Sectors are counted from 0.
     pub fn set_unreadable_sector(&mut self, file: &str, sector: u64) {
         self.unreadable_sectors.insert((file.to_owned(), sector));
     }
 
-    /// Whether one of these bytes lies in a sector that cannot be read.
+    /// Returns true if the byte range overlaps an unreadable sector.
     fn touches_unreadable(&self, file: &str, offset: u64, count: usize) -> bool {
         let (first, end) =
             (offset / SECTOR_BYTES as u64, (offset + count as u64).div_ceil(SECTOR_BYTES as u64));
@@ -116,7 +115,8 @@ impl SimDisk {
         self.unreadable_sectors.range(range).next().is_some()
     }
 
-    /// Bit rot: flips the bits of `mask` in one byte. Returns whether the file has that byte.
+    /// Simulates bit rot by flipping the bits of `mask` in one byte. Returns true if that byte
+    /// exists.
     pub fn flip(&mut self, file: &str, offset: u64, mask: u8) -> bool {
         let Some(content) = self.names.get(file).and_then(|id| self.files.get_mut(id)) else {
             return false;
@@ -130,8 +130,8 @@ impl SimDisk {
         offset < content.seen.len()
     }
 
-    /// Replaces a file's content by hand, durably: for tests that restore an old copy or plant a
-    /// foreign one.
+    /// Durably replaces a file's content, for tests that restore an old copy or insert a foreign
+    /// file.
     pub fn plant(&mut self, file: &str, content: &[u8]) {
         let id = *self.names.entry(file.to_owned()).or_insert_with(|| {
             self.next_file += 1;
@@ -142,12 +142,12 @@ impl SimDisk {
         self.files.insert(id, SimFile { durable: Arc::clone(&content), seen: content, changes: Vec::new() });
     }
 
-    /// The content of a file as reads show it.
+    /// Returns a file's content as reads would see it.
     pub fn content(&self, file: &str) -> Option<&[u8]> {
         self.names.get(file).and_then(|id| self.files.get(id)).map(|content| content.seen.as_slice())
     }
 
-    /// Removes a file by hand, durably.
+    /// Durably removes a file, to simulate its loss.
     pub fn lose(&mut self, file: &str) {
         if let Some(id) = self.names.remove(file) {
             self.files.remove(&id);
@@ -155,7 +155,7 @@ impl SimDisk {
         self.durable_names.remove(file);
     }
 
-    /// Counts an operation and tells what goes wrong with it.
+    /// Counts an operation, and returns its number and any fault scheduled for it.
     fn begin(&mut self, operation: &'static str, file: &str) -> Result<(u64, Option<Fault>), StorageError> {
         let number = self.operations;
         self.operations += 1;
@@ -169,7 +169,7 @@ impl SimDisk {
         Ok((number, fault))
     }
 
-    /// Counts an operation that either works or fails, with nothing between.
+    /// Counts an operation that can only succeed or fail completely.
     fn begin_simple(&mut self, operation: &'static str, file: &str) -> Result<u64, StorageError> {
         let (number, fault) = self.begin(operation, file)?;
         match fault {
@@ -196,7 +196,7 @@ impl SimDisk {
         self.files.get_mut(&id).ok_or_else(|| StorageError::cause(operation, file, Cause::Missing))
     }
 
-    /// How much of a write fits.
+    /// Returns how many bytes of a write fit within the capacity.
     fn room_for(&self, file: &str, offset: u64, length: usize) -> usize {
         let Some(capacity) = self.capacity else { return length };
         let used: u64 =
@@ -221,7 +221,7 @@ pub(crate) fn apply(content: &mut Arc<Vec<u8>>, change: &Change) {
     }
 }
 
-/// Writes into a file's bytes, lengthening them with zeros where needed.
+/// Writes into a file's bytes, extending them with zeros if necessary.
 pub(crate) fn write(content: &mut Arc<Vec<u8>>, offset: u64, bytes: &[u8]) {
     let content = Arc::make_mut(content);
     let start = usize::try_from(offset).unwrap_or(usize::MAX);

@@ -1,24 +1,25 @@
-//! The group that is being gathered: records laid out in sectors, to be written in one go.
+//! The write buffer: lays out a *group* of records in sectors, to be written and synced together.
 
 use crate::disk::SECTOR_BYTES;
 use crate::log::sector::{BODY_BYTES, HEADER_BYTES, NONE_BEGINS, Seal, SectorHeader, le_u16, le_u32, le_u64};
 
-/// Bytes before a record's payload: kind, length, index.
+/// The size of a record's header, which holds its kind, length and index.
 pub(crate) const RECORD_HEADER_BYTES: usize = 13;
-/// A buffer that grew beyond this is given back after the sync.
+/// A buffer larger than this is freed after the sync instead of being reused.
 const KEPT_BYTES: usize = 1 << 20;
 
-/// Records in sectors. While the group grows, the sectors' headers hold only `used` and `first`.
+/// Buffered records, laid out in sectors. Until `close`, the sector headers hold only `used` and
+/// `first`.
 #[derive(Debug, Default)]
 pub(crate) struct Group {
-    /// The copies of the segment's header when this group opens one, then the sectors.
+    /// The group's sectors, preceded by the segment header if the group starts a new segment.
     bytes: Vec<u8>,
     prefix_bytes: usize,
     pub(crate) first_index: u64,
 }
 
 impl Group {
-    /// Starts a group; `prefix` is the header of a new segment, or nothing.
+    /// Starts a group. `prefix` is the header of a new segment, or empty.
     pub(crate) fn begin(&mut self, prefix: &[u8], first_index: u64) {
         assert!(self.bytes.is_empty(), "the previous group was written");
         self.bytes.extend_from_slice(prefix);
@@ -30,7 +31,7 @@ impl Group {
         self.bytes.len() == self.prefix_bytes
     }
 
-    /// How many sectors it has so far.
+    /// Returns the number of sectors in the group so far.
     pub(crate) fn count(&self) -> u32 {
         ((self.bytes.len() - self.prefix_bytes) / SECTOR_BYTES) as u32
     }
@@ -39,7 +40,7 @@ impl Group {
         &self.bytes
     }
 
-    /// Bytes left in the last sector.
+    /// Returns the number of free bytes in the last sector.
     pub(crate) fn room(&self) -> usize {
         if self.is_empty() { 0 } else { BODY_BYTES - usize::from(self.used()) }
     }
@@ -48,15 +49,15 @@ impl Group {
         le_u16(&self.bytes, self.bytes.len() - SECTOR_BYTES + 4)
     }
 
-    /// Closes the last sector early: what comes next begins in another one.
+    /// Starts a new sector, leaving the rest of the current one unused.
     pub(crate) fn next_sector(&mut self) {
         self.bytes.resize(self.bytes.len() + SECTOR_BYTES, 0);
         let start = self.bytes.len() - SECTOR_BYTES;
         self.bytes[start + 6..start + 8].copy_from_slice(&NONE_BEGINS.to_le_bytes());
     }
 
-    /// Adds a record of several parts and tells in which sector of the group and where in its body
-    /// it begins.
+    /// Appends a record made of `parts`. Returns the sector within the group, and the offset within
+    /// that sector's body, at which the record starts.
     pub(crate) fn push(&mut self, kind: u8, index: u64, parts: &[&[u8]]) -> (u32, u16) {
         if self.room() == 0 {
             self.next_sector();
@@ -92,8 +93,8 @@ impl Group {
         }
     }
 
-    /// Fills in all headers: from here on the group is ready to be written at this segment and
-    /// sector.
+    /// Fills in the sector headers and checksums, for writing the group at the segment and sector
+    /// `at`.
     pub(crate) fn close(&mut self, seal: &Seal, at: (u64, u32), number: u64, end_index: u64, promise: u64) {
         let (segment, start) = at;
         let (count, first_index) = (self.count(), self.first_index);
@@ -113,7 +114,7 @@ impl Group {
         }
     }
 
-    /// Reads back a record that is not written yet.
+    /// Reads a buffered record, and returns its kind, index and payload.
     pub(crate) fn read(&self, sector: u32, offset: u16) -> (u8, u64, Vec<u8>) {
         let mut bytes = Vec::new();
         let mut from = usize::from(offset);
@@ -135,7 +136,7 @@ impl Group {
         (bytes[0], index, bytes[RECORD_HEADER_BYTES..need].to_vec())
     }
 
-    /// Forgets what was written and keeps the buffer, unless it grew large.
+    /// Empties the group. The allocation is kept unless it has grown large.
     pub(crate) fn clear(&mut self) {
         self.bytes.clear();
         self.prefix_bytes = 0;

@@ -1,4 +1,4 @@
-//! How records are laid into the group that is being gathered, and where that group goes.
+//! Adds records to the buffered group, and chooses the segment and sector at which it is written.
 
 use super::group::RECORD_HEADER_BYTES;
 use super::promise::{COPIES_APART_SECTORS, PROMISE_MAX_BYTES, Promise, Promises};
@@ -22,7 +22,7 @@ impl<D: Disk> Log<D> {
         Position { index, segment: target.segment, sector: target.start + sector, offset }
     }
 
-    /// Decides where the next group goes, unless one is being gathered already.
+    /// Returns the disk location of the buffered group, starting a new group if there is none.
     pub(super) fn begin_group(&mut self) -> Result<Target, StorageError> {
         if let Some(target) = self.target {
             return Ok(target);
@@ -41,8 +41,8 @@ impl<D: Disk> Log<D> {
         let header = SegmentHeader {
             segment,
             first_index: self.next_index,
-            // It may reach the disk although the group behind it does not, so it says what finished
-            // writes say (D13).
+            // The header may reach the disk without its group, so it must name only voting state
+            // from finished writes (D13).
             promise: self.shown_promise,
             kept_segment: self.kept.0,
             kept_index: self.kept.1,
@@ -50,7 +50,8 @@ impl<D: Disk> Log<D> {
         let target = Target { segment, start: HEADER_SECTORS, is_new_segment: true };
         self.group.begin(&self.seal.close_segment_header(&header), self.next_index);
         self.target = Some(target);
-        // Every segment begins with the latest promise: earlier ones can go at any time.
+        // Start every segment with the latest voting state, so that earlier segments can be
+        // deleted.
         if let Promises::Held(held) = &self.promises
             && !planted::is_on(Bug::SegmentWithoutPromise)
         {
@@ -60,7 +61,7 @@ impl<D: Disk> Log<D> {
         Ok(target)
     }
 
-    /// What the next group says about promises.
+    /// Returns the voting state counter to record in the next group's sector headers.
     pub(super) fn shown_by_next_group(&self) -> u64 {
         match &self.promises {
             Promises::Held(held) => held.counter.max(self.shown_promise),
@@ -80,7 +81,7 @@ impl<D: Disk> Log<D> {
         Ok(counter)
     }
 
-    /// Lays a copy of a promise within one sector.
+    /// Appends a copy of the voting state, without crossing a sector boundary.
     fn lay_promise(&mut self, target: Target, record: &[u8]) {
         if self.group.room() < RECORD_HEADER_BYTES + record.len() {
             self.group.next_sector();
@@ -89,8 +90,8 @@ impl<D: Disk> Log<D> {
         self.lay(target, KIND_PROMISE, &[record]);
     }
 
-    /// D12: lays the second copy of the group's latest promise, in another sector far enough from
-    /// the first.
+    /// D12: appends the second copy of the group's latest voting state, far enough from the first
+    /// that one disk fault cannot destroy both.
     pub(super) fn push_second_copy(&mut self) -> Result<(), StorageError> {
         let (Some(first), Promises::Held(held)) = (self.first_copy.take(), &self.promises) else {
             return Ok(());

@@ -1,5 +1,5 @@
-//! The log: records appended, made durable in groups, replayed after a restart, dropped from the
-//! front.
+//! An append-only log. Records are made durable in groups, replayed after a restart, and deleted
+//! from the front.
 
 pub(crate) mod group;
 mod group_layout;
@@ -24,39 +24,37 @@ use crate::log::recover::{FIRST_INDEX, Recovery, Segment, recover};
 use crate::log::sector::{IDENTITY_BYTES, Seal};
 use crate::log::segment::file_name;
 
-/// How long a record's payload may be.
+/// The maximum size of a record's payload.
 pub const RECORD_MAX_BYTES: usize = 16 << 20;
-/// How many segments a log may have at once. Each start begins one, and none goes before a
-/// checkpoint comes: a replica that is started and ends each second, for days, must still be able
-/// to go on afterwards.
+/// The maximum number of segment files. Each startup adds one, and only a checkpoint removes any.
+/// The limit is high so that a replica can still recover after crashing every second for days.
 pub const SEGMENTS_MAX: usize = 1 << 20;
-/// Kinds of records from here on are the log's own.
+/// Record kinds from this value on are reserved for the log's internal records.
 pub const FIRST_RESERVED_KIND: u8 = 0xf0;
 pub(crate) const KIND_PROMISE: u8 = 0xf0;
 pub(crate) const KIND_TRUNCATED: u8 = 0xf1;
 
-/// Sizes of a log.
+/// Size limits of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogOptions {
-    /// A segment that reached this length is followed by another one; the last group may lie
-    /// beyond. In bytes.
+    /// The size in bytes at which a new segment is started. A segment's last group may exceed it.
     pub segment_bytes: u64,
-    /// Records that wait for a sync are written and synced early when they exceed this. In bytes.
+    /// Buffered records are written and synced early when they would exceed this many bytes.
     pub group_max_bytes: usize,
 }
 
 impl Default for LogOptions {
-    /// Segments of 16 MiB, so that dropping what a checkpoint covers frees space soon; groups of at
-    /// most 32 MiB, so that memory stays bounded and two of the longest records still share a sync.
+    /// Uses 16 MiB segments, so that truncation frees space soon after a checkpoint. Groups are
+    /// limited to 32 MiB, which bounds memory but lets two maximum-size records share a sync.
     fn default() -> Self {
         Self { segment_bytes: 16 << 20, group_max_bytes: 32 << 20 }
     }
 }
 
-/// Where a record is. Later records have larger positions.
+/// The location of a record in the log. Later records compare as greater.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
-    /// The record's number in the whole log, from 1, without gaps.
+    /// The record's number in the whole log, counted consecutively from 1.
     pub index: u64,
     pub(crate) segment: u64,
     pub(crate) sector: u32,
@@ -66,15 +64,15 @@ pub struct Position {
 /// A record of the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// Where it is.
+    /// The record's location.
     pub position: Position,
-    /// What it is, by the caller's numbering.
+    /// The record's type, as defined by the caller.
     pub kind: u8,
-    /// What it says.
+    /// The record's content.
     pub payload: Vec<u8>,
 }
 
-/// Where the group that is being gathered goes.
+/// The disk location at which the buffered group will be written.
 #[derive(Debug, Clone, Copy)]
 struct Target {
     segment: u64,
@@ -82,26 +80,25 @@ struct Target {
     is_new_segment: bool,
 }
 
-/// A segmented log with one owner. [`Log::append`] and [`Log::promise`] gather, [`Log::sync`] makes
-/// durable.
+/// A segmented log with a single writer. [`Log::append`] and [`Log::promise`] buffer records, and
+/// [`Log::sync`] makes them durable.
 ///
-/// After a failed write or sync every later call gives the same error: what the disk holds is known
-/// only after opening the log again.
+/// After a failed write or sync, every later call returns the same error. The disk's contents are
+/// then unknown until the log is reopened.
 #[derive(Debug)]
 pub struct Log<D> {
     disk: D,
     seal: Seal,
     options: LogOptions,
     poison: Poison,
-    /// Every segment that there is. Invariant: the last one is the one being written once `current`
-    /// is set.
+    /// All existing segments. Once `current` is set, the last one is the one being written.
     segments: BTreeMap<u64, Segment>,
-    /// The segment being written and its length in sectors; none before the first sync after an
+    /// The segment being written and its length in sectors, or `None` until the first sync after
     /// opening.
     current: Option<(u64, u32)>,
     kept: (u64, u64),
     next_index: u64,
-    /// Records below are durable.
+    /// All records with a lower index are durable.
     synced_index: u64,
     next_group: u64,
     group: Group,
@@ -109,15 +106,15 @@ pub struct Log<D> {
     promises: Promises,
     shown_promise: u64,
     highest_promise: u64,
-    /// The sector of the group that holds the first copy of the latest promise, while the second is
-    /// not laid yet.
+    /// The sector within the group that has the first copy of the latest voting state, until the
+    /// second copy is added.
     first_copy: Option<u32>,
     is_empty: bool,
 }
 
 impl<D: Disk> Log<D> {
-    /// Opens the log in the folder of `disk`, or a new one. A log of another identity or a later
-    /// format is refused. Reads all of it once.
+    /// Opens or creates the log on `disk`, reading all of it once. Fails if the log has a different
+    /// identity or a newer format.
     pub fn open(
         mut disk: D,
         identity: [u8; IDENTITY_BYTES],
@@ -148,7 +145,7 @@ impl<D: Disk> Log<D> {
         Ok((log, recovery))
     }
 
-    /// Gathers a record; it is durable after the next [`Log::sync`]. `kind` is below
+    /// Buffers a record, which is durable after the next [`Log::sync`]. `kind` must be below
     /// [`FIRST_RESERVED_KIND`].
     pub fn append(&mut self, kind: u8, payload: &[u8]) -> Result<Position, StorageError> {
         assert!(kind < FIRST_RESERVED_KIND, "kinds from {FIRST_RESERVED_KIND} on are the log's own");
@@ -160,19 +157,19 @@ impl<D: Disk> Log<D> {
         self.push(kind, &[payload])
     }
 
-    /// Gathers a promise in place of all earlier ones, twice, and tells its counter. Refused on a
-    /// lost disk.
+    /// Buffers new voting state, which supersedes all earlier ones and is stored twice. Returns its
+    /// counter. Fails if the disk has lost its voting state.
     pub fn promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
-        // D17: who may have forgotten a promise makes no other.
+        // D17: a replica that may have forgotten its votes must never vote again.
         if let Promises::Lost(reason) = &self.promises {
             return Err(StorageError::PromiseLost { reason: reason.to_string() });
         }
         self.push_promise(payload)
     }
 
-    /// Writes the first promise of a new key, durably. Refused on a log that holds anything.
+    /// Durably writes the first voting state of a new key. Fails unless the log is empty.
     pub fn init_promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
-        // D16: nothing else ever creates the first promise.
+        // D16: no other code creates a first voting state record.
         if !self.is_empty || self.pending_bytes() > 0 {
             return Err(StorageError::PromiseExists);
         }
@@ -181,14 +178,13 @@ impl<D: Disk> Log<D> {
         Ok(counter)
     }
 
-    /// The promises made with this key; what was gathered last counts although it may not be
-    /// durable yet.
+    /// Returns the latest voting state, including a buffered one that is not durable yet.
     pub fn promises(&self) -> &Promises {
         &self.promises
     }
 
-    /// Makes all that was gathered durable with one write and one sync. Without anything gathered
-    /// it does nothing.
+    /// Makes all buffered records durable with one write and one fsync. Does nothing if there are
+    /// none.
     pub fn sync(&mut self) -> Result<(), StorageError> {
         self.poison.check()?;
         let Some(target) = self.target else { return Ok(()) };
@@ -209,8 +205,9 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Syncs, and writes a mark behind the last group, so that the next opening knows that it was
-    /// finished: damage to it then is damage, not a torn tail. For a clean stop, or a quiet moment.
+    /// Syncs, and then writes a marker that proves the last group complete. Later damage to that
+    /// group is then reported as corruption instead of being dropped as a torn tail. Call this on a
+    /// clean shutdown or when idle.
     pub fn seal(&mut self) -> Result<(), StorageError> {
         self.sync()?;
         if self.current.is_none() {
@@ -221,9 +218,8 @@ impl<D: Disk> Log<D> {
         self.sync()
     }
 
-    /// Drops what lies before `position`: reading begins there from now on, and segments that lie
-    /// wholly before it are removed. Syncs what was gathered. The latest promise is in a segment
-    /// that stays.
+    /// Discards the records before `position`, and deletes the segments that contain only such
+    /// records. Also syncs any buffered records. The latest voting state is always kept.
     pub fn truncate_before(&mut self, position: Position) -> Result<(), StorageError> {
         self.poison.check()?;
         if position.index <= self.kept.1 && !self.segments.keys().any(|number| *number < self.kept.0) {
@@ -231,9 +227,8 @@ impl<D: Disk> Log<D> {
         }
         assert!(position.index < self.next_index, "a position of this log");
         let kept = self.kept.max((position.segment, position.index));
-        // What is not needed is written down before anything goes, so that a file that is missing
-        // by accident is never taken for one that was dropped. The segment being written began with
-        // the latest promise.
+        // Record the truncation before deleting files, so that an accidentally missing segment is
+        // never mistaken for a deleted one. The current segment has the latest voting state.
         let mut payload = [0; 16];
         payload[..8].copy_from_slice(&kept.0.to_le_bytes());
         payload[8..].copy_from_slice(&kept.1.to_le_bytes());
@@ -253,7 +248,7 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Reads one record, durable or gathered.
+    /// Reads one record, whether it is durable or still buffered.
     pub fn read(&self, position: Position) -> Result<Record, StorageError> {
         self.poison.check()?;
         if let Some(target) = self.target
@@ -268,55 +263,55 @@ impl<D: Disk> Log<D> {
         read_at(&self.disk, &self.seal, position)
     }
 
-    /// All durable records in order, with the holes between them.
+    /// Iterates over all durable records in order, and reports any damaged ranges between them.
     pub fn records(&self) -> Records<'_, D> {
         Records::new(&self.disk, &self.seal, &self.segments, self.kept, self.synced_index)
     }
 
-    /// Reads durable records from another thread, through another handle on the same folder.
+    /// Creates a reader for another thread. `disk` must be a second handle to the same directory.
     pub fn reader<R: Disk>(&self, disk: R) -> LogReader<R> {
         LogReader { disk, seal: self.seal.clone() }
     }
 
-    /// Bytes that wait for a sync.
+    /// Returns the number of buffered bytes that are not yet synced.
     pub fn pending_bytes(&self) -> usize {
         if self.target.is_some() { self.group.bytes().len() } else { 0 }
     }
 
-    /// The index that the next record gets.
+    /// Returns the index that the next record will get.
     pub fn next_index(&self) -> u64 {
         self.next_index
     }
 
-    /// How many segments there are.
+    /// Returns the number of segment files.
     pub fn segment_count(&self) -> usize {
         self.segments.len()
     }
 
-    /// The disk, for counting and measuring.
+    /// Returns the underlying disk, for statistics.
     pub fn disk(&self) -> &D {
         &self.disk
     }
 
-    /// Gives the disk back; what was not synced is gone.
+    /// Closes the log and returns its disk. Unsynced records are lost.
     pub fn into_disk(self) -> D {
         self.disk
     }
 
-    /// The disk, for injecting faults.
+    /// Returns the underlying disk mutably, for injecting faults.
     pub fn disk_mut(&mut self) -> &mut D {
         &mut self.disk
     }
 }
 
-/// One write and one sync; a new segment also needs its name to be durable.
+/// Writes a group and syncs it. For a new segment, also creates the file and syncs the directory.
 fn write_group(disk: &mut impl Disk, group: &Group, target: Target) -> Result<(), StorageError> {
     let name = file_name(target.segment);
     if target.is_new_segment {
         disk.create(&name)?;
-        // Before anything is in it. A name that goes with the power is given again, and its new
-        // file may lie where the old one did: had that one held anything, it would pass for a write
-        // of the new one that the disk has lost, a promise as well.
+        // Make the name durable before writing any data. Otherwise a power failure could lose the
+        // name, and a new file with that name could reuse the same disk blocks. The stale data,
+        // including voting state, would then look like a damaged write of the new file.
         if !planted::is_on(Bug::DirectoryUnsynced) {
             disk.sync_directory()?;
         }

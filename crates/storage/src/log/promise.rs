@@ -1,96 +1,99 @@
-//! The promise: the one small record that no peer can give back.
+//! Recovers the voting state (the *promise*), the only record that no peer can restore.
 
 use crate::log::sector::{HEADER_SECTORS, le_u64};
 
-/// How long a promise may be.
+/// The maximum size of a voting state payload.
 pub const PROMISE_MAX_BYTES: usize = 256;
-/// The two copies lie at least this many sectors apart: also on a disk that writes 4096 bytes at
-/// once, no sector holds both.
+/// The minimum distance between the two copies, so that no 4096-byte physical sector holds both.
 pub(crate) const COPIES_APART_SECTORS: u32 = 8;
 const COUNTER_BYTES: usize = 8;
 
-/// A promise and its counter, which only ever grows.
+/// A voting state record, with a counter that only increases.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Promise {
-    /// One more than the highest that was ever seen in this log.
+    /// One more than the highest counter that this log had seen before.
     pub counter: u64,
-    /// What was promised.
+    /// The encoded voting state.
     pub payload: Vec<u8>,
-    /// The write that holds it may never have finished, and records before it in that write are
-    /// gone. The promise counts all the same; what it names may have to be fetched from peers.
+    /// Whether this record's write may be unfinished, with earlier records of that write missing.
+    /// The voting state still applies, but the data that it names may have to be fetched from
+    /// peers.
     pub is_after_gap: bool,
-    /// What was promised before that gap, if it is after one; `None` also where that is lost, so
-    /// that nothing older passes for it.
+    /// If `is_after_gap`, the last voting state before the gap. It is `None` if that one is lost
+    /// too, so that an older one is never mistaken for it.
     pub before_gap: Option<Vec<u8>>,
 }
 
-/// Why the promises of a disk cannot be trusted.
+/// The reason why a disk's voting state is considered lost.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LostDisk {
-    /// No promise was ever written here.
+    /// The log contains no voting state at all.
     #[error("the log holds no promise at all")]
     NeverWritten,
-    /// The log shows that a later promise was finished, and both its copies are gone.
+    /// The log shows that a later voting state was completely written, but both its copies are
+    /// lost.
     #[error("promise {shown} was made, and the latest that can be read is {held}")]
     Damaged {
-        /// The counter of the promise that was made.
+        /// The counter of the lost voting state.
         shown: u64,
-        /// The latest that can be read, 0 for none.
+        /// The counter of the latest readable voting state, or 0 if there is none.
         held: u64,
     },
 }
 
-/// What a log knows of the promises made with its key.
+/// The status of a log's voting state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Promises {
-    /// The latest one.
+    /// The voting state is intact, and this is the latest record.
     Held(Promise),
-    /// They are lost: this key never votes again.
+    /// The voting state is lost, so this key must never vote again.
     Lost(LostDisk),
 }
 
-/// The first good copy of a promise that was found.
+/// The first intact copy found of a voting state record.
 #[derive(Debug)]
 struct Copy {
     counter: u64,
     payload: Vec<u8>,
-    /// The record's place in the log, if it lies in the last segment. Of an earlier one it is known
-    /// whether it was dropped, and its number may have been given again.
+    /// The record's index, if it is in the last segment. In earlier segments `is_dropped` is
+    /// already known, and the index may have been reused.
     index: Option<u64>,
-    /// It lies behind the first gap of a write that an earlier opening found torn, and no finished
-    /// write shows it since.
+    /// Whether the copy follows the first gap in a write that an earlier recovery found torn, and
+    /// no finished write has confirmed it since.
     is_dropped: bool,
-    /// It was found first in a segment's first group, where it may repeat what was promised before.
+    /// Whether the copy was found in a segment's first group, where it may just repeat earlier
+    /// voting state.
     is_repeated: bool,
-    /// Behind it lay a write of which nothing is left, and which may have held a later promise.
+    /// Whether the copy is followed by a completely lost write, which may have held later voting
+    /// state.
     is_before_hole: bool,
 }
 
-/// Where a group lies, for the hole before it to be measured.
+/// The location of a group, used to measure any hole between it and the previous group.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct GroupExtent {
-    /// Groups are numbered, and no number is given to two of which anything can be read.
+    /// The group's number. No two groups with readable sectors have the same number.
     pub(crate) number: u64,
     pub(crate) segment: u64,
     pub(crate) start: u32,
     pub(crate) end: u32,
     pub(crate) first_index: u64,
-    /// Sectors of the segment's file behind it, known once all of that was read.
+    /// The number of sectors after the group in its segment, set once the segment has been read.
     pub(crate) rest: u32,
-    /// The index after its last record that counts; `None` while it is not known how many do.
+    /// The index after the group's last accepted record, or `None` while that is unknown.
     pub(crate) end_index: Option<u64>,
 }
 
 impl GroupExtent {
-    /// Whether something is missing between the two that was long enough for a promise: two
-    /// records, so many sectors apart.
+    /// Returns true if the hole between this group and `next` could have held voting state, which
+    /// takes two records that are `COPIES_APART_SECTORS` apart.
     fn is_hole_before(&self, next: &Self) -> bool {
         let missing = next.number.saturating_sub(self.number).saturating_sub(1);
         let begins_next = next.start == HEADER_SECTORS && Some(next.segment) == self.segment.checked_add(1);
         let sectors = match self.segment == next.segment {
             true => next.start.saturating_sub(self.end),
-            // One write that rotted at the end of its file, and not one of which even the file
-            // knows nothing.
+            // Exactly one write is missing, and its corrupted sectors still end the file, so its
+            // size is known.
             false if missing == 1 && begins_next && self.rest > 0 => self.rest,
             false => u32::MAX,
         };
@@ -100,22 +103,23 @@ impl GroupExtent {
     }
 }
 
-/// Promises found while a log is read.
+/// Collects the voting state records found while the log is scanned.
 #[derive(Debug, Default)]
 pub(crate) struct Search {
-    /// Those that no finished write shows, in order, and the last one before them.
+    /// The records that no finished write has confirmed yet, in order, preceded by the last
+    /// confirmed one.
     recent: Vec<Copy>,
-    /// The group that was read last.
+    /// The most recently scanned group.
     group: Option<GroupExtent>,
-    /// The highest counter of a write that was finished.
+    /// The highest counter named by a finished write.
     pub(crate) shown: u64,
-    /// The highest counter that anything shows: none of them is given out again.
+    /// The highest counter seen anywhere. Counters up to it are never reused.
     pub(crate) highest: u64,
 }
 
 impl Search {
-    /// A good copy; behind `limit` an earlier opening dropped the records. One copy is enough:
-    /// adopting a promise that was never acted upon is harmless.
+    /// Records an intact copy. An earlier recovery dropped the records from index `limit` on. One
+    /// copy suffices, because adopting voting state that was never acted on is harmless.
     pub(crate) fn found(&mut self, index: u64, record: &[u8], limit: Option<u64>) {
         if record.len() < COUNTER_BYTES {
             return;
@@ -123,7 +127,8 @@ impl Search {
         let (counter, payload) = (le_u64(record, 0), &record[COUNTER_BYTES..]);
         self.highest = self.highest.max(counter);
         let is_news = self.recent.last().is_none_or(|held| {
-            // Of equal copies the first tells whether what came before it is there.
+            // Keep the first of two equal copies, because it shows whether the preceding records
+            // survived.
             let is_copy = held.counter == counter && held.payload == payload;
             held.counter <= counter && !is_copy
         });
@@ -143,7 +148,7 @@ impl Search {
         }
     }
 
-    /// Another group begins.
+    /// Records the start of the next group, and checks for a hole before it.
     pub(crate) fn begin_group(&mut self, place: GroupExtent) {
         let is_hole = self.group.replace(place).is_some_and(|before| before.is_hole_before(&place));
         if is_hole {
@@ -151,20 +156,20 @@ impl Search {
         }
     }
 
-    /// All of a segment was read, which has so many sectors.
+    /// Records the end of a segment that is `sectors` long.
     pub(crate) fn end_segment(&mut self, sectors: u32) {
         if let Some(group) = &mut self.group {
             group.rest = sectors.saturating_sub(group.end);
         }
     }
 
-    /// The group that was read was finished, and shows this promise: nobody asks any more what was
-    /// promised before that one, or what lay in a hole before it.
+    /// Records that the current group is a finished write that names voting state `shown`. Older
+    /// voting state and earlier holes then no longer matter.
     pub(crate) fn finish_group(&mut self, shown: u64, end_index: u64) {
         if let Some(group) = &mut self.group {
             group.end_index = Some(end_index);
         }
-        // D14: the promise that this group shows was made, so one of its copies must be found.
+        // D14: the voting state that this group names was written, so a copy of it must be found.
         self.shown = self.shown.max(shown);
         let earlier = self.recent.iter().rposition(|held| held.counter <= self.shown).unwrap_or(0);
         self.recent.drain(..earlier);
@@ -174,28 +179,28 @@ impl Search {
         }
     }
 
-    /// Weighs what was found; `end_index` is the first record that was dropped.
+    /// Determines the log's voting state. `end_index` is the index of the first dropped record.
     pub(crate) fn result(self, end_index: u64) -> Promises {
         let held = self.recent.last().map_or(0, |held| held.counter);
         let is_before_hole = self.recent.last().is_some_and(|held| held.is_before_hole);
-        // A later promise was begun at least, and it may be the hole's, which was finished.
+        // After a hole, any higher counter counts, because a finished write in the hole may have
+        // held it.
         let shown = if is_before_hole { self.highest } else { self.shown };
         if held < shown {
-            // A pair that is gone from a finished write: what was promised is not known.
+            // Both copies are missing from a finished write, so the voting state is unknown.
             return Promises::Lost(LostDisk::Damaged { shown, held });
         }
         let mut recent = self.recent;
         let Some(latest) = recent.pop() else { return Promises::Lost(LostDisk::NeverWritten) };
         let is_dropped = |copy: &Copy| copy.is_dropped || copy.index.is_some_and(|index| index >= end_index);
-        // What finished writes show was finished.
+        // A record that a finished write names cannot belong to an unfinished write.
         let is_after_gap = is_dropped(&latest) && latest.counter > self.shown;
         let place = recent.iter().rposition(|earlier| !is_dropped(earlier)).filter(|_| is_after_gap);
         let next = place.and_then(|place| recent.get(place + 1)).unwrap_or(&latest);
-        // Counters rise by one, so a hole held no promise if a new one right behind it has the next
-        // number.
+        // Counters are consecutive, so a hole held no voting state if the first new record after it
+        // has the next counter.
         let follows = (!next.is_repeated && !next.is_before_hole).then_some(next.counter);
-        // D13, D14: the last one before the gap, and none that is older than what finished writes
-        // show.
+        // D13, D14: use the last record before the gap, unless finished writes name a newer one.
         let before = place.map(|place| recent.swap_remove(place)).filter(|earlier| {
             let is_last = earlier.counter >= self.shown;
             is_last && (!earlier.is_before_hole || follows == Some(earlier.counter + 1))

@@ -1,4 +1,4 @@
-//! Reading one record, also from another thread.
+//! Reads single records, including from other threads.
 
 use super::sector::Seal;
 use super::segment::{file_name, read_record};
@@ -7,8 +7,8 @@ use crate::disk::real::RealDisk;
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
 
-/// Reads durable records of a log that another thread owns. A position that was not synced yet
-/// reads as damaged.
+/// Reads durable records of a log that another thread owns. An unsynced record is reported as
+/// damaged.
 #[derive(Debug)]
 pub struct LogReader<D> {
     pub(super) disk: D,
@@ -16,15 +16,15 @@ pub struct LogReader<D> {
 }
 
 impl<D: Disk> LogReader<D> {
-    /// Reads one record.
+    /// Reads the record at `position`.
     pub fn read(&self, position: Position) -> Result<Record, StorageError> {
         read_at(&self.disk, &self.seal, position)
     }
 }
 
 impl LogReader<RealDisk> {
-    /// Reads the same log and has no file open yet. One that stays open keeps its room on the disk
-    /// when the log drops it.
+    /// Returns a reader for the same log with no open files. A long-lived reader would keep deleted
+    /// segments open and prevent their space from being freed.
     #[must_use]
     pub fn afresh(&self) -> Self {
         Self { disk: self.disk.reader(), seal: self.seal.clone() }

@@ -1,4 +1,4 @@
-//! Going through a log from its first record to its last.
+//! Iterates over a log from its first record to its last.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,18 +11,17 @@ use crate::log::sector::Seal;
 use crate::log::segment::{SegmentReader, file_name};
 use crate::log::{FIRST_RESERVED_KIND, Record};
 
-/// Records that were durable once and cannot be read any more. They are not at the log's end, and
-/// what comes after them is still there: fetch them from a peer.
+/// A range of once-durable records that can no longer be read. Later records are unaffected, and
+/// the missing data should be fetched from a peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Damage {
-    /// The segment's number.
+    /// The damaged segment's number.
     pub segment: u64,
-    /// Its file.
+    /// The damaged segment's file name.
     pub file: String,
-    /// Where the first damaged sector is, in bytes.
+    /// The byte offset of the first damaged sector.
     pub offset: u64,
-    /// The indexes of the records that are missing. The log's own records have indexes too, so some
-    /// of these may never have been the caller's.
+    /// The indexes of the missing records. Some of them may have been the log's internal records.
     pub missing: Range<u64>,
 }
 
@@ -40,16 +39,16 @@ impl fmt::Display for Damage {
     }
 }
 
-/// What a log holds, in order.
+/// An item found while iterating over a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LogEntry {
     /// An intact record.
     Record(Record),
-    /// A hole.
+    /// A range of unreadable records.
     Damage(Damage),
 }
 
-/// Goes through all durable records in order, in bounded memory. After an error it ends.
+/// An iterator over all durable records that uses bounded memory. It ends after an error.
 #[derive(Debug)]
 pub struct Records<'log, D> {
     disk: &'log D,
@@ -59,9 +58,9 @@ pub struct Records<'log, D> {
     next_segment: u64,
     expected: u64,
     end: u64,
-    /// Where the first bad sector since the last record is.
+    /// The segment and offset of the first bad sector since the last intact record.
     bad: Option<(u64, u64)>,
-    /// A record that waits behind the damage before it.
+    /// A record to return after the damage that precedes it has been reported.
     waiting: Option<Record>,
     has_failed: bool,
 }
@@ -89,7 +88,7 @@ impl<'log, D: Disk> Records<'log, D> {
         }
     }
 
-    /// Opens the next segment; `false` when there is none.
+    /// Opens the next segment. Returns false if there is none.
     fn open_next(&mut self) -> Result<bool, StorageError> {
         let Some((number, _)) = self.segments.range(self.next_segment..).next() else {
             return Ok(false);
@@ -102,7 +101,7 @@ impl<'log, D: Disk> Records<'log, D> {
         Ok(true)
     }
 
-    /// Names the records from the expected one up to `index`.
+    /// Returns a damage report for the records from the expected index up to `index`.
     fn damage(&mut self, index: u64) -> Damage {
         let (segment, offset) = self.bad.take().unwrap_or((self.next_segment.saturating_sub(1), 0));
         let missing = self.expected..index;
@@ -130,7 +129,8 @@ impl<'log, D: Disk> Records<'log, D> {
             if let Some(raw) = reader.ready.pop_front() {
                 let index = raw.position.index;
                 let limit = self.segments.get(&number).map_or(0, |segment| segment.limit);
-                // Below: not needed any more. At or above the limit: dropped by an earlier opening.
+                // Skip records that were truncated, or that an earlier recovery dropped as a torn
+                // tail.
                 if index < self.expected || index >= limit {
                     continue;
                 }

@@ -1,7 +1,8 @@
-//! Finding out what a log holds. No byte is changed here: a log can be opened any number of times
-//! with the same result, and the first write after an opening goes into a new segment. So a torn
-//! tail is never overwritten and a good copy of a promise is never risked; the new segment's first
-//! index says what was dropped before it.
+//! Crash recovery: scans a log to find its end and its voting state.
+//!
+//! Recovery changes no bytes, so opening a log repeatedly gives the same result. The first write
+//! afterwards starts a new segment, so it never overwrites a torn tail or endangers a good copy of
+//! the voting state. The new segment's first index records which earlier records were dropped.
 
 use std::collections::BTreeMap;
 
@@ -15,43 +16,43 @@ use crate::log::{KIND_PROMISE, KIND_TRUNCATED};
 /// The index of the first record of a log.
 pub(crate) const FIRST_INDEX: u64 = 1;
 
-/// How much is written at once when the last group is made durable again.
+/// The buffer size for rewriting the last group in `make_durable`.
 const REWRITE_BYTES: usize = 1 << 18;
 
-/// A write that never finished. Nothing that rests on it was ever acknowledged.
+/// An unfinished write at the end of the log. Nothing that depends on it was ever acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TornTail {
-    /// The segment's file.
+    /// The affected segment's file name.
     pub file: String,
-    /// Where the first missing byte is.
+    /// The offset of the first missing byte.
     pub offset: u64,
-    /// How many bytes of the file are dropped.
+    /// The number of bytes ignored at the end of the file.
     pub dropped_bytes: u64,
 }
 
-/// What an opening found. The records themselves come from [`crate::Log::records`].
+/// The result of opening a log. Use [`crate::Log::records`] to read the records themselves.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovery {
-    /// The end of the log that was dropped, if there was one.
+    /// The unfinished write that was dropped, if there was one.
     pub torn_tail: Option<TornTail>,
-    /// Files whose header has a damaged copy, or two. The records in them are still found.
+    /// The segments in which one or both header copies are damaged. Their records are still read.
     pub damaged_headers: Vec<String>,
-    /// The index of the first record that is still needed.
+    /// The index of the first record that has not been truncated.
     pub first_index: u64,
-    /// The index that the next record gets.
+    /// The index that the next record will get.
     pub next_index: u64,
-    /// Whether nothing at all was found.
+    /// Whether the log contains no records at all.
     pub is_empty: bool,
 }
 
 /// One segment of an open log.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Segment {
-    /// The first index that is not in it: what lies at or above was dropped.
+    /// The index at which the segment ends. Any of its records at or above this index were dropped.
     pub(crate) limit: u64,
 }
 
-/// All that an opening found.
+/// The complete result of scanning a log.
 #[derive(Debug)]
 pub(crate) struct Found {
     pub(crate) recovery: Recovery,
@@ -63,7 +64,7 @@ pub(crate) struct Found {
     pub(crate) highest_promise: u64,
 }
 
-/// Reads a whole log once, in bounded memory.
+/// Scans the whole log once, using bounded memory.
 pub(crate) fn recover(disk: &mut impl Disk, seal: &Seal) -> Result<Found, StorageError> {
     let numbers: Vec<u64> = disk.list()?.iter().filter_map(|name| file_number(name)).collect();
     let mut scan = Scan { end_index: FIRST_INDEX, kept: (1, FIRST_INDEX), ..Scan::default() };
@@ -77,7 +78,7 @@ pub(crate) fn recover(disk: &mut impl Disk, seal: &Seal) -> Result<Found, Storag
             }
             None => first_index_by_content(disk, seal, *number)?,
         };
-        // A file without anything in it is the torn beginning of a segment, not a damaged one.
+        // A file without valid sectors is an unfinished new segment, not a damaged one.
         if !is_whole && first.is_some() {
             scan.damaged_headers.push(file_name(*number));
         }
@@ -102,10 +103,11 @@ pub(crate) fn recover(disk: &mut impl Disk, seal: &Seal) -> Result<Found, Storag
     Ok(scan.finish(segments))
 }
 
-/// After the death of the process alone, reads show what may not be on the disk yet; after a failed
-/// sync they even show what never will be, and the next sync claims success. So the last group, the
-/// only one that may not have been synced, is written once more with the same bytes, and synced,
-/// before anything rests on it.
+/// Rewrites the last group with the same bytes and syncs it, since it is the only group that may be
+/// unsynced.
+///
+/// After a process crash, reads can return data that is not on disk yet. After a failed fsync, they
+/// can even return data that never will be, and another fsync alone would report success.
 fn make_durable(disk: &mut impl Disk, number: u64, sector: u32) -> Result<(), StorageError> {
     let name = file_name(number);
     let mut offset = u64::from(sector) * SECTOR_BYTES as u64;
@@ -122,7 +124,7 @@ fn make_durable(disk: &mut impl Disk, number: u64, sector: u32) -> Result<(), St
     disk.sync_directory()
 }
 
-/// The first index of a segment whose header is gone, by any sector of its first group.
+/// Derives the first index of a segment with a lost header from any sector of its first group.
 fn first_index_by_content(disk: &impl Disk, seal: &Seal, number: u64) -> Result<Option<u64>, StorageError> {
     let mut reader = SegmentReader::open(disk, seal, number)?;
     while let Some(step) = reader.step()? {
@@ -135,24 +137,25 @@ fn first_index_by_content(disk: &impl Disk, seal: &Seal, number: u64) -> Result<
     Ok(None)
 }
 
-/// The group whose sectors are being read.
+/// The group that is currently being scanned.
 #[derive(Debug)]
 struct Group {
     header: SectorHeader,
     start: u32,
-    /// The index after the last record before the first gap.
+    /// The index after the last record before the group's first gap.
     prefix_end: u64,
-    /// Where the first gap is.
+    /// The sector at which the first gap starts.
     first_bad: Option<u32>,
     truncated: Option<(u64, (u64, u64))>,
 }
 
-/// Where the records of a segment end that has others behind it: what lies at or above was dropped.
+/// The end of a segment that is followed by others. Its records from `index` on were dropped.
 #[derive(Debug, Clone, Copy)]
 struct Limit {
-    /// The first index of the next segment of which that is known.
+    /// The first index of the next segment whose first index is known.
     index: u64,
-    /// Whether that one is the very next, so that whatever lies below was finished.
+    /// Whether that segment follows directly, which proves that all lower records were completely
+    /// written.
     is_adjacent: bool,
 }
 
@@ -164,7 +167,7 @@ struct Scan {
     highest_group: u64,
     damaged_headers: Vec<String>,
     torn_tail: Option<TornTail>,
-    /// The last segment and the sector where its last group begins.
+    /// The last segment, and the sector at which its last group starts.
     tail: Option<(u64, u32)>,
 }
 
@@ -174,7 +177,7 @@ impl Scan {
         self.kept = self.kept.max((header.kept_segment, header.kept_index));
     }
 
-    /// Reads one segment; `limit` is where the next one begins, if there is a next one.
+    /// Scans one segment. `limit` is where the next segment starts, if there is one.
     fn read_segment<D: Disk>(
         &mut self,
         mut reader: SegmentReader<'_, D>,
@@ -182,7 +185,7 @@ impl Scan {
         limit: Option<Limit>,
     ) -> Result<(), StorageError> {
         let mut group: Option<Group> = None;
-        // Where intact sectors end.
+        // The sector after the last intact one.
         let mut end = HEADER_SECTORS.min(reader.sectors());
         while let Some(step) = reader.step()? {
             let Some(header) = step.header else {
@@ -193,8 +196,8 @@ impl Scan {
             };
             end = step.sector + 1;
             if group.as_ref().is_none_or(|group| group.header.group != header.group) {
-                // A later group in the same segment was begun only after the earlier one was
-                // durable.
+                // A group is started only after the previous one is durable, so that one was
+                // finished.
                 if let Some(done) = group.take() {
                     self.on_group(&done, true, limit);
                 }
@@ -212,7 +215,7 @@ impl Scan {
             Some(last) => {
                 let group_end = last.start + last.header.count;
                 tail_start = if last.start == HEADER_SECTORS { 0 } else { last.start };
-                // The file goes on behind the group: the next one was begun, so this one was
+                // Data after the group means that another write was started, so this group was
                 // durable.
                 let is_followed = sectors > group_end;
                 match self.on_group(last, is_followed, limit) {
@@ -228,9 +231,8 @@ impl Scan {
         if let (Some(torn), Some((sector, error)), None) = (torn_at, reader.unreadable(), limit)
             && *sector >= torn
         {
-            // A torn write reads as something else, not as nothing. So this was durable, and may
-            // have been a promise; it is not at the end of what counts, and nobody may say that it
-            // is (D13, D14).
+            // A torn write gives wrong bytes, not a read error. This data was therefore durable and
+            // may be voting state, so it must not be dropped as a torn tail (D13, D14).
             return Err(error.clone());
         }
         self.tail = Some((number, tail_start));
@@ -248,7 +250,7 @@ impl Scan {
             group.prefix_end += 1;
         }
         match raw.kind {
-            // D13: one good copy counts, also one behind a gap.
+            // D13: one intact copy is enough, even if it follows a gap.
             KIND_PROMISE => {
                 self.search.found(raw.position.index, &raw.payload, limit.map(|limit| limit.index))
             }
@@ -260,15 +262,15 @@ impl Scan {
         }
     }
 
-    /// Weighs a group of which all sectors were read. Returns whether it was finished.
+    /// Evaluates a fully scanned group. Returns true if its write had finished.
     fn on_group(&mut self, group: &Group, is_followed: bool, limit: Option<Limit>) -> bool {
         let header = &group.header;
         self.highest_group = self.highest_group.max(header.group);
         self.search.highest = self.search.highest.max(header.promise);
         let is_whole = group.prefix_end == header.end_index;
         let is_finished = match limit {
-            // The next segment begins behind its last record: it was finished. Otherwise it was
-            // dropped then.
+            // The group finished if the next segment starts after its last record. Otherwise an
+            // earlier recovery dropped it.
             Some(limit) => header.end_index <= limit.index && (limit.is_adjacent || is_whole),
             None => is_whole || is_followed,
         };
@@ -291,7 +293,7 @@ impl Scan {
         let (shown, highest) = (self.search.shown, self.search.highest);
         self.end_index = self.end_index.max(self.kept.1);
         let promises = self.search.result(self.end_index);
-        // D14: what is lost stays lost, whatever is written behind it.
+        // D14: lost voting state stays lost, whatever is written later.
         let shown_promise = match &promises {
             Promises::Lost(LostDisk::Damaged { shown, .. }) => *shown,
             _ => shown,
@@ -319,7 +321,7 @@ impl Scan {
 impl Group {
     fn new(header: SectorHeader, sector: u32) -> Self {
         let start = sector - header.place;
-        // Its first sectors are missing when the first that is intact is not the first of all.
+        // If the first intact sector is not the group's first, the group starts with a gap.
         let first_bad = (header.place > 0).then_some(start);
         Self { header, start, prefix_end: header.first_index, first_bad, truncated: None }
     }

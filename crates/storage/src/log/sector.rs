@@ -1,69 +1,70 @@
-//! The log on the disk, sector by sector.
+//! The on-disk format of the log's sectors.
 //!
-//! A segment is two copies of its header, one sector each, then groups. A group is what one sync
-//! made durable: a whole number of sectors, written in one go and never written again. Each sector
-//! says which part of which group it is, and its checksum also covers the log's identity, the
-//! segment and its place there. So a sector that is torn, rotten, old, misdirected or foreign is
-//! known by itself, nothing in a record can pass for one, and what lies behind a damaged place is
-//! found again without guessing.
+//! A segment file starts with two copies of its header, one sector each, followed by groups. A
+//! *group* is the data of one sync: a whole number of sectors, written together and never modified.
+//!
+//! Each sector's header names its group and its position in that group. Its checksum also covers
+//! the log's identity, the segment and the sector number. A torn, corrupted, stale, misdirected or
+//! foreign sector is therefore detected on its own. Record contents can never be mistaken for a
+//! sector, and reading resumes reliably after damage.
 
 use crc32fast::Hasher;
 
 use crate::disk::SECTOR_BYTES;
 
-/// The format that this program writes, and the latest that it reads.
+/// The format version that this program writes, and the latest that it can read.
 pub const LOG_VERSION: u32 = 1;
-/// Length of the identity that a log is opened with.
+/// The length of a log's identity, which binds the log to its owner.
 pub const IDENTITY_BYTES: usize = 32;
-/// Bytes of a sector that say what it is.
+/// The size of a sector's header.
 pub(crate) const HEADER_BYTES: usize = 48;
-/// Bytes of a sector that hold records.
+/// The number of bytes in a sector that are available for records.
 pub(crate) const BODY_BYTES: usize = SECTOR_BYTES - HEADER_BYTES;
-/// Copies of a segment's header, in its first sectors.
+/// The number of header copies at the start of a segment, one per sector.
 pub(crate) const HEADER_SECTORS: u32 = 2;
-/// In `first`: no record begins in this sector.
+/// The value of `first` if no record starts in the sector.
 pub(crate) const NONE_BEGINS: u16 = u16::MAX;
 
 const MAGIC: [u8; 8] = *b"OVLOGSEG";
 const SEGMENT_HEADER_BYTES: usize = 88;
 
-/// What a sector says about itself.
+/// The header at the start of each sector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SectorHeader {
-    /// Bytes of the body that hold records.
+    /// The number of body bytes that hold record data.
     pub(crate) used: u16,
-    /// Where in the body the first record begins, or [`NONE_BEGINS`].
+    /// The offset in the body at which the first record starts, or [`NONE_BEGINS`].
     pub(crate) first: u16,
-    /// The group: one more than the last one that any sector shows.
+    /// The group's number, which is one more than the highest number in any earlier sector.
     pub(crate) group: u64,
-    /// Which sector of the group, from 0.
+    /// The sector's position in the group, from 0.
     pub(crate) place: u32,
-    /// How many sectors the group has.
+    /// The number of sectors in the group.
     pub(crate) count: u32,
     /// The index of the group's first record.
     pub(crate) first_index: u64,
     /// The index after the group's last record.
     pub(crate) end_index: u64,
-    /// The counter of the latest promise, those in this group included.
+    /// The counter of the latest voting state, including any in this group.
     pub(crate) promise: u64,
 }
 
-/// What a segment says about itself and about all before it, as of its creation.
+/// A segment's header, which describes the log at the time when the segment was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SegmentHeader {
     pub(crate) segment: u64,
-    /// The index of its first record. Records before it in the log with this index or a higher one
-    /// were dropped.
+    /// The index of the segment's first record. Records in earlier segments with this index or a
+    /// higher one were dropped.
     pub(crate) first_index: u64,
-    /// The counter of the promise that was held.
+    /// The counter of the latest completely written voting state.
     pub(crate) promise: u64,
-    /// The first segment that is still needed.
+    /// The first segment that has not been truncated.
     pub(crate) kept_segment: u64,
-    /// The index of the first record that is still needed.
+    /// The index of the first record that has not been truncated.
     pub(crate) kept_index: u64,
 }
 
-/// What a header sector turns out to be.
+/// The result of parsing one copy of a segment header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HeaderFound {
     Good(SegmentHeader),
@@ -72,7 +73,8 @@ pub(crate) enum HeaderFound {
     Bad,
 }
 
-/// The checksums of one log. Cloning is cheap; the identity has been fed already.
+/// Computes and verifies one log's checksums. The hasher is preloaded with the log's identity, and
+/// is cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Seal {
     identity: [u8; IDENTITY_BYTES],
@@ -94,7 +96,7 @@ impl Seal {
         hasher.finalize()
     }
 
-    /// Fills in the header of a sector whose body is complete.
+    /// Writes the header and checksum of a sector whose body is complete.
     pub(crate) fn close(&self, bytes: &mut [u8], segment: u64, sector: u32, header: &SectorHeader) {
         assert!(bytes.len() == SECTOR_BYTES, "a sector has {SECTOR_BYTES} bytes");
         bytes[4..6].copy_from_slice(&header.used.to_le_bytes());
@@ -109,7 +111,7 @@ impl Seal {
         bytes[..4].copy_from_slice(&checksum.to_le_bytes());
     }
 
-    /// Reads a sector; `None` when it is not what was written there.
+    /// Verifies a sector and returns its header, or `None` if the sector is invalid.
     pub(crate) fn open(&self, bytes: &[u8], segment: u64, sector: u32) -> Option<SectorHeader> {
         if bytes.len() != SECTOR_BYTES || le_u32(bytes, 0) != self.checksum(segment, sector, &bytes[4..]) {
             return None;
@@ -124,7 +126,8 @@ impl Seal {
             end_index: le_u64(bytes, 32),
             promise: le_u64(bytes, 40),
         };
-        // One checksum in four billion fits by chance: nothing that follows may rest on it alone.
+        // One checksum in four billion matches by chance, so also check that the fields are
+        // consistent.
         let is_sound = usize::from(header.used) <= BODY_BYTES
             && (header.first == NONE_BEGINS || header.first < header.used)
             && header.place < header.count
@@ -133,7 +136,7 @@ impl Seal {
         is_sound.then_some(header)
     }
 
-    /// Both copies of a segment's header.
+    /// Encodes both copies of a segment header.
     pub(crate) fn close_segment_header(&self, header: &SegmentHeader) -> Vec<u8> {
         let mut copies = Vec::with_capacity(HEADER_SECTORS as usize * SECTOR_BYTES);
         for copy in 0..HEADER_SECTORS {
@@ -153,9 +156,9 @@ impl Seal {
         copies
     }
 
-    /// Reads one copy of a segment's header. The magic and the version stay where they are in every
-    /// version; the identity is not part of this checksum, so that a foreign log is told from a
-    /// damaged one.
+    /// Parses one copy of a segment header. The magic number and version have the same offsets in
+    /// every format. This checksum is not seeded with the expected identity, so that a foreign log
+    /// can be distinguished from a damaged one.
     pub(crate) fn open_segment_header(&self, bytes: &[u8], segment: u64, copy: u32) -> HeaderFound {
         if bytes.len() != SECTOR_BYTES || bytes[4..12] != MAGIC {
             return HeaderFound::Bad;

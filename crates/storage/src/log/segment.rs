@@ -1,4 +1,4 @@
-//! Reading one segment: every intact record in order, with the damaged sectors between them.
+//! Reads one segment: its intact records in order, and the damaged sectors between them.
 
 use std::collections::VecDeque;
 
@@ -11,29 +11,30 @@ use crate::log::sector::{
 };
 use crate::log::{Position, RECORD_MAX_BYTES};
 
-/// Sectors that are read at once.
+/// The number of sectors per read call.
 const CHUNK_SECTORS: u32 = 256;
-/// Sectors of a segment that may be unreadable; with more of them it is the disk that is ill, and a
-/// person has to look.
+/// The maximum number of unreadable sectors per segment. More indicate a failing disk, which needs
+/// an operator's attention.
 const UNREADABLE_SECTORS_MAX: usize = 64;
-/// Most disks lose 4096 bytes at once. Both copies of a segment's header lie in so many.
+/// The number of sectors that most disks lose at once (4096 bytes). That covers both copies of a
+/// segment header.
 const LOST_AT_ONCE_SECTORS: usize = 8;
 const NAME_START: &str = "log-";
 const NAME_END: &str = ".segment";
 
-/// The name of a segment's file; names sort as numbers do.
+/// Returns a segment's file name. Names sort in the same order as segment numbers.
 pub(crate) fn file_name(segment: u64) -> String {
     format!("{NAME_START}{segment:020}{NAME_END}")
 }
 
-/// The number of a segment by its file's name; `None` for files that are not ours.
+/// Parses a segment number from a file name. Returns `None` for other files.
 pub(crate) fn file_number(name: &str) -> Option<u64> {
     let digits = name.strip_prefix(NAME_START)?.strip_suffix(NAME_END)?;
     let is_ours = digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit());
     if is_ours { digits.parse().ok() } else { None }
 }
 
-/// Reads a segment's header: the intact copy, and whether both are.
+/// Reads a segment's header. Returns an intact copy, if any, and whether both copies are intact.
 pub(crate) fn read_header(
     disk: &impl Disk,
     seal: &Seal,
@@ -51,8 +52,7 @@ pub(crate) fn read_header(
         _ => None,
     });
     if good.is_none() {
-        // One flipped bit can make a version look newer, or an identity foreign, in one copy; not
-        // in both.
+        // A flipped bit could make one copy look newer or foreign, but not both.
         for copy in &found {
             match *copy {
                 HeaderFound::Foreign => return Err(StorageError::Foreign { file: name }),
@@ -68,9 +68,9 @@ pub(crate) fn read_header(
     Ok((good, is_whole))
 }
 
-/// Reads whole sectors from `first` on; those that the device cannot read are zeros, and are told
-/// with their errors. A device that reads none of them is an error, unless it lost no more than all
-/// at once.
+/// Reads whole sectors from `first` on. Unreadable sectors are filled with zeros and returned with
+/// their errors. Fails if too many are unreadable, or if all are and they exceed
+/// `LOST_AT_ONCE_SECTORS`.
 fn read_sectors(
     disk: &impl Disk,
     name: &str,
@@ -85,7 +85,7 @@ fn read_sectors(
     if !matches!(error, StorageError::Io { cause: Cause::Device(_), .. }) {
         return Err(error);
     }
-    // One sector that is gone must not take its neighbours along.
+    // Retry sector by sector, so that one bad sector does not hide its neighbours.
     let length = disk.length(name)?.saturating_sub(start).min(buffer.len() as u64) as usize;
     let mut unreadable = Vec::new();
     for (sector, bytes) in (first..).zip(buffer[..length].chunks_mut(SECTOR_BYTES)) {
@@ -103,7 +103,7 @@ fn read_sectors(
     Ok((length, unreadable))
 }
 
-/// An intact record, internal ones included.
+/// An intact record, which may be one of the log's internal records.
 #[derive(Debug)]
 pub(crate) struct Raw {
     pub(crate) position: Position,
@@ -111,15 +111,15 @@ pub(crate) struct Raw {
     pub(crate) payload: Vec<u8>,
 }
 
-/// One sector, as it was found.
+/// The result of reading one sector.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Step {
     pub(crate) sector: u32,
-    /// `None` when it is not what was written there.
+    /// `None` if the sector is damaged.
     pub(crate) header: Option<SectorHeader>,
 }
 
-/// A record of which some sectors were read.
+/// A record that continues in sectors that have not been read yet.
 #[derive(Debug)]
 struct Partial {
     sector: u32,
@@ -127,7 +127,7 @@ struct Partial {
     bytes: Vec<u8>,
 }
 
-/// Reads a segment from its first group to its end, one sector a step.
+/// Reads a segment from its first group to its end, one sector at a time.
 #[derive(Debug)]
 pub(crate) struct SegmentReader<'d, D> {
     disk: &'d D,
@@ -140,11 +140,10 @@ pub(crate) struct SegmentReader<'d, D> {
     chunk_start: u32,
     partial: Option<Partial>,
     previous: Option<SectorHeader>,
-    /// The last sector so far that the device could not read.
+    /// The latest sector that the device could not read, with its error.
     unreadable: Option<(u32, StorageError)>,
     unreadable_count: usize,
-    /// Records that ended in the sectors read so far, oldest first. At most those of one sector
-    /// wait here.
+    /// The completed records, oldest first. It holds at most those that end in one sector.
     pub(crate) ready: VecDeque<Raw>,
 }
 
@@ -175,17 +174,18 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
         })
     }
 
-    /// Its length in sectors; a last one that is cut short counts.
+    /// Returns the segment's length in sectors, including a partial last sector.
     pub(crate) fn sectors(&self) -> u32 {
         self.sectors
     }
 
-    /// The last sector so far that the device could not read, and what it said.
+    /// Returns the latest sector that the device could not read, with its error.
     pub(crate) fn unreadable(&self) -> Option<&(u32, StorageError)> {
         self.unreadable.as_ref()
     }
 
-    /// Reads the next sector; records that end in it are then in `ready`. `None` at the end.
+    /// Reads the next sector, and adds the records that end in it to `ready`. Returns `None` at the
+    /// end of the segment.
     pub(crate) fn step(&mut self) -> Result<Option<Step>, StorageError> {
         if self.next >= self.sectors {
             return Ok(None);
@@ -206,7 +206,7 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
         Ok(Some(Step { sector, header }))
     }
 
-    /// Makes sure that the chunk holds this sector.
+    /// Reads the chunk that contains this sector, unless it is already loaded.
     fn load(&mut self, sector: u32) -> Result<(), StorageError> {
         let held = (self.chunk.len() / SECTOR_BYTES) as u32;
         if sector >= self.chunk_start && sector < self.chunk_start + held {
@@ -222,14 +222,14 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
         {
             return Err(error.clone());
         }
-        // What the file does not hold must not look like what the chunk held before. A sector that
-        // is cut short is no sector, even when only zeros are missing.
+        // Zero the rest of the buffer, so that stale bytes are not mistaken for data. A partial
+        // sector counts as damaged, even if only zeros are missing.
         self.chunk[read / SECTOR_BYTES * SECTOR_BYTES..].fill(0);
         self.chunk_start = sector;
         Ok(())
     }
 
-    /// Takes the records out of an intact sector.
+    /// Extracts the records from an intact sector.
     fn feed(&mut self, sector: u32, header: SectorHeader, body: &[u8]) {
         let continues = self.previous.is_some_and(|before| {
             before.group == header.group && before.count == header.count && before.place + 1 == header.place
@@ -259,7 +259,7 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
             }
             let length = le_u32(&partial.bytes, 1) as usize;
             let rest = (RECORD_HEADER_BYTES + length).saturating_sub(partial.bytes.len());
-            // Never allocate or wait for more than the group can hold.
+            // Reject a length that exceeds the rest of the group, to avoid a huge allocation.
             if length > RECORD_MAX_BYTES || rest > group_rest {
                 return;
             }
@@ -282,7 +282,7 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
     }
 }
 
-/// Reads the record at a position. `None` when it is not intact.
+/// Reads the kind and payload of the record at `position`. Returns `None` if it is damaged.
 pub(crate) fn read_record(
     disk: &impl Disk,
     seal: &Seal,

@@ -1,5 +1,4 @@
-//! One file of a [`Disk`] as the database's storage: for tests and the simulator, where disks
-//! crash.
+//! Runs the database on one file of a [`Disk`], so that tests and the simulator can crash it.
 
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,8 +8,8 @@ use redb::StorageBackend;
 use crate::disk::Disk;
 use crate::error::{Cause, StorageError};
 
-/// A file of a shared disk. Not of a [`crate::RealDisk`], which does not count zeros at a file's
-/// end: a real database is opened by its path.
+/// A database backend that uses a file on a shared disk. Do not use it with a [`crate::RealDisk`],
+/// which excludes trailing zeros from a file's length. Open a real database by its path instead.
 #[derive(Debug)]
 pub struct DiskFile<D> {
     disk: Arc<Mutex<D>>,
@@ -18,7 +17,7 @@ pub struct DiskFile<D> {
 }
 
 impl<D: Disk> DiskFile<D> {
-    /// The file with this name, created durably when it is missing.
+    /// Opens the named file, and durably creates it if it is missing.
     pub fn open(disk: Arc<Mutex<D>>, name: &str) -> Result<Self, StorageError> {
         {
             let mut disk = disk.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,26 +1,26 @@
-//! A commit while it is put together.
+//! Builds one atomic commit to the state database.
 
 use super::error_guard::{CHECKSUM_BYTES, checksum};
 use super::{Change, KEY_MAX_BYTES, Table, VALUE_MAX_BYTES, check_size};
 use crate::error::StorageError;
 use redb::{Database, Durability, TableHandle as _, WriteTransaction};
 
-/// Whether the changes were made: not if one of them is too large, and then nothing is committed
-/// and nothing has failed.
+/// The result of applying changes. The inner error means that a change was too large, in which case
+/// nothing is committed but the database remains usable.
 type Made = Result<Result<(), StorageError>, redb::Error>;
 
-/// The changes of one commit. Each is made where it belongs as soon as it is added, and need not be
-/// kept.
+/// The changes of one commit. Each is written to the transaction immediately, so the caller need
+/// not keep it in memory.
 pub struct Batch<'commit> {
     transaction: &'commit WriteTransaction,
-    /// Those that were changed so far.
+    /// The tables opened so far.
     tables: Vec<redb::Table<'commit, &'static [u8], &'static [u8]>>,
     made: Made,
 }
 
 impl Batch<'_> {
-    /// Adds a change; of two changes to one key the later counts. Once one cannot be made, the
-    /// commit ends with that, whatever follows.
+    /// Adds a change, which overrides any earlier change to the same key. After one change fails,
+    /// later ones are ignored and the commit returns that error.
     pub fn add(&mut self, change: Change<'_>) {
         if matches!(self.made, Ok(Ok(()))) {
             self.made = self.make(change);
@@ -52,7 +52,7 @@ impl Batch<'_> {
         Ok(Ok(()))
     }
 
-    /// Closes the tables.
+    /// Closes the tables and returns the result.
     fn end(self) -> Made {
         self.made
     }
@@ -63,11 +63,11 @@ fn check(change: &Change<'_>) -> Result<(), StorageError> {
     check_size("a value of the state", change.value.map_or(0, <[u8]>::len), VALUE_MAX_BYTES)
 }
 
-/// Commits what `add` adds, or nothing of it.
+/// Atomically commits the changes that `add` puts into the batch.
 pub(super) fn write(database: &Database, add: impl FnOnce(&mut Batch<'_>)) -> Made {
     let mut transaction = database.begin_write()?;
     transaction.set_durability(Durability::Immediate)?;
-    // Opening after a crash then takes no walk through the whole file.
+    // With quick repair, opening after a crash does not have to scan the whole file.
     transaction.set_quick_repair(true);
     let mut batch = Batch { transaction: &transaction, tables: Vec::new(), made: Ok(Ok(())) };
     add(&mut batch);

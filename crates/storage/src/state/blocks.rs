@@ -1,49 +1,49 @@
-//! A file of which every block has a checksum that is looked at whenever the block is read.
+//! A storage layer for redb that verifies a checksum (a *seal*) on every block that is read.
 //!
-//! The database library trusts what it reads. Reading all of it once before anything else would
-//! find what rotted until then, and takes a time that grows with the file; this finds it whenever
-//! it rots, and opening takes no longer for a large file than for a small one.
+//! redb trusts the bytes that it reads. A full check at startup would take longer as the file
+//! grows, and would miss later corruption. Checking each read detects corruption at any time, and
+//! keeps startup fast.
 //!
-//! The file begins with a page of ours. Groups follow: a page of seals, and the [`GROUP`] blocks to
-//! which they belong, so that blocks lie where pages of memory and disk do. A seal is written in
-//! place, within one sector of the disk. The library's first page has none: parts of it are written
-//! in place, too, and what tells where the state begins has a checksum of the library's.
+//! The file starts with a header page. Each following group has a page of checksums and then its
+//! [`GROUP`] blocks, which keeps blocks page-aligned. A checksum is updated in place within one
+//! disk sector. redb's first page has no checksum here, because redb updates parts of it in place
+//! and protects its root pointers itself.
 
 use redb::{BackendError, StorageBackend};
 use std::io;
 use std::ops::{Bound, Range};
 
-/// What the library reads and writes at once, or a multiple of it.
+/// The block size. redb reads and writes multiples of it.
 const BLOCK: usize = 4096;
-/// A tag, so that no seal is all zeros, and a checksum.
+/// The size of a checksum entry: a tag, so that it is never all zeros, and a CRC-32.
 const SEAL: usize = 8;
-/// Blocks whose seals fill a page.
+/// The number of blocks whose checksums fill one page.
 const GROUP: u64 = (BLOCK / SEAL) as u64;
-/// The tag of a block's seal.
+/// The tag at the start of each checksum entry.
 const TAG: [u8; 4] = *b"blk1";
-/// How the file begins.
+/// The magic bytes at the start of the file.
 const START: &[u8] = b"outvote state, blocks with checksums, 1\n";
-/// How what the library wrote itself begins. Where a file does, this program made it before it had
-/// checksums.
+/// redb's own magic bytes. A file that starts with them predates block checksums.
 const LIBRARY_START: &[u8] = b"redb";
-/// What [`SealedBlocks::open`] says of such a file, for whoever gives errors our words.
+/// The error message of [`SealedBlocks::open`] for a file without block checksums. `Guard`
+/// recognises it.
 pub(crate) const UNSEALED: &str = "a state without checksums of its blocks";
-/// How what is said of a damaged block begins.
+/// The prefix of the error message for a damaged block.
 pub(crate) const BLOCK_NAMED: &str = "block ";
-/// More than the library asks for when it begins a file.
+/// An upper bound on the size that redb allocates for a new file.
 const BARELY_BEGUN_MAX_BYTES: u64 = 1 << 20;
-/// The system's number for a device that cannot read.
+/// The operating system's error code for an I/O failure.
 const EIO: i32 = 5;
 
-/// Another storage, with checksums.
+/// Wraps a storage backend and adds block checksums.
 #[derive(Debug)]
 pub(crate) struct SealedBlocks<B> {
     inner: B,
 }
 
 impl<B: StorageBackend> SealedBlocks<B> {
-    /// Begins an empty storage, or looks how this one begins. Nothing is in it before it begins as
-    /// it should: that is synced first.
+    /// Checks the header of an existing file, or initialises an empty one. The header is synced
+    /// before anything else is written.
     pub(crate) fn open(inner: B) -> io::Result<Self> {
         let length = inner.len()?;
         let mut start = vec![0; START.len().min(usize::try_from(length).unwrap_or(usize::MAX))];
@@ -58,7 +58,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
         if start.starts_with(LIBRARY_START) {
             return Err(io::Error::new(io::ErrorKind::Unsupported, UNSEALED));
         }
-        // A crash right at the beginning leaves so much and no more.
+        // A crash during initialisation can leave at most one incomplete header page.
         let is_blank = START.starts_with(&start) || start.iter().all(|byte| *byte == 0);
         if length > BLOCK as u64 || !is_blank {
             return Err(damaged("it does not begin as a state does".to_owned()));
@@ -71,15 +71,15 @@ impl<B: StorageBackend> SealedBlocks<B> {
         Ok(Self { inner })
     }
 
-    /// Whether the process died before the library had begun its file: it writes how that begins
-    /// last of all, and then refuses what does not begin so. Nothing was ever in a file of that
-    /// length without a single seal.
+    /// Returns true if a crash interrupted redb's initialisation. redb writes its magic bytes last,
+    /// and rejects a file without them. A small file without any checksum has never held data, so
+    /// it can safely be reset.
     fn is_barely_begun(&self) -> io::Result<bool> {
         let length = self.inner.len()?;
         if length <= BLOCK as u64 || length > BARELY_BEGUN_MAX_BYTES {
             return Ok(false);
         }
-        // The first page of seals, and the library's first, as far as they are there.
+        // Read the first checksum page and redb's first page, as far as they exist.
         let mut pages = vec![0; 2 * BLOCK];
         let there = usize::try_from(length).map_or(0, |length| length - BLOCK).min(pages.len());
         self.inner.read(BLOCK as u64, &mut pages[..there])?;
@@ -91,7 +91,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
         Ok(is_barely_begun)
     }
 
-    /// Whole blocks from `first` on, each as it was written.
+    /// Reads whole blocks from `first` on, and verifies their checksums.
     fn read_blocks(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
         for (block, bytes) in runs(first, out.len()) {
             let content = &mut out[bytes];
@@ -110,8 +110,8 @@ impl<B: StorageBackend> SealedBlocks<B> {
         Ok(())
     }
 
-    /// What cannot be read any more, or lies behind the end, is as good as rotten: it is had from
-    /// the others.
+    /// Reads bytes of the file. A device error or a truncated file is reported as corruption, so
+    /// that the state is fetched from peers.
     fn read_whole(&self, block: u64, place: u64, out: &mut [u8]) -> io::Result<()> {
         self.inner.read(place, out).map_err(|error| {
             let is_gone = error.raw_os_error() == Some(EIO) || error.kind() == io::ErrorKind::UnexpectedEof;
@@ -120,8 +120,8 @@ impl<B: StorageBackend> SealedBlocks<B> {
     }
 }
 
-/// The parts of so many bytes of blocks from `first` on that lie in one group each: a block's
-/// number, and which bytes.
+/// Splits `length` bytes of blocks from `first` on at group boundaries. Yields each part's first
+/// block number and byte range.
 fn runs(first: u64, length: usize) -> impl Iterator<Item = (u64, Range<usize>)> {
     let mut at = 0;
     std::iter::from_fn(move || {
@@ -133,8 +133,8 @@ fn runs(first: u64, length: usize) -> impl Iterator<Item = (u64, Range<usize>)> 
     })
 }
 
-/// The page of a block's seal: each group is a page longer than its blocks, and one of ours lies
-/// before all of them.
+/// Returns the page that holds a block's checksum. Each group has one extra page, and the file's
+/// header page precedes them all.
 const fn page_of_seals(block: u64) -> u64 {
     1 + block / GROUP * (GROUP + 1)
 }
@@ -152,8 +152,7 @@ fn place_of_page(page: u64) -> io::Result<u64> {
     place.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "far behind the end"))
 }
 
-/// The block's number is part of it: one that was written to another's place is not what belongs
-/// there.
+/// Computes a block's checksum entry. It covers the block number, which detects misdirected writes.
 fn seal(number: u64, content: &[u8]) -> [u8; SEAL] {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&number.to_le_bytes());
@@ -189,7 +188,7 @@ impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
 
     fn set_len(&self, len: u64) -> io::Result<()> {
         let blocks = len.div_ceil(BLOCK as u64);
-        // One behind the last.
+        // The file ends right after the last block.
         self.inner.set_len(match blocks.checked_sub(1) {
             Some(last) => place_of(last)? + BLOCK as u64,
             None => BLOCK as u64,

@@ -1,4 +1,4 @@
-//! Between us and the database library: its errors in our words, and checksums of values.
+//! Translates redb's errors and panics into `StorageError`, and checksums stored values.
 
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -9,27 +9,26 @@ use std::sync::{Arc, OnceLock};
 use super::blocks::{BLOCK_NAMED, UNSEALED};
 use crate::error::StorageError;
 
-/// A stored value ends with its checksum.
+/// The size of the checksum at the end of each stored value.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
 const CURE: &str = "move the file away, and keep it; the state is built again from the log and the other replicas. Where \
                     there are none, put the latest copy of the whole data/ back";
 
-/// How the library begins to say that a file has a later format than it knows.
+/// The prefix of redb's error message for a file in a newer format.
 const LATER_FORMAT: &str = "Expected file format version";
 
-/// Behind the name of a database's file: the name of one that says what damage was seen, while the
-/// whole was not checked since.
+/// The suffix of the marker file that records damage until the database has been fully checked.
 const SUSPECT_ENDING: &str = ".suspect";
-/// How much of that is read.
+/// The maximum number of bytes read from the marker file.
 const SUSPICION_MAX_BYTES: u64 = 4096;
 
-/// Names the database in errors, and keeps in mind that it gave one.
+/// Adds the database's name to errors, and remembers the first error.
 #[derive(Debug, Clone)]
 pub(crate) struct Guard {
     name: String,
-    /// The file that says so; none for a database that is no file of its own.
+    /// The path of the damage marker, or `None` if the database is not a real file.
     suspect: Option<PathBuf>,
-    /// The first error. After it the library says of every call no more than that there was one.
+    /// The first error. redb's later errors say only that an earlier call failed.
     first: Arc<OnceLock<StorageError>>,
 }
 
@@ -44,18 +43,18 @@ impl Guard {
         Self { suspect: Some(suspect.into()), ..Self::new(path.display().to_string()) }
     }
 
-    /// What damage was seen, while the whole was not checked since.
+    /// Returns the damage recorded since the last full check, if any.
     pub(crate) fn suspicion(&self) -> Option<String> {
         let file = File::open(self.suspect.as_ref()?).ok()?;
         let mut what = String::new();
-        // Whatever can be read of it: that there is such a file is what counts.
+        // Ignore read errors, because only the marker's existence is essential.
         let _ = file.take(SUSPICION_MAX_BYTES).read_to_string(&mut what);
         Some(what)
     }
 
-    /// The whole was checked and every block is what was written. What else was damaged, such as a
-    /// value that was written wrong, the check does not see: it would be read again and again, and
-    /// is damage for good.
+    /// Clears the damage marker after a full check found every block intact. Fails if the recorded
+    /// damage was of another kind, such as a wrongly written value, because the check cannot detect
+    /// that and it would recur.
     pub(crate) fn acquit(&self, suspicion: Option<String>) -> Result<(), StorageError> {
         match suspicion {
             Some(what) if !what.is_empty() && !what.starts_with(BLOCK_NAMED) => Err(self.damaged(what)),
@@ -66,14 +65,14 @@ impl Guard {
         }
     }
 
-    /// Whatever was seen counts for nothing any more.
+    /// Removes the damage marker.
     pub(crate) fn forget_suspicion(&self) {
-        // A file that cannot be removed costs another check and nothing else.
+        // If the marker cannot be removed, the only cost is another full check.
         let _ = self.suspect.as_ref().map(fs::remove_file);
     }
 
-    /// Runs a call into the library. Some damage makes it panic instead of returning an error: that
-    /// is damage too.
+    /// Runs a redb call and translates its error. A panic is reported as damage, because some
+    /// corruption makes redb panic.
     pub(crate) fn run<T, E: Into<redb::Error>>(
         &self,
         operation: &'static str,
@@ -90,8 +89,8 @@ impl Guard {
         error
     }
 
-    /// What is damaged where this was read may be damaged elsewhere as well. Where that cannot be
-    /// noted, whoever comes to the place next finds it again.
+    /// Returns a damage error and writes the marker, because other parts of the file may be damaged
+    /// too. If the marker cannot be written, the next read finds the damage again.
     pub(crate) fn damaged(&self, what: String) -> StorageError {
         if let Some(suspect) = &self.suspect {
             let _ = fs::write(suspect, &what);
@@ -116,7 +115,7 @@ impl Guard {
             redb::Error::DatabaseAlreadyOpen => {
                 StorageError::Locked { folder: self.name.clone(), holder: "another process".to_owned() }
             }
-            // Not damage: another version reads it, so it must stay where it is.
+            // This is not damage. Another version can read the file, so it must not be set aside.
             redb::Error::Corrupted(what) if what.starts_with(LATER_FORMAT) => {
                 StorageError::OtherFormat { file: self.name.clone(), what }
             }
@@ -129,7 +128,7 @@ impl Guard {
     }
 }
 
-/// Over table, key and value.
+/// Computes the checksum over a table name, key and value.
 pub(crate) fn checksum(table: &str, key: &[u8], value: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let mut hasher = crc32fast::Hasher::new();
     for part in [table.as_bytes(), key] {
@@ -140,7 +139,7 @@ pub(crate) fn checksum(table: &str, key: &[u8], value: &[u8]) -> [u8; CHECKSUM_B
     hasher.finalize().to_le_bytes()
 }
 
-/// The value as it was committed, or the error that it is not.
+/// Verifies a stored value's checksum, and returns the value without it.
 pub(crate) fn checked(
     guard: &Guard,
     table: &str,

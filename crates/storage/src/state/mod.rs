@@ -1,9 +1,9 @@
-//! The embedded database behind the application's state: ordered tables of bytes, changed in whole
-//! batches.
+//! The embedded database for the application's state: ordered key-value tables with atomic batch
+//! commits.
 //!
-//! Every value is stored with a checksum over its table, key and value, and every block of the file
-//! with one over its place and content, so bit rot is an error and never a wrong answer. What is
-//! damaged can be built again from peers.
+//! Each value has a checksum over its table, key and content. Each block of the file has one over
+//! its position and content. Corruption therefore causes an error, never a wrong result, and a
+//! damaged state can be rebuilt from peers.
 
 pub(crate) mod backend;
 mod batch;
@@ -26,102 +26,102 @@ pub use batch::Batch;
 use blocks::SealedBlocks;
 use error_guard::{Guard, checked};
 
-/// How long a key may be.
+/// The maximum size of a key.
 pub const KEY_MAX_BYTES: usize = 4096;
-/// How long a value may be.
+/// The maximum size of a value.
 const VALUE_MAX_BYTES: usize = 64 << 20;
-/// How many entries a page holds at most.
+/// The maximum number of entries in a page of results.
 pub const PAGE_MAX_ENTRIES: usize = 4096;
-/// After how many bytes a page ends; its last entry may lie beyond.
+/// The size at which a page of results ends. Its last entry may exceed it.
 pub const PAGE_MAX_BYTES: usize = 4 << 20;
 
 type OpenTable = redb::ReadOnlyTable<&'static [u8], &'static [u8]>;
 type Table<'name> = TableDefinition<'name, &'static [u8], &'static [u8]>;
 
-/// Knobs of the database.
+/// Settings of the state database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StateOptions {
-    /// Memory for pages that were read or are to be written, in bytes.
+    /// The size of the page cache for reads and writes, in bytes.
     pub cache_bytes: usize,
-    /// A file of so many bytes or fewer is read and checked as a whole at the opening. In a longer
-    /// one damage is found when it is read, unless that happened once already: the next opening
-    /// then checks all of it, however long it is.
+    /// A file up to this size is fully checked when it is opened. In a larger file, damage is found
+    /// when it is read, and the next open then checks the whole file.
     pub check_max_bytes: u64,
 }
 
 impl Default for StateOptions {
-    /// A cache of 32 MiB: a replica should stay small, and the system caches the file as well, but
-    /// the pages of one commit should find room in half of it, or they are written, dropped and
-    /// read again for their checksums. Checked up to 64 MiB, which takes a fraction of a second: a
-    /// start must not take longer and longer as the state grows.
+    /// Uses a 32 MiB cache. That keeps a replica small, and the operating system caches the file
+    /// too. One commit's pages should fit into half the cache, or they are evicted and reread for
+    /// their checksums.
+    ///
+    /// Files up to 64 MiB are checked on opening, which takes a fraction of a second. The limit
+    /// keeps startup time from growing with the state.
     fn default() -> Self {
         Self { cache_bytes: 32 << 20, check_max_bytes: 64 << 20 }
     }
 }
 
-/// One change of a batch.
+/// One write or deletion in a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Change<'batch> {
     /// The table's name.
     pub table: &'batch str,
-    /// The key.
+    /// The key to write or remove.
     pub key: &'batch [u8],
     /// The new value; `None` removes the key.
     pub value: Option<&'batch [u8]>,
 }
 
-/// Some entries of a range, in order.
+/// One page of the results of a range query, in key order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Page {
     /// Keys and values.
     pub entries: Vec<(Vec<u8>, Vec<u8>)>,
-    /// The key where the next page begins; `None` when this was the last one.
+    /// The key at which the next page starts, or `None` if this is the last page.
     pub next: Option<Vec<u8>>,
 }
 
-/// The database, with one owner that writes.
+/// The state database, which has a single writer.
 #[derive(Debug)]
 pub struct StateStore {
     reader: StateReader,
     poison: Poison,
 }
 
-/// Reads the latest committed state; cloneable, for other threads.
+/// A cloneable handle with which other threads read the latest committed state.
 #[derive(Debug, Clone)]
 pub struct StateReader {
     database: Arc<Database>,
     guard: Guard,
 }
 
-/// The state as it was at one moment, whatever is committed meanwhile. While it lives, the space of
-/// what was replaced is not used again: drop it soon.
+/// A consistent read-only view that later commits do not affect. Drop it soon, because it prevents
+/// the space of overwritten data from being reused.
 #[derive(Debug)]
 pub struct Snapshot {
     transaction: ReadTransaction,
     guard: Guard,
-    /// Tables that were read before: opening one costs as much as reading a key.
+    /// A cache of opened tables, because opening one costs as much as reading a key.
     tables: Mutex<Vec<(String, Arc<OpenTable>)>>,
 }
 
 impl StateStore {
-    /// Opens the database in a file, or creates it.
+    /// Opens the database file at `path`, creating it if necessary.
     pub fn open(path: impl AsRef<Path>, options: StateOptions) -> Result<Self, StorageError> {
         let path = path.as_ref();
         let guard = Guard::of_file(path);
         let is_new = !path.exists();
         if is_new {
-            // What was seen in a file that is gone says nothing of the one that takes its place,
-            // also if we die while that is begun.
+            // Damage recorded for a deleted file does not apply to the new one. Clear it first, in
+            // case the process crashes during creation.
             guard.forget_suspicion();
         }
         let suspicion = guard.suspicion().filter(|_| !is_new);
         let (database, is_checked) = guard.run("open", || -> Result<_, redb::Error> {
             let mut file = OpenOptions::new();
-            // As the log beside it: not everybody on this machine may read what the application
-            // keeps.
+            // Like the log, the file is private, because it holds the application's data.
             let file = file.read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
-            // The library takes this lock as well, but looks at the file through what is begun
-            // here.
+            // redb takes this lock too, but only after `SealedBlocks` has already accessed the
+            // file.
             match file.try_lock() {
                 Err(TryLockError::WouldBlock) => return Err(redb::Error::DatabaseAlreadyOpen),
                 Err(TryLockError::Error(error)) => return Err(error.into()),
@@ -140,12 +140,13 @@ impl StateStore {
         Ok(Self::new(database, guard))
     }
 
-    /// A database that lives in memory.
+    /// Creates an in-memory database.
     pub fn in_memory(options: StateOptions) -> Result<Self, StorageError> {
         Self::on_backend(InMemoryBackend::new(), "the state in memory", options)
     }
 
-    /// A database on any storage, such as a [`crate::DiskFile`]; `name` is for messages.
+    /// Opens a database on any backend, such as a [`crate::DiskFile`]. `name` is used in error
+    /// messages.
     pub fn on_backend(
         storage: impl StorageBackend,
         name: &str,
@@ -163,8 +164,8 @@ impl StateStore {
         Self { reader: StateReader { database: Arc::new(database), guard }, poison: Poison::default() }
     }
 
-    /// Makes a batch of changes durable, all or none; of two changes to one key the later counts.
-    /// After a failure every later commit gives the same error.
+    /// Atomically and durably commits a batch of changes. The last change to a key wins. After a
+    /// storage failure, every later commit returns the same error.
     pub fn commit<'batch>(
         &mut self,
         changes: impl IntoIterator<Item = Change<'batch>>,
@@ -172,17 +173,17 @@ impl StateStore {
         self.commit_all(|batch| changes.into_iter().for_each(|change| batch.add(change)))
     }
 
-    /// As [`commit`](Self::commit), with changes that are made one after the other: for more of
-    /// them than had better lie in memory at once.
+    /// Like [`commit`](Self::commit), but `add` supplies the changes one at a time. Use this for
+    /// batches that are too large to keep in memory.
     pub fn commit_all(&mut self, add: impl FnOnce(&mut Batch<'_>)) -> Result<(), StorageError> {
         self.poison.check()?;
         let StateReader { database, guard } = &self.reader;
         self.poison.keep(guard.run("commit", || batch::write(database, add)))?
     }
 
-    /// Remembers durably what is here now, so that [`Self::go_back`] can restore it, after a
-    /// restart too; an earlier mark is forgotten. While it stands, the space of what is replaced is
-    /// not used again: take it away soon.
+    /// Creates a durable savepoint that [`Self::go_back`] can restore, even after a restart. It
+    /// replaces any earlier one. Remove it soon, because it prevents the space of overwritten data
+    /// from being reused.
     pub fn mark(&mut self) -> Result<(), StorageError> {
         self.change_marks("mark", |transaction| {
             forget_marks(transaction)?;
@@ -191,12 +192,12 @@ impl StateStore {
         })
     }
 
-    /// Forgets the mark, if there is one.
+    /// Removes the savepoint, if there is one.
     pub fn unmark(&mut self) -> Result<(), StorageError> {
         self.change_marks("unmark", |transaction| forget_marks(transaction))
     }
 
-    /// Whether there is a mark to go back to.
+    /// Returns true if a savepoint exists.
     pub fn is_marked(&self) -> Result<bool, StorageError> {
         let StateReader { database, guard } = &self.reader;
         guard.run("read", || -> Result<_, redb::Error> {
@@ -207,8 +208,8 @@ impl StateStore {
         })
     }
 
-    /// Restores what was here when the mark was made, in one step, and forgets the mark; says
-    /// whether there was one. Snapshots that are open go on showing what they showed.
+    /// Atomically restores the savepoint and removes it. Returns false if there was none. Open
+    /// snapshots are unaffected.
     pub fn go_back(&mut self) -> Result<bool, StorageError> {
         let mut found = false;
         self.change_marks("go back", |transaction| {
@@ -240,39 +241,39 @@ impl StateStore {
         }))
     }
 
-    /// A handle for other threads.
+    /// Returns a read handle for other threads.
     pub fn reader(&self) -> StateReader {
         self.reader.clone()
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     pub fn get(&self, table: &str, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         self.reader.get(table, key)
     }
 
-    /// A page of the entries of a table from a bound on.
+    /// Returns the first page of a table's entries between two bounds.
     pub fn range(&self, table: &str, from: Bound<&[u8]>, to: Bound<&[u8]>) -> Result<Page, StorageError> {
         self.reader.range(table, from, to)
     }
 
-    /// The state as it is now, to be read at leisure.
+    /// Returns a consistent view of the current state.
     pub fn snapshot(&self) -> Result<Snapshot, StorageError> {
         self.reader.snapshot()
     }
 }
 
 impl StateReader {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub fn get(&self, table: &str, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         self.snapshot()?.get(table, key)
     }
 
-    /// A page of the entries of a table from a bound on.
+    /// Returns the first page of a table's entries between two bounds.
     pub fn range(&self, table: &str, from: Bound<&[u8]>, to: Bound<&[u8]>) -> Result<Page, StorageError> {
         self.snapshot()?.range(table, from, to)
     }
 
-    /// The state as it is now, to be read at leisure.
+    /// Returns a consistent view of the current state.
     pub fn snapshot(&self) -> Result<Snapshot, StorageError> {
         let transaction = self.guard.run("read", || self.database.begin_read())?;
         Ok(Snapshot { transaction, guard: self.guard.clone(), tables: Mutex::default() })
@@ -280,7 +281,7 @@ impl StateReader {
 }
 
 impl Snapshot {
-    /// The value of a key; a table that was never written is empty.
+    /// Returns the value of a key. A table that was never written counts as empty.
     pub fn get(&self, table: &str, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let stored = self.guard.run("read", || -> Result<_, redb::Error> {
             let Some(table) = self.table(table)? else { return Ok(None) };
@@ -289,13 +290,14 @@ impl Snapshot {
         stored.map(|stored| checked(&self.guard, table, key, stored)).transpose()
     }
 
-    /// A page of the entries of a table from a bound on, at most [`PAGE_MAX_ENTRIES`] and about
-    /// [`PAGE_MAX_BYTES`]; at least one when there is one.
+    /// Returns the first page of a table's entries between two bounds. It has at most
+    /// [`PAGE_MAX_ENTRIES`] entries and about [`PAGE_MAX_BYTES`] bytes, and is empty only if the
+    /// range is.
     pub fn range(&self, table: &str, from: Bound<&[u8]>, to: Bound<&[u8]>) -> Result<Page, StorageError> {
         self.first(PAGE_MAX_ENTRIES, table, from, to)
     }
 
-    /// The same with so many entries at most, and little more than those are read.
+    /// Like `range`, but returns at most `entries` entries and reads little more than those.
     pub fn first(
         &self,
         entries: usize,
@@ -329,7 +331,7 @@ impl Snapshot {
     }
 
     fn table(&self, name: &str) -> Result<Option<Arc<OpenTable>>, redb::Error> {
-        // Nothing half-done can stay behind a panic here.
+        // Ignoring poisoning is safe, because no panic can leave the cache half updated.
         let mut tables = self.tables.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, table)) = tables.iter().find(|(known, _)| known == name) {
             return Ok(Some(Arc::clone(table)));
@@ -346,7 +348,7 @@ impl Snapshot {
     }
 }
 
-/// Opens what is in a storage, or begins it.
+/// Opens or creates a database on `storage`, with block checksums.
 fn create(
     storage: impl StorageBackend,
     options: StateOptions,
@@ -366,7 +368,7 @@ fn forget_marks(transaction: &redb::WriteTransaction) -> Result<(), redb::Error>
     Ok(())
 }
 
-/// Whether a range holds no key at all, or runs backwards.
+/// Returns true if the bounds are reversed or enclose no possible key.
 fn is_void(from: Bound<&[u8]>, to: Bound<&[u8]>) -> bool {
     match (from, to) {
         (Bound::Unbounded, _) | (_, Bound::Unbounded) => false,
