@@ -1,4 +1,5 @@
-//! The listener: one port for members and clients; the ALPN says who comes, the key proves it.
+//! The listener. Replicas and clients share one port: the TLS ALPN value selects the role, and a
+//! replica proves it with its key.
 
 use crate::admission::{Admission, ClientPlace, Displaced};
 use crate::client::ClientConnection;
@@ -23,7 +24,7 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 use tokio_rustls::{LazyConfigAcceptor, TlsStream};
 
-/// The pause after the system refused to accept, most often because file descriptors ran out.
+/// The pause after `accept` fails, which usually means that file descriptors ran out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 pub(crate) struct Listener {
@@ -34,7 +35,7 @@ pub(crate) struct Listener {
 }
 
 enum Admitted {
-    /// It said that it is there, and that was all.
+    /// A peer only announced that it is running, and needs no lasting connection.
     Knocked,
     Member(ReplicaId, Class, Stream),
     Client((ClientPlace, Displaced), Stream),
@@ -42,11 +43,11 @@ enum Admitted {
 
 impl Listener {
     pub(crate) async fn run(self: Arc<Self>, listener: impl Deref<Target = TcpListener>) {
-        // What clients say, and what they are told.
+        // The total sizes of clients' partly received and partly sent frames.
         let unfinished = <[AllUnfinished; 2]>::default();
         let failures = Refusals::default();
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
-        // After a pause of the whole process nobody counts as idle who could not be heard.
+        // Skip missed ticks, so that clients do not count as idle after this process was paused.
         seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             let accepted = tokio::select! {
@@ -75,7 +76,7 @@ impl Listener {
                     });
                 }
                 Err(error) => {
-                    // Not each time: it may go on for hours.
+                    // Limit the logging, because this failure can last for hours.
                     if failures.count(Instant::now(), &error.to_string().into()) {
                         tracing::warn!(%error, "cannot accept connections for a while");
                     }
@@ -89,7 +90,7 @@ impl Listener {
     }
 
     async fn admit_in_time(&self, socket: TcpStream, remote: SocketAddr) -> Option<Admitted> {
-        // F-X01: nobody holds a place by saying nothing.
+        // F-X01: the timeout stops a silent connection from occupying a handshake slot.
         let admitted = tokio::select! {
             admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit(socket, remote)) => admitted,
             () = self.shared.stopped() => return None,
@@ -131,7 +132,7 @@ impl Listener {
         let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
         let peer = shown.and_then(|key| self.shared.member(&key)).ok_or("no member's link key was shown")?;
         stream.get_mut().0.trust(LINK_READ_BYTES);
-        // The member with the lower index dials, so that a pair never has two of each connection.
+        // Only the replica with the lower index dials, which avoids duplicate connections.
         let answered = hello::answer(&mut stream, &self.shared.cluster, peer < self.shared.me).await;
         match answered
             .map_err(|error| Reason::Member(peer, format!("no greeting of member {peer}: {error}")))?
@@ -144,8 +145,7 @@ impl Listener {
                     return Ok(Admitted::Member(peer, class, stream));
                 }
                 if is_new {
-                    // Another process than the one that we are linked with, if there is a link at
-                    // all.
+                    // The peer is a new process, so any existing connections lead to its old one.
                     self.shared.drop_links(peer);
                 }
                 Ok(Admitted::Knocked)
@@ -176,7 +176,8 @@ impl Listener {
     }
 }
 
-/// The dialling end looks at our key first. If it expects another, it shows none of its own.
+/// Explains a handshake error. The dialling side checks this node's key first, and aborts without
+/// showing its own if it expected a different one.
 fn in_words_of_ours(error: &std::io::Error) -> String {
     use rustls::{AlertDescription, Error};
     let cause = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>());

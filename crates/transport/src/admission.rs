@@ -1,4 +1,5 @@
-//! Who may start a handshake, and who may stay: bounds that strangers cannot use up for members.
+//! Admission control for handshakes and client connections. Replicas have reserved capacity that
+//! unknown hosts (*strangers*) cannot use up.
 
 use crate::limits::{Limits, network};
 use crate::sync::atomic::{AtomicU64, Ordering};
@@ -12,21 +13,21 @@ use std::convert::Infallible;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-/// A client that said or was told something in the last so many seconds keeps its place.
+/// A client that sent or received data within this many seconds is not evicted as idle.
 const IDLE_MIN_S: u64 = 10;
-/// Where so many more come from there than from where the newcomer does, that is no excuse: to say
-/// something now and then costs nothing.
+/// Even an active client can be evicted if its address has this many more connections than the
+/// newcomer's, because an attacker can cheaply appear active.
 const CROWD_MIN: usize = 64;
-/// An address has no more than so many times as many of strangers' handshakes as it leaves to the
-/// others. That part comes on top of what one may have: an honest crowd behind one address has no
-/// less where nobody else is there.
+/// An address may use at most this multiple of the handshake capacity that it leaves free. The free
+/// share is added on top of the per-address limit, so that many honest clients behind one address
+/// still get the full limit.
 const OWN_TO_OTHERS: usize = 3;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// How many of something there are, and how many of them from each address.
+/// A total count, and the count for each address.
 #[derive(Debug, Default)]
 struct Counts {
     all: usize,
@@ -34,8 +35,8 @@ struct Counts {
 }
 
 impl Counts {
-    /// Counts one more from there, if it may have one more. B1: an address has `max` where it is
-    /// alone, and never all that there are.
+    /// Counts one more for this address, and returns false if it is over its limit. B1: a lone
+    /// address gets `max`, but never the whole capacity.
     fn add(&mut self, from: IpAddr, max: usize) -> bool {
         let own = self.by_address.get(&from).copied().unwrap_or_default();
         let free = max.saturating_add(max / OWN_TO_OTHERS).saturating_sub(self.all);
@@ -57,7 +58,7 @@ impl Counts {
     }
 }
 
-/// Handshakes that were begun in the current second, and when that began.
+/// A rate limiter: the handshakes started in the current second, and when that second began.
 #[derive(Debug)]
 struct Rate {
     begun: Counts,
@@ -69,7 +70,7 @@ impl Rate {
         Self { begun: Counts::default(), since: Instant::now() }
     }
 
-    /// Counts one more that begins; whether there may be so many a second.
+    /// Counts a new handshake, and returns true if it is within the rate limit.
     fn allows(&mut self, from: IpAddr, max: u32) -> bool {
         let now = Instant::now();
         if now.duration_since(self.since) >= Duration::from_secs(1) {
@@ -79,19 +80,19 @@ impl Rate {
     }
 }
 
-/// Strangers' handshakes.
+/// The handshakes from addresses that belong to no replica.
 #[derive(Debug)]
 struct Strangers {
     under_way: Counts,
     rate: Rate,
 }
 
-/// A place for a handshake, given back when it is dropped.
+/// A handshake slot, which is released on drop.
 #[derive(Debug)]
 pub(crate) struct HandshakePlace {
-    /// One of those that are kept for members.
+    /// Set if the slot is one of those reserved for a replica's address.
     _of_members: Option<OwnedSemaphorePermit>,
-    /// One of strangers', and where it is counted.
+    /// Set if the slot is from the shared pool, with the address that it is counted against.
     of_strangers: Option<(Arc<Mutex<Strangers>>, IpAddr)>,
 }
 
@@ -103,44 +104,44 @@ impl Drop for HandshakePlace {
     }
 }
 
-/// What is kept for an address from which members dial.
+/// The handshake capacity reserved for one replica address.
 #[derive(Debug)]
 struct Reserved {
     places: Arc<Semaphore>,
     rate: Rate,
 }
 
-/// Where members dial from.
+/// The addresses from which replicas connect.
 #[derive(Debug, Default)]
 struct Members {
     reserved: BTreeMap<IpAddr, Reserved>,
-    /// Addresses that nobody listed, one for each member: where it was met last.
+    /// Each replica's most recent address that is not in the configuration.
     met: BTreeMap<ReplicaId, IpAddr>,
 }
 
-/// Ends when a client has to give its place to somebody else.
+/// Resolves when a client is evicted to make room for another.
 pub(crate) type Displaced = oneshot::Receiver<Infallible>;
 
-/// A client's place, as the listener sees it.
+/// The listener's record of one client connection.
 #[derive(Debug)]
 struct Seat {
-    /// In which second something was said there last, by either side.
+    /// The second in which data was last sent or received.
     used_at_s: Arc<AtomicU64>,
-    /// Dropped with the place: [`Displaced`] ends.
+    /// Dropping this sender resolves [`Displaced`].
     _taken: oneshot::Sender<Infallible>,
 }
 
-/// The places that are taken from each address, the oldest first.
+/// The client connections of each address, oldest first.
 type Seats = BTreeMap<IpAddr, Vec<Seat>>;
 
 #[derive(Debug, Default)]
 struct Clients {
     seats: Mutex<Seats>,
-    /// Seconds that the listener has counted: nobody has to look at a clock for each frame.
+    /// A coarse clock in seconds, advanced by the listener, which avoids a clock call per frame.
     now_s: AtomicU64,
 }
 
-/// The listener's places.
+/// The listener's limits on handshakes and client connections.
 #[derive(Debug)]
 pub(crate) struct Admission {
     members: Mutex<Members>,
@@ -167,10 +168,11 @@ impl Admission {
         }
     }
 
-    /// Members may dial from here.
+    /// Reserves handshake capacity for a replica's configured address.
     pub(crate) fn add_member(&self, ip: IpAddr) {
         let (mut members, ip) = (lock(&self.members), ip.to_canonical());
-        // Who was met here before the name was looked up takes these places nowhere else.
+        // If a replica connected from here before the DNS lookup finished, keep the reservation
+        // even when that replica moves.
         members.met.retain(|_, met| *met != ip);
         self.reserve(&mut members, ip);
     }
@@ -180,16 +182,16 @@ impl Admission {
         members.reserved.entry(ip).or_insert_with(|| Reserved { places, rate: Rate::new() });
     }
 
-    /// This member has shown its key from here: behind a router it comes from elsewhere than where
-    /// it listens, and its name may have been unknown when we started.
+    /// Reserves capacity for the address from which a replica has authenticated. That address may
+    /// differ from the configured one because of NAT, or the DNS lookup may have failed at startup.
     pub(crate) fn meet(&self, member: ReplicaId, ip: IpAddr) {
         let (mut members, ip) = (lock(&self.members), ip.to_canonical());
         let is_listed = members.reserved.contains_key(&ip) && !members.met.values().any(|met| *met == ip);
         if is_listed {
             return;
         }
-        // B1: one address each, whatever a liar has. Another member may be behind the same router,
-        // and keeps its places there.
+        // B1: keep one such address per replica, even if a liar has many. Release the old one only
+        // if no other replica shares it.
         if let Some(before) = members.met.insert(member, ip)
             && !members.met.values().any(|met| *met == before)
         {
@@ -198,25 +200,25 @@ impl Admission {
         self.reserve(&mut members, ip);
     }
 
-    /// A place for a handshake; `None` when all are taken, and the connection is closed unread.
-    /// `is_here` says that it comes from this very machine.
+    /// Acquires a handshake slot. If it returns `None`, the caller closes the connection unread.
+    /// `is_here` means that the connection comes from this machine.
     pub(crate) fn handshake(&self, ip: IpAddr, is_here: bool) -> Option<HandshakePlace> {
         let (mut members, from) = (lock(&self.members), network(ip));
         let own = members.reserved.get_mut(&ip.to_canonical());
         let is_member = own.is_some();
         if let Some(own) = own {
-            // F-X02: a member may flood, too. A process on this machine can take its CPU anyway.
+            // F-X02: rate-limit replicas too, because they may be faulty. A local process is
+            // exempt, since it can use up the CPU anyway.
             if !is_here && !own.rate.allows(from, self.rate_max) {
                 return None;
             }
-            // F-X01: each member's address has places of its own, whatever strangers and other
-            // members do.
+            // F-X01: each replica's address has its own slots, which no other host can take.
             if let Ok(place) = own.places.clone().try_acquire_owned() {
                 return Some(HandshakePlace { _of_members: Some(place), of_strangers: None });
             }
         }
         drop(members);
-        // F-X02: a flood of handshakes costs strangers their places, not the members their CPU.
+        // F-X02: limit strangers' handshakes, so that a flood cannot take CPU time from consensus.
         let mut strangers = lock(&self.strangers);
         if !strangers.under_way.add(from, self.handshakes_max) {
             return None;
@@ -229,13 +231,13 @@ impl Admission {
         Some(HandshakePlace { _of_members: None, of_strangers })
     }
 
-    /// To be called once a second.
+    /// Advances the idle clock. Call this once per second.
     pub(crate) fn tick(&self) {
         self.clients.now_s.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// A client's place; `None` when all are taken, in total or from this address, and nobody has
-    /// to give way.
+    /// Acquires a client connection slot, evicting another client if necessary. Returns `None` if
+    /// this address is at its limit, or if all slots are taken and nobody can be evicted.
     pub(crate) fn client(&self, ip: IpAddr) -> Option<(ClientPlace, Displaced)> {
         let (from, now_s) = (network(ip), self.clients.now_s.load(Ordering::Relaxed));
         let mut seats = lock(&self.clients.seats);
@@ -254,9 +256,9 @@ impl Admission {
     }
 }
 
-/// B1: where most come from, the client that was idle for longest gives way to one whose address
-/// has `own` places. It has no more than the other one then: a flood pushes nobody out, and no two
-/// addresses push each other out in turn.
+/// B1: evicts the longest-idle client of the address with the most connections, for a newcomer
+/// whose address has `own`. The newcomer's address never ends up with more than the other, so a
+/// flood cannot evict anybody and two addresses cannot keep evicting each other.
 fn make_room(seats: &mut Seats, own: usize, now_s: u64) -> bool {
     let crowds = seats.values_mut().map(|crowd| (crowd.len(), crowd));
     let Some(crowd) = largest_above(crowds, own + 1) else { return false };
@@ -270,7 +272,7 @@ fn make_room(seats: &mut Seats, own: usize, now_s: u64) -> bool {
     may
 }
 
-/// A client's place, given back when both halves of its connection are dropped.
+/// A client connection slot, which is released when both halves of the connection are dropped.
 #[derive(Debug)]
 pub(crate) struct ClientPlace {
     clients: Arc<Clients>,
@@ -279,7 +281,7 @@ pub(crate) struct ClientPlace {
 }
 
 impl ClientPlace {
-    /// Something is said there, by either side.
+    /// Records that the connection has sent or received data.
     pub(crate) fn note_use(&self) {
         self.used_at_s.store(self.clients.now_s.load(Ordering::Relaxed), Ordering::Relaxed);
     }
@@ -289,7 +291,7 @@ impl Drop for ClientPlace {
     fn drop(&mut self) {
         let mut seats = lock(&self.clients.seats);
         if let Some(crowd) = seats.get_mut(&self.from) {
-            // Not there any more where it was given to somebody else.
+            // The entry is already gone if this client was evicted.
             crowd.retain(|seat| !Arc::ptr_eq(&seat.used_at_s, &self.used_at_s));
             if crowd.is_empty() {
                 seats.remove(&self.from);

@@ -1,4 +1,4 @@
-//! Connections between a client and a member, seen from either side: frames in, frames out.
+//! Framed connections between a client and a replica, for use on either side.
 
 use crate::admission::{ClientPlace, Displaced};
 use crate::dial::{Stream, dial, secure};
@@ -17,16 +17,17 @@ use std::time::Duration;
 use tokio::io::{AsyncWriteExt as _, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
-/// A client that came through the listener. It has shown no key: what it signs proves who it is.
+/// An accepted client connection. TLS does not authenticate clients, because they sign their
+/// requests.
 #[derive(Debug)]
 pub struct ClientConnection {
-    /// Where it comes from.
+    /// The client's address.
     pub remote: SocketAddr,
-    /// What it says.
+    /// The frames that the client sends.
     pub reader: FrameReader,
-    /// What it is told.
+    /// The frames sent to the client.
     pub writer: FrameWriter,
-    /// Ends when somebody else has its place (B1): this connection is to be closed then.
+    /// Resolves when the client is evicted (B1). The connection must then be closed.
     pub displaced: Displaced,
 }
 
@@ -57,12 +58,13 @@ fn halves(stream: Stream, limits: &Limits) -> (FrameReader, FrameWriter) {
     (reader, FrameWriter { writer, stall: limits.stall_timeout, client: None })
 }
 
-/// Frames that come in.
+/// The receiving half of a connection.
 pub struct FrameReader {
     reader: ReadHalf<Stream>,
     buffer: FrameBuffer,
     ready: VecDeque<Vec<u8>>,
-    /// Where it is a client that speaks: what it has begun to say, and its place.
+    /// On a replica: the accounting for the client's partly received frame, and its connection
+    /// slot.
     client: Option<(Unfinished, Arc<ClientPlace>)>,
 }
 
@@ -73,21 +75,20 @@ impl fmt::Debug for FrameReader {
 }
 
 impl FrameReader {
-    /// Whether [`Self::next`] has a frame without reading.
+    /// Returns true if [`Self::next`] can return a frame without reading from the socket.
     #[must_use]
     pub fn has_next(&self) -> bool {
         !self.ready.is_empty()
     }
 
-    /// The next frame; `None` when the other end closed the connection between two frames. May be
-    /// cancelled and called again without losing a byte.
+    /// Returns the next frame, or `None` if the other side closed the connection between frames.
+    /// This method is cancel-safe.
     ///
     /// # Errors
-    /// When the connection breaks, or a frame is longer than allowed.
+    /// Fails if the connection breaks or a frame exceeds the size limit.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, TransportError> {
         while self.ready.is_empty() {
-            // B1: thousands of short ones may have come at once, and whoever sent them be silent
-            // from now on.
+            // B1: free the queue, which may have grown large for a client that now stays idle.
             self.ready = VecDeque::new();
             let mut frames = Vec::new();
             let reading = self.buffer.read_frames(&mut self.reader, &mut frames);
@@ -111,11 +112,11 @@ impl FrameReader {
     }
 }
 
-/// Frames that go out.
+/// The sending half of a connection.
 pub struct FrameWriter {
     writer: WriteHalf<Stream>,
     stall: Duration,
-    /// Where it is a client that listens: what it is being told, and its place.
+    /// On a replica: the accounting for data being sent to the client, and its connection slot.
     client: Option<(Unfinished, Arc<ClientPlace>)>,
 }
 
@@ -126,16 +127,15 @@ impl fmt::Debug for FrameWriter {
 }
 
 impl FrameWriter {
-    /// Writes these frames, joined where they are small. They may take long as long as they move: a
-    /// long one would else never pass a slow link. Not to be cancelled: half a frame would be on
-    /// its way.
+    /// Writes the frames, combining small ones. The timeout applies only to a lack of progress, so
+    /// that large frames work on slow connections. This method is not cancel-safe, because it could
+    /// leave half a frame sent.
     ///
     /// # Errors
-    /// When the connection breaks, or the other end reads too slowly.
+    /// Fails if the connection breaks or the other side reads too slowly.
     pub async fn send<F: AsRef<[u8]>>(&mut self, frames: &[F]) -> Result<(), TransportError> {
         let bytes = frames.iter().map(|frame| HEADER_BYTES + frame.as_ref().len()).sum::<usize>();
-        // B1: not kept until the next time. Thousands may be connected, and most are told little
-        // for long.
+        // B1: do not keep this buffer, because there may be thousands of mostly idle clients.
         let mut scratch = Vec::with_capacity(bytes.min(WRITE_BATCH_BYTES));
         let writing = write_frames(&mut self.writer, frames, &mut scratch, self.stall);
         let writing = async { writing.await.map_err(TransportError::from) };
@@ -145,17 +145,18 @@ impl FrameWriter {
         }
     }
 
-    /// Says goodbye, so that the other end sees an end and not a break.
+    /// Closes the connection cleanly, so that the other side sees no error.
     pub async fn close(&mut self) {
-        // A connection that is broken already needs no goodbye.
+        // Ignore errors, because a broken connection needs no clean shutdown.
         let _ = tokio::time::timeout(self.stall, self.writer.shutdown()).await;
     }
 }
 
-/// Connects a client to the member that owns the link key `expected`, and to nobody else.
+/// Connects as a client, and verifies that the replica owns the link key `expected`.
 ///
 /// # Errors
-/// When nobody, somebody else or something else answers; each error names the address and the cure.
+/// Fails if the address is unreachable, has a different key, or is not an Outvote node. The error
+/// names the address and suggests a fix.
 pub async fn connect_client(
     address: &str,
     expected: PublicKey,
@@ -165,8 +166,11 @@ pub async fn connect_client(
     Ok(halves(in_time(address, limits, dial(address, &side, None, limits)).await?, limits))
 }
 
-/// Connects a client to whoever answers at this address, and tells the link key that this one has
-/// proven. For what proves itself: a newcomer may have the address of a member that is gone.
+/// Connects as a client without expecting a particular key, and returns the link key that the
+/// server proved.
+///
+/// Use this only for self-authenticating data. It is needed because a new replica may have taken
+/// over a former member's address.
 ///
 /// # Errors
 /// See [`connect_client`].
@@ -183,8 +187,8 @@ pub async fn connect_anybody(
     Ok((reader, writer, shown))
 }
 
-/// The same over a TCP connection that stands already: for callers that choose where it comes from.
-/// `address` is for errors alone.
+/// Like `connect_client`, but uses an existing TCP connection, so that the caller can choose the
+/// source address. `address` is used only in error messages.
 ///
 /// # Errors
 /// See [`connect_client`].

@@ -1,4 +1,4 @@
-//! Dialling: TCP, TLS, and an error that says what stands at the other end instead.
+//! Opens an outgoing TCP and TLS connection, and explains handshake failures.
 
 use crate::error::{TransportError, key_text};
 use crate::first_to_answer::first_to_answer;
@@ -12,14 +12,14 @@ use std::io;
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, TlsStream};
 
-/// A stream under TLS, whichever side dialled.
+/// A TLS stream, either dialled or accepted.
 pub(crate) type Stream = TlsStream<Socket>;
-/// Read at once on a link between members.
+/// The read buffer size for a connection between replicas.
 pub(crate) const LINK_READ_BYTES: usize = 64 * 1024;
-/// Read at once on a client's connection: there may be thousands.
+/// The read buffer size for a client connection. It is smaller because there may be thousands.
 pub(crate) const CLIENT_READ_BYTES: usize = 16 * 1024;
 
-/// Connects and authenticates the other end. The caller bounds the time.
+/// Connects to `address` and authenticates the server. The caller must apply a timeout.
 pub(crate) async fn dial(
     address: &str,
     side: &ClientSide,
@@ -32,7 +32,7 @@ pub(crate) async fn dial(
         }
         _ => TransportError::Unreachable { address: address.into(), source },
     };
-    // Bounded by itself, or the other end would be blamed for a name server that does not answer.
+    // The DNS lookup has its own timeout, so that the error does not blame the peer.
     let found = tokio::time::timeout(limits.handshake_timeout / 2, look_up(address)).await;
     let found =
         found.unwrap_or_else(|_| Err(io::Error::other("no name server answers"))).map_err(unreached)?;
@@ -40,7 +40,7 @@ pub(crate) async fn dial(
     secure(socket, address, side, ours, limits).await
 }
 
-/// Authenticates the other end of a connection that stands already. The caller bounds the time.
+/// Performs the TLS handshake on an existing connection. The caller must apply a timeout.
 pub(crate) async fn secure(
     socket: TcpStream,
     address: &str,
@@ -50,7 +50,7 @@ pub(crate) async fn secure(
 ) -> Result<Stream, TransportError> {
     let unreachable = |source| TransportError::Unreachable { address: address.into(), source };
     let socket = Socket::new(socket, limits).map_err(unreachable)?;
-    // The name is never sent nor looked at: the key is what counts.
+    // The server name is a placeholder that is neither sent nor checked. Only the key matters.
     let name = ServerName::try_from("outvote")
         .map_err(|error| TransportError::BadAddress { address: address.into(), why: error.to_string() })?;
     let mut stream = TlsConnector::from(side.config.clone())
@@ -62,7 +62,7 @@ pub(crate) async fn secure(
     Ok(TlsStream::Client(stream))
 }
 
-/// What a failed handshake means to a person.
+/// Converts a failed handshake into an error that an operator can act on.
 pub(crate) fn explain(
     address: &str,
     side: &ClientSide,

@@ -1,5 +1,5 @@
-//! Dialling again and again: members with a higher index for a link, those with a lower one to say
-//! that we are there.
+//! Reconnection loops. A replica dials the peers with a higher index, and *knocks* at those with a
+//! lower index to announce that it is running.
 
 use crate::dial::{Stream, dial, explain};
 use crate::error::TransportError;
@@ -12,12 +12,12 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// A link that lived this long was a good one: the next pause before dialling starts small again.
+/// A connection that lasted this long resets the reconnection backoff.
 const GOOD_LINK: Duration = Duration::from_secs(1);
-/// How often is knocked while there is no link.
+/// The interval between knocks while a peer is not connected.
 const KNOCK_EVERY: Duration = Duration::from_secs(1);
 
-/// Keeps one connection to one member, for as long as the links live.
+/// Maintains one connection to one peer until the transport stops.
 pub(crate) struct Dialler {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
@@ -45,8 +45,8 @@ impl Dialler {
                 }
                 Err(error) => self.shared.failed(self.peer, &error),
             }
-            // F-N12: a liar may knock without end, each time as another process, and is not dialled
-            // each time.
+            // F-N12: always wait the minimum backoff, because a liar could knock endlessly as a new
+            // process.
             let knocked = async {
                 let knocked = self.shared.knocked(self.peer);
                 tokio::time::sleep(limits.backoff_min).await;
@@ -57,7 +57,8 @@ impl Dialler {
                 () = knocked => {}
                 () = self.shared.stopped() => return,
             }
-            // F-N12: resets in a row are not answered by a storm of our own.
+            // F-N12: back off exponentially, so that repeated resets do not cause a connection
+            // storm.
             pause = pause.saturating_mul(2).min(limits.backoff_max);
         }
     }
@@ -73,9 +74,9 @@ impl Dialler {
     }
 }
 
-/// Says to a member that is to dial us that we are there, for as long as there is no link: then it
-/// need not wait before it dials again, and it hears of this process even if it dials another one
-/// with our key (D27).
+/// Announces this process to a peer that should dial it, for as long as the two are not connected.
+/// The peer can then skip its backoff. It also learns of this process if it is dialling another one
+/// with the same key (D27).
 pub(crate) struct Knocker {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
@@ -93,7 +94,8 @@ impl Knocker {
                     let knocked = call(&self.shared, self.peer, Class::Knock, other);
                     match tokio::time::timeout(limits.handshake_timeout, knocked).await {
                         Ok(Ok(_)) => {}
-                        // It is the other one's link to make, and its failures are said there.
+                        // Log only at debug level, because the dialling peer reports connection
+                        // failures.
                         Ok(Err(error)) => {
                             tracing::debug!(peer = %self.peer, %error, "knocked in vain")
                         }
@@ -110,7 +112,7 @@ impl Knocker {
     }
 }
 
-/// Connects, greets and introduces.
+/// Connects to a peer, and exchanges the greeting and the process IDs.
 async fn call(
     shared: &Shared,
     peer: ReplicaId,
@@ -119,7 +121,8 @@ async fn call(
 ) -> Result<Stream, TransportError> {
     let address = &*shared.address(peer);
     let mut stream = dial(address, side, Some(ours), &shared.limits).await?;
-    // A refusal of our own key arrives only now: in TLS 1.3 the dialling side finishes first.
+    // In TLS 1.3 the client finishes its handshake first, so a rejection of its key arrives only
+    // here.
     let said = hello::greet(&mut stream, class, &shared.cluster)
         .await
         .map_err(|error| explain(address, side, Some(ours), error))?;
@@ -130,8 +133,7 @@ async fn call(
     Ok(stream)
 }
 
-/// Half to one and a half of the pause, so that members that lost each other together do not dial
-/// together.
+/// Returns 50 to 150 percent of `pause`, so that replicas do not all reconnect at once.
 fn jittered(pause: Duration) -> Duration {
     let random = RandomState::new().hash_one(0u8) % 1024;
     pause.mul_f64(0.5 + random as f64 / 1024.0)

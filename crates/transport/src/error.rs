@@ -1,130 +1,132 @@
-//! What can go wrong on the way to a peer: what, where and how to mend it.
+//! Transport errors, with messages that tell the operator how to fix the problem.
 
 use outvote_types::{PublicKey, ReplicaId};
 use std::io;
 use std::net::SocketAddr;
 
-/// A link or listener that does not work.
+/// A failure of a connection or of the listener.
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
-    /// Another process listens there.
+    /// Another process is already listening on the address.
     #[error(
         "{address} is in use by another process: stop it (perhaps this very node runs already), or choose another \
          address as `listen` under [network] in config/config.toml"
     )]
     PortInUse {
-        /// Where.
+        /// The listen address.
         address: SocketAddr,
     },
-    /// The system does not let us listen there.
+    /// The operating system refused to listen on the address.
     #[error(
         "cannot listen on {address}: {source}; choose an address of this machine (0.0.0.0 for all of them) and a port \
          from 1024 on as `listen` under [network] in config/config.toml"
     )]
     Bind {
-        /// Where.
+        /// The listen address.
         address: SocketAddr,
-        /// The system's words.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// Nobody answers.
+    /// No connection could be established.
     #[error(
         "cannot reach {address}: {source}; is the node running, is this still its address, and does a firewall let its port through?"
     )]
     Unreachable {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// The system's words.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// Somebody answers too slowly, or not at all.
+    /// The handshake timed out.
     #[error(
         "{address} did not finish the handshake within {limit_ms} ms: it hangs, or it is no Outvote node"
     )]
     Deadline {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// The limit.
+        /// The timeout in milliseconds.
         limit_ms: u64,
     },
-    /// Somebody else answers.
+    /// The server has a different link key than expected.
     #[error(
         "{address} showed the link key {found}, and the committee file has link_key {expected} for it: the address belongs to \
          another node or another cluster, or somebody sits in between; compare the committee files. This is expected while a new \
          machine waits to take over that address"
     )]
     WrongKey {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// The key that was expected, hexadecimal.
+        /// The expected key, in hexadecimal.
         expected: String,
-        /// The key that was shown, hexadecimal.
+        /// The key that the server presented, in hexadecimal.
         found: String,
     },
-    /// The other end does not want us.
+    /// The peer rejected this node's link key.
     #[error(
         "{address} refused this node's link key {ours}: {why}; compare the committee files of both nodes, and the \
          link key in this node's home"
     )]
     Refused {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// Our key, hexadecimal.
+        /// This node's link key, in hexadecimal.
         ours: String,
-        /// The other end's words.
+        /// The TLS alert that the peer sent.
         why: String,
     },
-    /// The other end knows our key, and yet we do not belong together.
+    /// The peer accepted the key but rejected the greeting, for example because its committee
+    /// differs.
     #[error(
         "{address} turned this node away: {why}; compare the committee files and the versions of both nodes"
     )]
     TurnedAway {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// Why, for either side.
+        /// The reason for the rejection.
         why: String,
     },
-    /// Two processes with the other end's key live at once, and this was the one that must end.
+    /// Two processes are running with the peer's key, and this connection led to the one that must
+    /// exit.
     #[error(
         "member {peer} runs twice with the same keys, here and somewhere else; the process that was started later was told to \
          end (D27)"
     )]
     PeerRunsTwice {
-        /// Which member.
+        /// The replica that is running twice.
         peer: ReplicaId,
     },
-    /// Another process with our key was started before this one, and lives.
+    /// An older process is running with this node's key.
     #[error("another process with this node's keys runs, and was started before this one (D27)")]
     WeRunTwice,
-    /// The other end does not speak our protocol.
+    /// The server does not speak the Outvote protocol.
     #[error(
         "{address} does not speak Outvote's protocol: {why}; is it another program's port, or another version?"
     )]
     NotOurs {
-        /// Where.
+        /// The dialled address.
         address: String,
-        /// What it did.
+        /// The underlying error.
         why: String,
     },
-    /// A frame is longer than its class allows; the connection is closed.
+    /// A frame exceeded the connection's size limit, so the connection was closed.
     #[error(
         "a frame of {found} bytes is longer than the {limit} bytes allowed here; the connection was closed"
     )]
     FrameTooLong {
-        /// What the length field said.
+        /// The length that the frame announced.
         found: u64,
-        /// The bound.
+        /// The maximum allowed length.
         limit: usize,
     },
-    /// The connection ended.
+    /// The connection was closed or broke.
     #[error("the connection ended: {0}; it is dialled again if it was ours to dial")]
     Broken(#[from] io::Error),
-    /// The address is not one.
+    /// The address is invalid.
     #[error("{address} is no address: {why}; write it as host:port, such as 127.0.0.1:7101")]
     BadAddress {
-        /// What was given.
+        /// The address as given.
         address: String,
-        /// The system's words.
+        /// The reason why it is invalid.
         why: String,
     },
     /// The link key does not work with TLS.

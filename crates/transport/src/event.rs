@@ -1,50 +1,50 @@
-//! What the links tell their consumer.
+//! The events that the transport reports to its consumer.
 
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// One thing that happened on the links.
+/// An event on a connection between replicas.
 #[derive(Debug)]
 pub enum LinkEvent {
-    /// Both connections to this member work.
+    /// Both connections to this peer are established.
     Up(ReplicaId),
-    /// One of them ended. What was queued may be lost.
+    /// One of the two connections to this peer ended. Queued frames may have been lost.
     Down(ReplicaId),
-    /// Two processes with this member's key live at once; the younger one was there just now, and
-    /// was shown the proof (D27).
+    /// Two processes are running with this peer's key. The newer one just connected and was sent
+    /// the proof (D27).
     Duplicate(ReplicaId),
-    /// This process is the younger one of two with our key: it must end (D27).
+    /// An older process is running with this node's key, so this process must exit (D27).
     Younger {
-        /// Who showed the proof.
+        /// The peer that sent the proof.
         shown_by: ReplicaId,
-        /// How much earlier the other one says that it was started, microseconds.
+        /// How many microseconds earlier the other process claims to have started.
         earlier_us: u64,
     },
-    /// Whole frames, in the order in which one connection brought them.
+    /// Complete frames from one connection, in arrival order.
     Frames {
-        /// The authenticated other end.
+        /// The authenticated sender.
         peer: ReplicaId,
-        /// Whether they came on the urgent connection.
+        /// Whether the frames arrived on the priority connection.
         urgent: bool,
-        /// The frames.
+        /// The received frames.
         frames: Vec<Vec<u8>>,
-        /// Counts against the connection's bound until it is dropped: keep it until the frames are
-        /// dealt with.
+        /// Keep this until the frames are processed. It counts them against the connection's buffer
+        /// limit.
         hold: FrameHold,
     },
 }
 
-/// A hold on a connection's allowance of received and undigested bytes. While too much is held,
-/// nothing more is read.
+/// A backpressure permit for received but unprocessed bytes. The connection stops reading while too
+/// many bytes are held.
 #[derive(Debug)]
 pub struct FrameHold {
     _permit: Option<OwnedSemaphorePermit>,
 }
 
-/// Takes events. Called from network tasks: it must hand them over and return, never wait.
+/// A receiver of transport events. It is called from network tasks, so it must never block.
 pub trait LinkSink: Send + Sync + 'static {
-    /// Takes one event.
+    /// Handles one event.
     fn on_link(&self, event: LinkEvent);
 }
 
@@ -54,7 +54,7 @@ impl<F: Fn(LinkEvent) + Send + Sync + 'static> LinkSink for F {
     }
 }
 
-/// The allowance of one connection.
+/// One connection's budget of received but unprocessed bytes.
 #[derive(Clone, Debug)]
 pub(crate) struct Allowance {
     permits: Arc<Semaphore>,
@@ -67,8 +67,8 @@ impl Allowance {
         Self { permits: Arc::new(Semaphore::new(total as usize)), total }
     }
 
-    /// Waits until these bytes fit; more than the whole allowance counts as all of it, so that one
-    /// long batch passes when everything before it is digested.
+    /// Waits until `bytes` fit into the budget. A larger request takes the whole budget, so that it
+    /// succeeds once all earlier frames are processed.
     pub(crate) async fn take(&self, bytes: usize) -> FrameHold {
         let wanted = u32::try_from(bytes).unwrap_or(u32::MAX).clamp(1, self.total);
         FrameHold { _permit: self.permits.clone().acquire_many_owned(wanted).await.ok() }

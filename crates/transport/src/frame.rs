@@ -1,4 +1,5 @@
-//! Frames on a stream: four bytes of length, little endian, and so many bytes.
+//! Length-prefixed framing: each frame is a four-byte little-endian length followed by that many
+//! bytes.
 
 use crate::error::TransportError;
 use crate::limits::WRITE_BATCH_BYTES;
@@ -7,43 +8,43 @@ use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-/// Bytes of a length field.
+/// The size of the length prefix.
 pub(crate) const HEADER_BYTES: usize = 4;
-/// How much a lying length may make us reserve ahead of the bytes themselves.
+/// The allocation step, which limits how much memory a false length can reserve in advance.
 const RESERVE_STEP_BYTES: usize = 64 * 1024;
-/// A buffer that grew beyond this is given back when it is empty.
+/// A buffer larger than this is freed once it is empty.
 const KEEP_BYTES: usize = 256 * 1024;
-/// From so many bytes on, the rest of a frame is read to where the frame stays. Shorter ones are
-/// copied there, many from one read.
+/// Frames of at least this size are read directly into their own buffer. Smaller ones are copied
+/// out of a shared read buffer.
 const LONG_FRAME_BYTES: usize = 16 * 1024;
 
-/// Takes frames out of a stream of bytes, however it was cut.
+/// Reassembles frames from a byte stream that may be split anywhere.
 #[derive(Debug)]
 pub struct FrameBuffer {
     bytes: BytesMut,
-    /// A long frame of which [`Self::read_frames`] has read a part.
+    /// The part of a large frame that [`Self::read_frames`] has read so far.
     long: Vec<u8>,
-    /// What is missing of it; 0 when there is none.
+    /// The number of bytes missing from `long`, or 0 if no large frame is in progress.
     missing: usize,
     frame_max: usize,
 }
 
 impl FrameBuffer {
-    /// For frames of at most so many bytes.
+    /// Creates a buffer that accepts frames of up to `frame_max` bytes.
     #[must_use]
     pub fn new(frame_max: usize) -> Self {
         Self { bytes: BytesMut::new(), long: Vec::new(), missing: 0, frame_max }
     }
 
-    /// Appends bytes that came in. For callers that do not use [`Self::read_frames`].
+    /// Appends received bytes, for callers that do not use [`Self::read_frames`].
     pub fn extend(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// The next whole frame, or `None` until more bytes come.
+    /// Returns the next complete frame, or `None` if more bytes are needed.
     ///
     /// # Errors
-    /// When a length is above the bound: the stream can never be understood again.
+    /// Fails if a frame exceeds the size limit. The stream is unusable afterwards.
     pub fn next_frame(&mut self) -> Result<Option<Vec<u8>>, TransportError> {
         let Some((length, rest)) = self.begun()? else { return Ok(None) };
         let Some(frame) = rest.get(..length).map(<[u8]>::to_vec) else { return Ok(None) };
@@ -51,7 +52,7 @@ impl FrameBuffer {
         Ok(Some(frame))
     }
 
-    /// The length of the next frame, and the bytes behind it.
+    /// Returns the next frame's length and the buffered bytes after its prefix.
     fn begun(&self) -> Result<Option<(usize, &[u8])>, TransportError> {
         let Some((length, rest)) = self.bytes.split_first_chunk::<HEADER_BYTES>() else {
             return Ok(None);
@@ -64,16 +65,16 @@ impl FrameBuffer {
         Ok(Some((length, rest)))
     }
 
-    /// Bytes of a long frame that is not whole yet.
+    /// Returns how many bytes of an incomplete large frame have been received.
     pub(crate) const fn unfinished_bytes(&self) -> usize {
         self.long.len()
     }
 
-    /// Reads once, then takes out all whole frames. `false` when the stream has ended between two
-    /// frames. May be cancelled and called again without losing a byte.
+    /// Reads from the stream once, and appends all complete frames to `frames`. Returns false if
+    /// the stream ended between frames. This method is cancel-safe.
     ///
     /// # Errors
-    /// When the stream breaks, ends inside a frame, or holds a length above the bound.
+    /// Fails if the stream breaks, ends inside a frame, or has a frame above the size limit.
     pub async fn read_frames<R: AsyncRead + Unpin>(
         &mut self,
         reader: &mut R,
@@ -96,7 +97,7 @@ impl FrameBuffer {
         Ok(true)
     }
 
-    /// Gives the frame of which only a part is here a place of its own, if it is a long one.
+    /// Moves a partly received frame into its own buffer if it is large.
     fn begin_long(&mut self) -> Result<(), TransportError> {
         let Some((length, part)) = self.begun()? else { return Ok(()) };
         let missing = length.saturating_sub(part.len());
@@ -110,7 +111,7 @@ impl FrameBuffer {
         Ok(())
     }
 
-    /// Reads once of what is missing of the long frame, and nothing behind it.
+    /// Reads more of the large frame, without reading past its end.
     async fn read_long<R: AsyncRead + Unpin>(
         &mut self,
         reader: &mut R,
@@ -131,7 +132,7 @@ impl FrameBuffer {
         Ok(true)
     }
 
-    /// The stream has ended, which is an error inside a frame.
+    /// Handles the end of the stream, which is an error inside a frame.
     fn ended(&self) -> Result<bool, TransportError> {
         let is_whole = self.bytes.is_empty() && self.missing == 0;
         if is_whole {
@@ -142,19 +143,19 @@ impl FrameBuffer {
     }
 }
 
-/// M1: how much room is made for a long frame ahead of its bytes: a lying length gets as much as
-/// has come, or one step.
+/// M1: returns how much to allocate ahead for a large frame. A false length can reserve only as
+/// much as has actually arrived, or one step.
 fn room_ahead(came: usize, missing: usize) -> usize {
     missing.min(came.max(RESERVE_STEP_BYTES))
 }
 
-/// Writes frames so that many small ones share one record and one system call. The other end takes
-/// [`WRITE_BATCH_BYTES`] within `stall`, and a long frame piece by piece: behind a slow link it
-/// would otherwise break off each time that it is sent.
+/// Writes frames, combining small ones into one TLS record and system call.
+///
+/// The `stall` timeout applies to each chunk of [`WRITE_BATCH_BYTES`], not to a whole frame.
+/// Otherwise a large frame could never be delivered over a slow connection.
 ///
 /// # Errors
-/// When the stream breaks, the other end reads too slowly, or a frame is longer than a length field
-/// can say.
+/// Fails if the stream breaks, the receiver reads too slowly, or a frame exceeds 4 GiB.
 pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
     writer: &mut W,
     frames: &[F],
@@ -172,8 +173,8 @@ pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
             scratch.extend_from_slice(frame);
             continue;
         }
-        // A long frame is not copied first. Its length goes along with its beginning: alone it
-        // would be a record and a system call, and would wake the other end for four bytes.
+        // Write a large frame without copying it. Send its length together with its first bytes, to
+        // avoid a TLS record, a system call and a wake-up for only four bytes.
         let (beginning, rest) = frame.split_at(room);
         in_time(stall, writer.write_all_buf(&mut Buf::chain(&scratch[..], beginning))).await?;
         scratch.clear();
@@ -185,7 +186,7 @@ pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
     in_time(stall, writer.flush()).await
 }
 
-/// F-N13: a peer that reads a byte a second holds memory for ever; it is dropped.
+/// F-N13: times out a write, because a very slow reader could otherwise hold memory forever.
 async fn in_time(stall: Duration, writing: impl Future<Output = io::Result<()>>) -> io::Result<()> {
     let written = tokio::time::timeout(stall, writing).await;
     written.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the other end reads too slowly")))

@@ -1,29 +1,29 @@
-//! The first bytes on a link between members, inside TLS: which cluster, which of the two
-//! connections.
+//! The greeting that two replicas exchange after the TLS handshake. It identifies the cluster and
+//! the connection's class.
 
 use crate::identity::{ClusterIdentity, PARTS_BYTES};
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-/// The greeting's version.
+/// The version of the greeting format.
 const VERSION: u8 = 3;
-/// Class, cluster, and the parts that make it up. The version goes before.
+/// The size of a greeting after its version byte: the class, the cluster digest, and the digests of
+/// the committee's parts.
 const HELLO_BYTES: usize = 1 + 32 + PARTS_BYTES;
 
-/// Which of the two connections of a pair.
+/// The purpose of a connection between two replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
-    /// Votes and all that a decision waits for.
+    /// The priority connection, for votes and other messages that consensus waits for.
     Urgent = 0,
-    /// Data that somebody asked for.
+    /// The connection for fetched data, such as blocks and state.
     Bulk = 1,
-    /// No link: the member that does not dial says that it is there. After the introduction it
-    /// ends.
+    /// A short connection on which the non-dialling replica announces that it is running.
     Knock = 2,
 }
 
 impl Class {
-    /// Those of a link.
+    /// The two lasting connections that make up a link between replicas.
     pub const BOTH: [Self; 2] = [Self::Urgent, Self::Bulk];
     const ALL: [Self; 3] = [Self::Urgent, Self::Bulk, Self::Knock];
 
@@ -32,26 +32,26 @@ impl Class {
     }
 }
 
-/// What is answered to a greeting instead of a welcome.
+/// The reason why a greeting was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// Another version of the greeting, or a class of connection that is not known here.
+    /// The greeting has a different version or an unknown connection class.
     OtherVersion,
-    /// The names of the parts in which the two clusters differ.
+    /// The committees differ, in the parts with these names.
     OtherCluster(Vec<&'static str>),
-    /// Of the two of us, the other one dials.
+    /// The wrong replica of the pair dialled or knocked.
     NotYours,
 }
 
 const WELCOME: u8 = 1;
 const OTHER_VERSION: u8 = 2;
-/// Followed by the parts of the answering side's cluster, so that both sides can say in what they
-/// differ.
+/// This code is followed by the responder's part digests, so that both sides can report the
+/// difference.
 const OTHER_CLUSTER: u8 = 3;
 const NOT_YOURS: u8 = 4;
 
 impl Refusal {
-    /// What is wrong with the pair of us, as either side may say it.
+    /// Describes the rejection in a way that either side can log.
     pub(crate) fn in_words(&self) -> String {
         match self {
             Self::OtherVersion => "it speaks another version of the protocol".into(),
@@ -72,10 +72,10 @@ impl Refusal {
     }
 }
 
-/// Greets, and says what was answered.
+/// Sends the greeting and returns the peer's verdict.
 ///
 /// # Errors
-/// When the connection ends, or the answer is none.
+/// Fails if the connection ends or the response is invalid.
 pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
     stream: &mut S,
     class: Class,
@@ -99,10 +99,10 @@ pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
     }
 }
 
-/// Reads a greeting and answers it. `Err` inside holds what was answered instead of a welcome.
+/// Reads a greeting and responds to it. The inner `Err` is the rejection that was sent.
 ///
 /// # Errors
-/// When the connection ends.
+/// Fails if the connection ends.
 pub async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     stream: &mut S,
     ours: &ClusterIdentity,
@@ -128,7 +128,7 @@ async fn judge<S: AsyncRead + Unpin>(
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
 ) -> io::Result<Result<Class, Refusal>> {
-    // Another version's greeting may be shorter: it is answered before anything else is waited for.
+    // Check the version before reading more, because another version's greeting may be shorter.
     if stream.read_u8().await? != VERSION {
         return Ok(Err(Refusal::OtherVersion));
     }
@@ -140,7 +140,7 @@ async fn judge<S: AsyncRead + Unpin>(
     Ok(match class {
         None => Err(Refusal::OtherVersion),
         Some(_) if hello[1..33] != ours.cluster.0 => Err(Refusal::OtherCluster(ours.differing(&theirs))),
-        // Of each pair one dials, and the other one may knock.
+        // In each pair, one replica may only dial and the other may only knock.
         Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(Refusal::NotYours),
         Some(class) => Ok(class),
     })

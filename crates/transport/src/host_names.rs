@@ -1,5 +1,5 @@
-//! Host names. A server for names that does not answer keeps a look-up busy for up to half a
-//! minute, and nobody else must wait for it.
+//! DNS lookups. An unresponsive name server can block a lookup for half a minute, which must not
+//! delay anything else.
 
 use crate::admission::Admission;
 use crate::links::PeerAddress;
@@ -10,35 +10,35 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use tokio::sync::watch;
 
-/// What a look-up came to, once it has.
+/// The result of a lookup, or `None` while it is running.
 type Found = Option<Result<Vec<SocketAddr>, Arc<io::Error>>>;
 
-/// The look-ups under way in this process: one for each name, however many want to know.
+/// The running lookups of this process. Concurrent callers share one lookup per name.
 static UNDER_WAY: Mutex<BTreeMap<String, watch::Receiver<Found>>> = Mutex::new(BTreeMap::new());
 
 fn under_way() -> MutexGuard<'static, BTreeMap<String, watch::Receiver<Found>>> {
-    // Each entry is put in and taken out whole.
+    // Ignoring poisoning is safe, because no panic can leave an entry half updated.
     UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The addresses behind `host:port`. May be cancelled; the caller bounds the time.
+/// Resolves `host:port` to socket addresses. This is cancel-safe, and the caller must apply a
+/// timeout.
 ///
 /// # Errors
-/// When the name is unknown, or this is none.
+/// Fails if the address is malformed or the name cannot be resolved.
 pub(crate) async fn look_up(address: &str) -> io::Result<Vec<SocketAddr>> {
     if let Ok(number) = address.parse() {
         return Ok(vec![number]);
     }
     let mut found = begin(address)?;
-    // It tells before it ends.
+    // The lookup thread always sends its result before it exits.
     let found = found.wait_for(Option::is_some).await.map_err(io::Error::other)?.clone();
     let found = found.unwrap_or_else(|| Ok(Vec::new()));
     found.map_err(|error| io::Error::new(error.kind(), error.to_string()))
 }
 
-/// Joins the look-up of this name, or starts one. It has a thread of its own: a runtime waits at
-/// its end for what blocks its threads, and so would a command that is done, and a replica that is
-/// to restart.
+/// Joins the running lookup for this name, or starts one. The lookup has its own thread, because a
+/// runtime waits for its blocking tasks at shutdown, which would delay an exit or a restart.
 fn begin(address: &str) -> io::Result<watch::Receiver<Found>> {
     let mut names = under_way();
     if let Some(found) = names.get(address) {
@@ -49,14 +49,14 @@ fn begin(address: &str) -> io::Result<watch::Receiver<Found>> {
     thread::Builder::new().name("names".into()).spawn(move || {
         let addresses = name.to_socket_addrs().map(Iterator::collect).map_err(Arc::new);
         under_way().remove(&name);
-        // The asker may have given up.
+        // Ignore a send error, because the caller may have given up.
         let _ = told.send(Some(addresses));
     })?;
     names.insert(address.to_owned(), found.clone());
     Ok(found)
 }
 
-/// Finds out from where members may dial, so that they keep their places at the listener.
+/// Resolves the replicas' addresses in the background, and reserves handshake capacity for them.
 pub(crate) fn reserve_places(members: Vec<PeerAddress>, admission: &Arc<Admission>) {
     for PeerAddress { address, .. } in members {
         let admission = Arc::clone(admission);

@@ -1,33 +1,34 @@
-//! Which cluster a member belongs to, and in what another one differs.
+//! Identifies a replica's cluster, and finds the parts in which two committees differ.
 
 use outvote_types::committee::COMMITTEE_PARTS;
 use outvote_types::{Committee, Digest};
 
-/// Bytes of a part's digest that are told: enough to see a difference. The cluster's whole digest
-/// decides.
+/// The number of digest bytes sent per committee part. These are only for diagnostics, because the
+/// full digest decides.
 const PART_BYTES: usize = 8;
-/// Bytes of all parts as they are told.
+/// The total size of the part digests in a greeting.
 pub(crate) const PARTS_BYTES: usize = COMMITTEE_PARTS * PART_BYTES;
 
-/// A cluster's identity, and the parts that it is made of.
+/// The digest of a committee, together with the digests of its parts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterIdentity {
-    /// The committee's digest: links between clusters, and between epochs of one, are refused even
-    /// where a key is in both.
+    /// The committee's digest. Connections between different clusters or epochs are rejected, even
+    /// if a key belongs to both.
     pub cluster: Digest,
-    /// The parts, under the names that people know them by.
+    /// The digest of each part of the committee, with its name for error messages.
     pub parts: [(&'static str, Digest); COMMITTEE_PARTS],
 }
 
 impl From<&Committee> for ClusterIdentity {
     fn from(committee: &Committee) -> Self {
-        // H19: a link joins members of one epoch. In the first one this is the cluster's name.
+        // H19: only replicas of the same epoch may connect. In epoch 0, this digest is the cluster
+        // ID.
         Self { cluster: committee.config_digest(), parts: committee.parts() }
     }
 }
 
 impl ClusterIdentity {
-    /// The parts as they are told.
+    /// Encodes the shortened part digests for a greeting.
     pub(crate) fn told(&self) -> [u8; PARTS_BYTES] {
         let mut told = [0; PARTS_BYTES];
         for (place, (_, digest)) in told.chunks_exact_mut(PART_BYTES).zip(&self.parts) {
@@ -36,7 +37,7 @@ impl ClusterIdentity {
         told
     }
 
-    /// The names of our parts that differ from what was told.
+    /// Returns the names of the parts that differ from the peer's digests.
     pub(crate) fn differing(&self, told: &[u8; PARTS_BYTES]) -> Vec<&'static str> {
         let ours = self.told();
         let pairs = ours.chunks_exact(PART_BYTES).zip(told.chunks_exact(PART_BYTES));

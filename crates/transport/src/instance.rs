@@ -1,12 +1,12 @@
-//! Which run of a member's process speaks, and proofs that two of them live at once with the same
-//! keys (D27).
+//! Detects two processes that run with the same replica's keys at the same time (D27).
 //!
-//! A process draws a number at its start and names it on each link. A member that is greeted by two
-//! processes with one key tells each of them of the other, and the one that was started first signs
-//! that it lives and has heard of the other's number. Nobody can have known that number before the
-//! other one was started, so the statement is its proof: two lived at once. No clock, no waiting,
-//! and no word of a third party is believed. A restart never looks like that, since a process that
-//! has ended signs nothing.
+//! Each process generates a random number at startup and announces it on every connection. A peer
+//! that sees two processes with one key tells each about the other. The older process then signs a
+//! statement that it has seen the newer one's number.
+//!
+//! Nobody could know that number before the newer process started, so the statement proves that
+//! both ran at once. The proof needs no accurate clock, timeout or trusted third party. A restart
+//! is never mistaken for a duplicate, because a process that has exited cannot sign.
 
 use crate::key::LinkKey;
 use outvote_crypto::{Check, Verifier};
@@ -14,13 +14,12 @@ use outvote_types::{Digest, PublicKey, Signature};
 use std::io;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Bytes of an instance as it is told.
+/// The size of an encoded `Instance`.
 pub const INSTANCE_BYTES: usize = 24;
-/// What the statements' signatures are for, and nothing else.
+/// The signing domain of these statements, which is used for nothing else.
 const DOMAIN: &[u8] = b"outvote/instance/v1";
 
-/// One run of a process, from its start to its end. The earlier started one of two is the smaller
-/// one.
+/// The ID of one run of a process. Instances are ordered by start time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Instance {
     started_us: u64,
@@ -28,17 +27,17 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// A process that started at this wall-clock time, microseconds since the Unix epoch, and drew
-    /// this number.
+    /// Creates an instance from its start time, in microseconds since the Unix epoch, and its
+    /// random number.
     #[must_use]
     pub const fn new(started_us: u64, number: [u8; 16]) -> Self {
         Self { started_us, number }
     }
 
-    /// This process: now, and a number that nobody can guess.
+    /// Creates this process's instance from the current time and an unguessable number.
     ///
     /// # Errors
-    /// When the system has no random bytes.
+    /// Fails if the operating system cannot supply random bytes.
     pub fn draw() -> io::Result<Self> {
         let mut number = [0; 16];
         getrandom::fill(&mut number).map_err(io::Error::other)?;
@@ -46,13 +45,13 @@ impl Instance {
         Ok(Self::new(u64::try_from(since.as_micros()).unwrap_or(u64::MAX), number))
     }
 
-    /// When it says that it was started: wall-clock microseconds since the Unix epoch.
+    /// Returns the claimed start time, in microseconds since the Unix epoch.
     #[must_use]
     pub const fn started_us(&self) -> u64 {
         self.started_us
     }
 
-    /// As it is told; `None` as zeros.
+    /// Encodes an instance. `None` is encoded as zeros.
     pub(crate) fn told(this: Option<Self>) -> [u8; INSTANCE_BYTES] {
         let mut told = [0; INSTANCE_BYTES];
         if let Some(Self { started_us, number }) = this {
@@ -62,7 +61,7 @@ impl Instance {
         told
     }
 
-    /// From what was told; `None` for zeros.
+    /// Decodes an instance. All zeros decode as `None`.
     pub(crate) fn from_told(told: &[u8; INSTANCE_BYTES]) -> Option<Self> {
         let (mut started_us, mut number) = ([0; 8], [0; 16]);
         started_us.copy_from_slice(&told[..8]);
@@ -71,27 +70,27 @@ impl Instance {
     }
 }
 
-/// The earlier started process says, under the key of both, that it has heard of the later one: it
-/// lived when that one had been started.
+/// Proof that two processes ran at once: the older one has signed the newer one's instance ID with
+/// their shared key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Proof {
-    /// Whose statement it is.
+    /// The older process, which signed the statement.
     pub elder: Instance,
-    /// Of whom.
+    /// The newer process, which must exit.
     pub younger: Instance,
-    /// By the link key of both.
+    /// The signature, made with the link key that both processes use.
     pub signature: Signature,
 }
 
 impl Proof {
-    /// Makes the statement.
+    /// Signs the statement that `elder` has seen `younger`.
     #[must_use]
     pub fn sign(key: &LinkKey, cluster: &Digest, elder: Instance, younger: Instance) -> Self {
         let signature = key.sign(&statement(cluster, elder, younger));
         Self { elder, younger, signature }
     }
 
-    /// Whether it is true, if this is the key.
+    /// Returns true if the proof is valid for this link key and cluster.
     #[must_use]
     pub fn holds(&self, key: &PublicKey, cluster: &Digest) -> bool {
         let bytes = statement(cluster, self.elder, self.younger);
@@ -100,7 +99,8 @@ impl Proof {
     }
 }
 
-/// What is signed: the domain, a kind that no message has, and the digest of the rest.
+/// Returns the bytes to sign: the domain, a kind that no message uses, and the digest of the
+/// cluster and both instances.
 fn statement(cluster: &Digest, elder: Instance, younger: Instance) -> [u8; 65] {
     let said = [&cluster.0[..], &Instance::told(Some(elder)), &Instance::told(Some(younger))].concat();
     let mut bytes = [0; 65];
@@ -109,7 +109,7 @@ fn statement(cluster: &Digest, elder: Instance, younger: Instance) -> [u8; 65] {
     bytes
 }
 
-/// What is known of the processes of one member: three places, whatever it says.
+/// The processes seen with one peer's key. The size is fixed, so a liar cannot make it grow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KnownProcesses {
     latest: Option<Instance>,
@@ -118,8 +118,9 @@ pub struct KnownProcesses {
 }
 
 impl KnownProcesses {
-    /// A process of this member is there. Tells whether another one was there last, and what to
-    /// tell this one: a proof that it must end, or which other one was met.
+    /// Records that this process has connected. Returns whether it differs from the previous one,
+    /// and the notice to send it: either a proof that it must exit, or the other process that was
+    /// seen.
     pub fn meet(&mut self, this: Instance) -> (bool, ProcessNotice) {
         if let Some(proof) = self.proof.filter(|proof| proof.younger == this) {
             return (false, ProcessNotice { other: Some(proof.elder), signature: Some(proof.signature) });
@@ -131,17 +132,17 @@ impl KnownProcesses {
         (is_new, ProcessNotice { other: self.other, signature: None })
     }
 
-    /// Keeps a proof that holds; whether it is another one than before.
+    /// Stores a verified proof. Returns true if it differs from the stored one.
     pub fn keep(&mut self, proof: Proof) -> bool {
         self.proof.replace(proof) != Some(proof)
     }
 }
 
-/// What one end of a link tells the other of its key's other processes.
+/// A notice that tells a peer about another process with the same key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ProcessNotice {
-    /// Another process that was met with the key.
+    /// The other process that was seen with the peer's key.
     pub other: Option<Instance>,
-    /// Its statement that it lives and is the elder one, if it made one.
+    /// The other process's signed proof that it is running and older, if there is one.
     pub signature: Option<Signature>,
 }

@@ -1,5 +1,5 @@
-//! What follows the greeting on each link: both ends name their processes, and tell of others that
-//! they met with the same key (D27).
+//! The exchange that follows the greeting. Both sides send their process IDs, and report any other
+//! process seen with the other side's key (D27).
 
 use crate::identity::ClusterIdentity;
 use crate::instance::{INSTANCE_BYTES, Instance, KnownProcesses, ProcessNotice, Proof};
@@ -10,53 +10,53 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 const SIGNATURE_BYTES: usize = 64;
-/// Of whom, and that one's statement.
+/// The size of an encoded `ProcessNotice`: an instance and a signature.
 const WORD_BYTES: usize = INSTANCE_BYTES + SIGNATURE_BYTES;
 
-/// What one end needs to introduce itself.
+/// The inputs for one side of the exchange.
 #[derive(Clone, Copy, Debug)]
 pub struct Introduction<'a> {
-    /// Our link key.
+    /// This replica's link key.
     pub key: &'a LinkKey,
-    /// Our cluster.
+    /// This replica's cluster.
     pub cluster: &'a ClusterIdentity,
-    /// This process.
+    /// This process's instance ID.
     pub own: Instance,
-    /// The other end's link key.
+    /// The peer's link key.
     pub peer_key: &'a PublicKey,
-    /// What is known of the other end's processes.
+    /// The processes seen so far with the peer's key.
     pub peer: &'a Mutex<KnownProcesses>,
 }
 
-/// How the two ends stand after an introduction.
+/// The outcome of the exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Nothing speaks against a link.
+    /// The connection may be used.
     Fine {
-        /// Another process of that member was here last.
+        /// Whether the peer is a different process than the last time.
         is_new: bool,
-        /// The other end has just proven that one of its member's other processes lives beside it.
+        /// Whether the peer has just proved that a newer process is running with its key.
         has_proven: bool,
-        /// The other end has met a process with our key that was started later than this one.
+        /// A newer process with this replica's key that the peer claims to have seen.
         younger_met: Option<Instance>,
     },
-    /// The other end lives beside this elder process with its key, and was shown the proof.
+    /// An older process is running with the peer's key, and the peer was sent the proof.
     PeerIsYounger {
-        /// The one that stays.
+        /// The older process, which keeps running.
         elder: Instance,
     },
-    /// We live beside this elder process with our key: this process must end.
+    /// An older process is running with this replica's key, so this process must exit.
     WeAreYounger {
-        /// The one that stays.
+        /// The older process, which keeps running.
         elder: Instance,
     },
 }
 
 impl Introduction<'_> {
-    /// Introduces the two ends to each other; both do the same.
+    /// Performs the exchange, which is the same on both sides.
     ///
     /// # Errors
-    /// When the connection ends, or the other end names no process.
+    /// Fails if the connection ends or the peer sends no instance ID.
     pub async fn make<S: AsyncRead + AsyncWrite + Unpin>(&self, stream: &mut S) -> io::Result<Standing> {
         say(stream, &Instance::told(Some(self.own))).await?;
         let nameless = || io::Error::new(io::ErrorKind::InvalidData, "a process without a number");
@@ -82,8 +82,8 @@ impl Introduction<'_> {
         Ok(Standing::Fine { is_new, has_proven, younger_met })
     }
 
-    /// The elder process with our key, if what was said proves one. A liar's word without its
-    /// signature is nothing.
+    /// Returns the older process with this replica's key, if the notice proves that one exists. A
+    /// claim without that process's signature is ignored, because the peer may lie.
     fn elder(&self, said: &ProcessNotice) -> Option<Instance> {
         let (elder, signature) = said.other.zip(said.signature)?;
         let proof = Proof { elder, younger: self.own, signature };
@@ -91,7 +91,7 @@ impl Introduction<'_> {
     }
 
     fn peer(&self) -> MutexGuard<'_, KnownProcesses> {
-        // Plain copies: whole whatever a holder did.
+        // Ignoring poisoning is safe, because the value consists of plain copies.
         self.peer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -125,7 +125,7 @@ fn signature_told(signature: Option<Signature>) -> [u8; SIGNATURE_BYTES] {
     signature.map_or([0; SIGNATURE_BYTES], |signature| signature.0)
 }
 
-/// Zeros are no signature of anything.
+/// Decodes an optional signature. All zeros mean that there is none.
 fn signature_from_told(told: &[u8; SIGNATURE_BYTES]) -> Option<Signature> {
     (*told != [0; SIGNATURE_BYTES]).then_some(Signature(*told))
 }

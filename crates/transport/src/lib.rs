@@ -1,13 +1,13 @@
-//! Encrypted, authenticated links between known keys.
+//! Encrypted, authenticated connections between known keys. This crate is internal to Outvote;
+//! applications should depend on `outvote` instead.
 //!
-//! TLS 1.3 alone, raw Ed25519 keys (RFC 7250) pinned to the committee, hybrid post-quantum key
-//! exchange. The crate moves sealed frames and knows nothing of what they mean. Two connections
-//! join each pair of members, so that votes never wait behind bulk data; clients come through the
-//! same listener and prove themselves by what they sign.
+//! It uses TLS 1.3 with a hybrid post-quantum key exchange, and raw Ed25519 keys (RFC 7250) that
+//! are pinned to the committee. It carries frames without interpreting them. Each pair of replicas
+//! has a *link* of two connections, so that votes never wait behind bulk data. Clients use the same
+//! listener, and authenticate by signing their requests.
 //!
-//! Nothing here ever makes a sender wait, and nothing grows without a bound: queues drop their
-//! oldest frames, a reader whose consumer lags stops reading, and a connection that does not move
-//! is closed.
+//! Sending to a peer never blocks, and all buffers are bounded. A full queue drops its oldest
+//! frames, a reader pauses while its consumer lags, and a stalled connection is closed.
 
 pub mod error;
 pub mod limits;

@@ -1,19 +1,19 @@
-//! Every bound of the transport, with its reason. All can be lowered for tests.
+//! The transport's limits and timeouts. Tests can lower those in `Limits`.
 
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
 
-/// Bytes that anybody may send before being authenticated, TLS handshake included.
+/// The maximum number of bytes accepted before authentication, including the TLS handshake.
 pub const MAX_UNAUTHENTICATED_BYTES: usize = 16 * 1024;
-/// Connections that may wait to be taken at a port. The standard library allows 128, and after a
-/// restart all clients come back at once.
+/// The listen backlog. The standard library's 128 is too small, because all clients reconnect at
+/// once after a restart.
 pub const BACKLOG: i32 = 1024;
-/// Small frames are joined into writes of about this size.
+/// Small frames are combined into writes of about this size.
 pub const WRITE_BATCH_BYTES: usize = 64 * 1024;
 
-/// What counts as one address: an owner of one IPv6 address has 2^64 of them, which differ in the
-/// second half.
+/// Returns the address to which per-address limits apply. IPv6 addresses are grouped by /64,
+/// because one host usually controls a whole such network.
 #[must_use]
 pub fn network(from: IpAddr) -> IpAddr {
     match from.to_canonical() {
@@ -22,60 +22,61 @@ pub fn network(from: IpAddr) -> IpAddr {
     }
 }
 
-/// The transport's bounds.
+/// The transport's configurable limits and timeouts.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// From the TCP connection to the end of the greeting, at most (F-X01).
+    /// The maximum time from the TCP connection to the end of the greeting (F-X01).
     pub handshake_timeout: Duration,
-    /// One write of [`WRITE_BATCH_BYTES`] at most; who reads slower is dropped (F-N13).
+    /// The maximum time for writing [`WRITE_BATCH_BYTES`]. A slower reader is disconnected (F-N13).
     pub stall_timeout: Duration,
-    /// The first pause before dialling again; doubles up to the next.
+    /// The initial pause before reconnecting, which doubles up to `backoff_max`.
     pub backoff_min: Duration,
-    /// The longest pause before dialling again.
+    /// The maximum pause before reconnecting.
     pub backoff_max: Duration,
-    /// Unacknowledged for this long means dead (F-N11). To TCP a peer that does not read for as
-    /// long is dead as well; clients may pause for as long as a write may take.
+    /// `TCP_USER_TIMEOUT`: a connection is closed if data stays unacknowledged, or the peer stops
+    /// reading, for this long (F-N11). Client connections use `stall_timeout` instead.
     pub user_timeout: Duration,
-    /// An urgent frame's bytes at most. Proposals are urgent whatever their size (ADR 0005).
+    /// The maximum frame size on the priority connection, which carries proposals of any size (ADR
+    /// 0005).
     pub urgent_frame_max: usize,
-    /// A bulk or client frame's bytes at most.
+    /// The maximum frame size on bulk and client connections.
     pub bulk_frame_max: usize,
-    /// Queued urgent bytes to one peer at most; the oldest frames are dropped above it.
+    /// The maximum bytes queued on a peer's priority connection. Beyond it, the oldest frames are
+    /// dropped.
     pub urgent_queue_max: usize,
-    /// Queued bulk bytes to one peer at most; the oldest frames are dropped above it.
+    /// The maximum bytes queued on a peer's bulk connection. Beyond it, the oldest frames are
+    /// dropped.
     pub bulk_queue_max: usize,
-    /// Bytes queued on a connection while it is down at most: they are stale soon.
+    /// The maximum bytes queued while a connection is down. It is small because those frames soon
+    /// become stale.
     pub idle_queue_max: usize,
-    /// Received bytes of one connection that the consumer has not dropped yet at most, with
-    /// something for each frame; reading pauses above it.
+    /// The maximum received but unprocessed bytes per connection, including a per-frame overhead.
+    /// Reading pauses above it.
     pub unread_max: usize,
-    /// Handshakes of strangers from one address at the same time at most. There may be a third
-    /// more, which it leaves to others (B1).
+    /// The maximum concurrent handshakes from one unknown address. The total for all unknown
+    /// addresses is a third higher (B1).
     pub handshakes_max: usize,
-    /// Handshakes from one member's address at the same time at most; nobody from elsewhere can
-    /// take these places.
+    /// The number of concurrent handshakes reserved for each replica's address.
     pub member_handshakes_max: usize,
-    /// Handshakes that strangers from one address, and each member's address, may start in a second
-    /// at most: each costs about a third of a millisecond of CPU (F-X02). All strangers may start a
-    /// third more.
+    /// The maximum handshakes per second from one address. Each costs about a third of a
+    /// millisecond of CPU time (F-X02). The total for all unknown addresses is a third higher.
     pub handshakes_per_second_max: u32,
-    /// What the system may hold of one client's bytes in each direction, before they are read here
-    /// and after they were written. Left to itself it would take megabytes of a client that sends
-    /// without end, or does not read (F-K12).
+    /// The size of the kernel's send and receive buffers for each client. By default, they would
+    /// grow to megabytes for a client that floods or does not read (F-K12).
     pub client_socket_bytes: usize,
-    /// Bytes of all clients' unfinished frames above which those that take longer than the next
-    /// bound give way.
+    /// When all clients' partly received frames exceed this size, clients that take longer than
+    /// `unfinished_timeout` are disconnected.
     pub unfinished_max: usize,
-    /// Where too much is unfinished, no client takes longer than this for a frame.
+    /// The time that a client may take to send one frame while `unfinished_max` is exceeded.
     pub unfinished_timeout: Duration,
-    /// Bytes that are being written to all clients above which those give way that take longer than
-    /// [`Self::stall_timeout`] for all that they are told at once. No client alone can be told so
-    /// much: it would give way to nobody, each time that it asks again.
+    /// When the data being written to all clients exceeds this size, clients that take longer than
+    /// [`Self::stall_timeout`] for one batch are disconnected. It must be larger than any single
+    /// batch, or a lone slow client would be disconnected on every retry.
     pub unheard_max: usize,
-    /// Client connections at the same time at most. When there are so many, the address with the
-    /// most of them gives way (B1).
+    /// The maximum number of client connections. At the limit, the address with the most
+    /// connections loses one (B1).
     pub clients_max: usize,
-    /// Client connections from one address at the same time at most.
+    /// The maximum number of client connections from one address.
     pub clients_per_ip_max: usize,
 }
 

@@ -1,4 +1,4 @@
-//! One authenticated connection between two members, from its greeting to its end.
+//! Runs one authenticated connection between two replicas until it ends.
 
 use crate::dial::Stream;
 use crate::error::TransportError;
@@ -13,7 +13,8 @@ use std::io;
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// Serves a connection where its class belongs, until it ends.
+/// Runs a connection until it ends. A priority connection is first moved to its dedicated runtime,
+/// if there is one.
 pub(crate) async fn serve(shared: &Arc<Shared>, peer: ReplicaId, class: Class, mut stream: Stream) {
     let Some(urgent) = shared.urgent.as_ref().filter(|_| class.is_urgent()) else {
         return run(shared, peer, class, stream).await;
@@ -27,15 +28,15 @@ pub(crate) async fn serve(shared: &Arc<Shared>, peer: ReplicaId, class: Class, m
             }
         }
     });
-    // Its thread ends only with the whole node.
+    // Ignore a join error, because that runtime stops only when the whole node does.
     let _ = serving.await;
 }
 
-/// Moves frames both ways until the connection ends or a newer one replaces it.
+/// Transfers frames in both directions until the connection ends or a newer one replaces it.
 async fn run(shared: &Shared, peer: ReplicaId, class: Class, stream: Stream) {
     let (generation, replaced) = shared.attach(peer, class);
     let (mut reader, mut writer) = tokio::io::split(stream);
-    // Both directions at once: two members that only wrote to each other would wait for ever.
+    // Read and write concurrently, because two replicas that both only wrote would deadlock.
     let ended = tokio::select! {
         error = read(shared, peer, class, &mut reader) => error,
         error = write(shared, peer, class, &mut writer) => error,
@@ -68,11 +69,11 @@ async fn read<R: AsyncRead + Unpin>(
         if frames.is_empty() {
             continue;
         }
-        // B1: a frame without bytes takes room, too.
+        // B1: add an overhead per frame, because even empty frames use memory.
         let each = FRAME_COST_BYTES;
         let bytes = frames.iter().map(|frame| frame.len() + each).sum();
-        // While the consumer holds too much, this waits, nothing more is read, and TCP slows the
-        // sender down.
+        // Backpressure: while the consumer holds too many bytes, reading stops and TCP slows the
+        // sender.
         let hold = shared.allowance(peer, class).take(bytes).await;
         shared.sink.on_link(LinkEvent::Frames { peer, urgent, frames, hold });
     }

@@ -1,4 +1,5 @@
-//! All links of one member: who is connected, what waits for whom, and the tasks that keep it so.
+//! Manages all of a replica's peer connections: their state, their send queues, and the tasks that
+//! maintain them.
 
 use crate::accept::Listener;
 use crate::admission::Admission;
@@ -34,37 +35,37 @@ const HANDOVER_GRACE: Duration = Duration::from_secs(3);
 /// Where a member listens and which key it must show.
 #[derive(Clone, Debug)]
 pub struct PeerAddress {
-    /// Its link key, from the committee.
+    /// The replica's link key, from the committee.
     pub link_key: PublicKey,
-    /// `host:port`.
+    /// The address as `host:port`.
     pub address: String,
 }
 
-/// What the links need to know.
+/// The configuration of a replica's peer connections.
 #[derive(Clone, Debug)]
 pub struct LinksConfig {
-    /// This member's index.
+    /// This replica's index.
     pub me: ReplicaId,
     /// The cluster's identity.
     pub cluster: ClusterIdentity,
-    /// All members in the committee's order, this one included.
+    /// All replicas in committee order, including this one.
     pub members: Vec<PeerAddress>,
-    /// The bounds.
+    /// The limits and timeouts.
     pub limits: Limits,
-    /// Where urgent connections read and write: on the thread that consumes their frames, a vote
-    /// costs one wake-up of a thread and not three. `None` keeps them with all others.
+    /// The runtime for priority connections, or `None` to use the current one. Running them on the
+    /// thread that consumes their frames costs one thread wake-up per vote instead of three.
     pub urgent: Option<Handle>,
 }
 
 #[derive(Debug, Default)]
 struct Peer {
-    /// Where it is dialled.
+    /// The address to dial.
     address: String,
-    /// The connection of each class: its number, and what ends it when dropped.
+    /// The current connection of each class: its generation, and a sender that closes it on drop.
     current: [Option<(u64, oneshot::Sender<()>)>; 2],
     connects: u64,
     last_error: Option<String>,
-    /// The log's last word on this member is that there is no link.
+    /// Whether the last log message about this peer said that it is disconnected.
     is_said_down: bool,
 }
 
@@ -79,9 +80,9 @@ struct Slot {
     outboxes: [Outbox; 2],
     allowances: [Allowance; 2],
     peer: Mutex<Peer>,
-    /// Its processes.
+    /// The processes seen with this peer's key.
     processes: Mutex<KnownProcesses>,
-    /// Somebody knocked: the dialler waits no longer.
+    /// Wakes the dialler from its backoff when the peer knocks.
     knocked: Notify,
 }
 
@@ -98,7 +99,7 @@ pub(crate) struct Shared {
     pub(crate) urgent: Option<Handle>,
     pub(crate) sink: Arc<dyn LinkSink>,
     key: LinkKey,
-    /// This process.
+    /// This process's instance ID.
     own: Instance,
     slots: Vec<Slot>,
     stop: watch::Receiver<()>,
@@ -121,12 +122,12 @@ impl Shared {
         &self.slots[peer.index()].allowances[class as usize]
     }
 
-    /// How many members there are, this one included.
+    /// Returns the number of replicas, including this one.
     pub(crate) const fn members(&self) -> usize {
         self.slots.len()
     }
 
-    /// How it stands with each member, in the committee's order.
+    /// Returns each peer's connection state, in committee order.
     pub(crate) fn states(&self) -> Vec<PeerState> {
         let state = |slot: &Slot| {
             let peer = slot.peer();
@@ -141,19 +142,18 @@ impl Shared {
         self.slots.iter().map(state).collect()
     }
 
-    /// How many connections were refused at our listener, and why the last one was.
+    /// Returns the number of incoming connections that were rejected, and the latest reason.
     pub(crate) fn refusals(&self) -> (u64, Option<String>) {
         self.refusals.so_far()
     }
 
-    /// Ends when the links are dropped.
+    /// Resolves when the `Links` are dropped.
     pub(crate) async fn stopped(&self) {
         let mut stop = self.stop.clone();
         while stop.changed().await.is_ok() {}
     }
 
-    /// A connection is there. A newer one replaces an older one, whose end was perhaps not noticed
-    /// yet.
+    /// Registers a new connection. It replaces any older one, which may have died unnoticed.
     pub(crate) fn attach(&self, id: ReplicaId, class: Class) -> (u64, oneshot::Receiver<()>) {
         let slot = &self.slots[id.index()];
         let (ends, ended) = oneshot::channel();
@@ -167,11 +167,11 @@ impl Shared {
         slot.outboxes[class as usize].set_connected(true);
         if peer.is_up() {
             peer.last_error = None;
-            // Only after "no link", so a liar that comes and goes fills no log.
+            // Log only after a logged failure, so that a liar cannot flood the log by reconnecting.
             if std::mem::take(&mut peer.is_said_down) {
                 tracing::info!(peer = %id, "the link is back");
             }
-            // Told under the lock, so that ups and downs arrive in their order.
+            // Report under the lock, so that `Up` and `Down` events arrive in order.
             self.sink.on_link(LinkEvent::Up(id));
         }
         (generation, ended)
@@ -205,8 +205,8 @@ impl Shared {
         }
     }
 
-    /// D27: names our process to the other end and hears of its; an error if there is to be no
-    /// link.
+    /// D27: exchanges process IDs with the peer. Returns true if the peer is a new process, and
+    /// fails if either side is a duplicate that must exit.
     pub(crate) async fn introduce(&self, id: ReplicaId, stream: &mut Stream) -> Result<bool, TransportError> {
         let slot = &self.slots[id.index()];
         let introduction = Introduction {
@@ -222,8 +222,8 @@ impl Shared {
                     self.warn_of_younger(id, younger);
                 }
                 if has_proven {
-                    // Whichever of the two is linked: the younger one comes again, and is shown the
-                    // proof.
+                    // Disconnect whichever process is connected. The newer one gets the proof when
+                    // it reconnects.
                     self.drop_links(id);
                 }
                 Ok(is_new)
@@ -251,13 +251,12 @@ impl Shared {
         }
     }
 
-    /// Ends the connections with a member. The dialling end dials again at once.
+    /// Closes both connections to a peer. The dialling side reconnects immediately.
     pub(crate) fn drop_links(&self, id: ReplicaId) {
         let slot = &self.slots[id.index()];
         let mut peer = slot.peer();
         let was_up = peer.is_up();
-        // Each connection's task ends when its sender is dropped, and finds that it is not the
-        // current one any more.
+        // Dropping the sender ends the connection's task, whose `detach` then does nothing.
         for (current, outbox) in peer.current.iter_mut().zip(&slot.outboxes) {
             *current = None;
             outbox.set_connected(false);
@@ -268,8 +267,7 @@ impl Shared {
         slot.knocked.notify_waiters();
     }
 
-    /// Ends when somebody knocks from now on, or the links change in another way that makes it
-    /// worth dialling.
+    /// Resolves when the peer next knocks, or when another event makes redialling worthwhile.
     pub(crate) fn knocked(&self, id: ReplicaId) -> impl Future<Output = ()> {
         self.slots[id.index()].knocked.notified()
     }
@@ -301,22 +299,22 @@ impl Shared {
     }
 }
 
-/// The running links. Dropping them ends every task and connection.
+/// The running peer connections. Dropping this value stops every task and connection.
 #[derive(Debug)]
 pub struct Links {
     sender: PeerSender,
-    /// The tasks wait for its end.
+    /// Dropping this sender stops the tasks.
     _stop: watch::Sender<()>,
-    /// Holds the listener.
+    /// The task that owns the listener.
     accepting: JoinHandle<()>,
 }
 
 impl Links {
-    /// Starts listening and dialling on the current tokio runtime. Clients are handed to `clients`,
-    /// if it is given; when that queue is full they are turned away.
+    /// Starts listening and dialling on the current tokio runtime. Client connections are sent to
+    /// `clients`, and are rejected if it is `None` or full.
     ///
     /// # Errors
-    /// When the listener or the key cannot be used.
+    /// Fails if the listener or the key cannot be used.
     pub fn start(
         config: LinksConfig,
         key: &LinkKey,
@@ -328,10 +326,10 @@ impl Links {
         Self::begin(config, key, listener, sink, clients)
     }
 
-    /// The same at a port that stays open when these links end.
+    /// Like `start`, but listens on a port that stays open after these connections end.
     ///
     /// # Errors
-    /// As [`Links::start`].
+    /// See [`Links::start`].
     pub fn start_at(
         config: LinksConfig,
         key: &LinkKey,
@@ -390,14 +388,14 @@ impl Links {
         Ok(Self { sender: PeerSender { shared }, _stop: ends, accepting })
     }
 
-    /// Ends every task and connection, as dropping does. When the task that is given back has
-    /// ended, the port is free.
+    /// Stops every task and connection, as dropping does. The port is free once the returned task
+    /// has finished.
     #[must_use]
     pub fn close(self) -> JoinHandle<()> {
         self.accepting
     }
 
-    /// A handle for sending.
+    /// Returns a handle for sending frames to peers.
     #[must_use]
     pub fn sender(&self) -> PeerSender {
         self.sender.clone()

@@ -1,4 +1,4 @@
-//! The bounded queue of frames on their way to one connection. Never makes the sender wait.
+//! The bounded send queue of one connection, which never blocks the sender.
 
 use crate::sync::atomic::{AtomicU64, Ordering};
 use crate::sync::tasks::Notify;
@@ -6,8 +6,7 @@ use crate::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use outvote_types::planted::{self, Bug};
 use std::collections::VecDeque;
 
-/// What a frame that waits costs beside its bytes, so that empty ones are bounded too, here and at
-/// the receiver.
+/// The overhead counted for each queued frame, on both sides, so that empty frames are limited too.
 pub(crate) const FRAME_COST_BYTES: usize = 64;
 
 #[derive(Debug, Default)]
@@ -17,8 +16,8 @@ struct Queue {
     connected: bool,
 }
 
-/// A queue with a bound in bytes. Above it the oldest frames are dropped: the rules retransmit what
-/// still matters.
+/// A send queue with a byte limit. When it is full, the oldest frames are dropped, and the protocol
+/// retransmits those that still matter.
 #[derive(Debug)]
 pub struct Outbox {
     queue: Mutex<Queue>,
@@ -29,7 +28,8 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Bounded by so many bytes while connected, and so many while not.
+    /// Creates a queue that holds `bytes_max` bytes while connected and `idle_bytes_max` while
+    /// disconnected.
     #[must_use]
     pub fn new(bytes_max: usize, idle_bytes_max: usize) -> Self {
         let (queue, wake, dropped) = (Mutex::default(), Notify::new(), AtomicU64::new(0));
@@ -40,7 +40,7 @@ impl Outbox {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Queues a frame, dropping the oldest ones if it does not fit. Never waits.
+    /// Queues a frame without blocking, and drops the oldest frames if the queue is over its limit.
     pub fn push(&self, frame: Arc<[u8]>) {
         if planted::is_on(Bug::FrameAnnouncedEarly) {
             self.wake.notify_one();
@@ -65,14 +65,15 @@ impl Outbox {
         }
     }
 
-    /// Says whether a connection drains this queue now.
+    /// Sets whether the connection is up, which selects the byte limit.
     pub fn set_connected(&self, connected: bool) {
         let mut queue = self.lock();
         queue.connected = connected;
         self.shed(&mut queue);
     }
 
-    /// Waits for frames and takes about `bytes_max` of them, at least one.
+    /// Waits until a frame is queued. Then takes frames up to about `bytes_max` bytes, and at least
+    /// one.
     pub async fn take(&self, bytes_max: usize, frames: &mut Vec<Arc<[u8]>>) {
         frames.clear();
         loop {
@@ -89,28 +90,28 @@ impl Outbox {
                     frames.push(frame);
                 }
                 if !queue.frames.is_empty() && !planted::is_on(Bug::WakeNotPassedOn) {
-                    // Two connections take from it for a moment when a newer one replaces an older
-                    // one. This one may have used up the mark of a frame that it leaves behind, and
-                    // end before it takes that.
+                    // Pass the notification on. While one connection replaces another, both take
+                    // frames, and this one may exit after consuming the notification for a frame
+                    // that it leaves behind.
                     self.wake.notify_one();
                 }
             }
             if !frames.is_empty() {
                 return;
             }
-            // A frame queued since the lock was let go has left its mark in `wake`, so it is not
-            // missed.
+            // A frame queued after the lock was released has stored a permit in `wake`, so it is
+            // not missed.
             self.wake.notified().await;
         }
     }
 
-    /// Bytes that wait.
+    /// Returns the number of queued bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.lock().bytes
     }
 
-    /// Frames that were dropped so far.
+    /// Returns the number of frames dropped so far.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.dropped.load(Ordering::Relaxed)

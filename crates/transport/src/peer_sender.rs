@@ -1,26 +1,26 @@
-//! The members' end of the links: frames go in, and nobody waits.
+//! A non-blocking handle for sending frames to other replicas.
 
 use crate::hello::Class;
 use crate::links::Shared;
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 
-/// How it stands with one peer.
+/// The state of the connections to one peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PeerState {
-    /// Whether both connections work.
+    /// Whether both connections are established.
     pub up: bool,
-    /// Connections made since the start.
+    /// The number of connections established since startup.
     pub connects: u64,
-    /// Bytes that wait for it.
+    /// The number of bytes queued for the peer.
     pub queued_bytes: usize,
-    /// Frames that were dropped because it did not take them.
+    /// The number of frames dropped because the peer's queue was full.
     pub dropped_frames: u64,
     /// Why the last attempt or connection failed.
     pub last_error: Option<String>,
 }
 
-/// Sends frames to members. Cheap to clone; never waits.
+/// Sends frames to other replicas. It is cheap to clone and never blocks.
 #[derive(Clone)]
 pub struct PeerSender {
     pub(crate) shared: Arc<Shared>,
@@ -33,8 +33,8 @@ impl std::fmt::Debug for PeerSender {
 }
 
 impl PeerSender {
-    /// Queues a frame for one member. Nothing happens for ourselves or for somebody who is no
-    /// member.
+    /// Queues a frame for one peer. Does nothing if `to` is this replica or is not in the
+    /// committee.
     pub fn send(&self, to: ReplicaId, urgent: bool, frame: Arc<[u8]>) {
         if to != self.shared.me && to.index() < self.shared.members() {
             let class = if urgent { Class::Urgent } else { Class::Bulk };
@@ -42,25 +42,25 @@ impl PeerSender {
         }
     }
 
-    /// Queues a frame for all other members; they share its bytes.
+    /// Queues a frame for all other replicas without copying it.
     pub fn send_to_others(&self, urgent: bool, frame: &Arc<[u8]>) {
         for to in (0..).map(ReplicaId).take(self.shared.members()) {
             self.send(to, urgent, frame.clone());
         }
     }
 
-    /// A member is dialled at this address from now on (H25). A link that stands stays.
+    /// Changes the address at which a peer is dialled (H25). Existing connections stay open.
     pub fn set_address(&self, of: ReplicaId, address: &str) {
         self.shared.set_address(of, address);
     }
 
-    /// How it stands with each member, in the committee's order; nothing for ourselves.
+    /// Returns each peer's connection state, in committee order. This replica's own entry is empty.
     #[must_use]
     pub fn states(&self) -> Vec<PeerState> {
         self.shared.states()
     }
 
-    /// How many connections were refused at our listener, and why the last one was.
+    /// Returns the number of incoming connections that were rejected, and the latest reason.
     #[must_use]
     pub fn refusals(&self) -> (u64, Option<String>) {
         self.shared.refusals()

@@ -1,4 +1,4 @@
-//! Doors for fuzzers alone: both ends of a handshake without sockets.
+//! Entry points for fuzzing both sides of the TLS handshake without sockets.
 
 use crate::key::LinkKey;
 use crate::tls::{ClientSide, REPLICA_ALPN, ServerSide};
@@ -9,7 +9,7 @@ use rustls::{ClientConnection, ServerConnection};
 use std::io::Read as _;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Both ends' configurations.
+/// The TLS configurations of both sides.
 #[derive(Debug)]
 pub struct Handshakes {
     listens: ServerSide,
@@ -17,16 +17,16 @@ pub struct Handshakes {
 }
 
 impl Handshakes {
-    /// Of a member with this key, among these.
+    /// Creates the configurations of a replica with `key` in a committee of `members`.
     ///
     /// # Errors
-    /// When TLS does not take the key.
+    /// Fails if the key cannot be used for TLS.
     pub fn new(key: &LinkKey, members: &[PublicKey]) -> Result<Self, rustls::Error> {
         let expected = members.first().copied().unwrap_or_default();
         Ok(Self { listens: ServerSide::new(key, members)?, dials: ClientSide::new(expected, Some(key))? })
     }
 
-    /// The first bytes of one that dials.
+    /// Returns the dialling side's ClientHello.
     #[must_use]
     pub fn hello(&self) -> Vec<u8> {
         let mut hello = Vec::new();
@@ -37,8 +37,7 @@ impl Handshakes {
         hello
     }
 
-    /// Gives a stranger's bytes to one that listens, as its listener does; says whether the
-    /// stranger got in.
+    /// Feeds untrusted bytes to the listening side. Returns true if they complete a handshake.
     #[must_use]
     pub fn listen(&self, bytes: &[u8]) -> bool {
         let (mut acceptor, mut rest) = (Acceptor::default(), bytes);
@@ -57,8 +56,8 @@ impl Handshakes {
         false
     }
 
-    /// Gives a stranger's bytes to one that dials; says whether it takes the stranger for the
-    /// expected member.
+    /// Feeds untrusted bytes to the dialling side. Returns true if it accepts them as the expected
+    /// replica.
     #[must_use]
     pub fn dial(&self, bytes: &[u8]) -> bool {
         let Some(mut connection) = self.dialled() else { return false };
@@ -82,7 +81,7 @@ fn listened(mut connection: ServerConnection, mut rest: &[u8]) -> bool {
         if connection.read_tls(&mut rest).is_err() || connection.process_new_packets().is_err() {
             return false;
         }
-        // What was said is taken out, as a reader would.
+        // Drain the plaintext, as a real reader would.
         let _ = connection.reader().read(&mut [0; 4096]);
     }
     !connection.is_handshaking()

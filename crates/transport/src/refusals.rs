@@ -1,31 +1,30 @@
-//! Connections that were refused, by us or by others: counted, and said in the log once for each
-//! reason.
+//! Counts rejected and failed connections, and logs each distinct reason only once per period.
 
 use outvote_types::ReplicaId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Different reasons of strangers that are said in one period at most. They can make up reasons, by
-/// showing one key after the other; they must not fill a disk with them, nor keep members' reasons
-/// out of the log.
+/// The maximum number of distinct reasons logged per period for unknown hosts. They can invent
+/// reasons by presenting new keys, and must neither fill the disk nor crowd out the replicas'
+/// reasons.
 const STRANGERS_REASONS_MAX: usize = 64;
-/// The same for each member: a liar may vary its reasons, too.
+/// The corresponding limit for each replica, because a liar can vary its reasons too.
 const MEMBERS_REASONS_MAX: usize = 8;
-/// After this long a reason that is still there is said again.
+/// A reason that persists is logged again after this long.
 const PERIOD: Duration = Duration::from_secs(600);
 
-/// Between whom there is no connection, and why in words.
+/// The reason why a connection failed, and whom it concerns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// Somebody who did not show a member's key.
+    /// The other side presented no replica's key.
     Stranger(String),
-    /// A member.
+    /// The other side is the replica with this ID.
     Member(ReplicaId, String),
 }
 
 impl Reason {
-    /// In words.
+    /// Returns the reason's text.
     #[must_use]
     pub fn words(&self) -> &str {
         match self {
@@ -55,7 +54,7 @@ struct Said {
     last: Option<String>,
 }
 
-/// The refusals of one side.
+/// A count of connection failures, and the reasons logged in the current period.
 #[derive(Debug)]
 pub struct Refusals(Mutex<Said>);
 
@@ -73,11 +72,11 @@ impl Default for Refusals {
 
 impl Refusals {
     fn lock(&self) -> MutexGuard<'_, Said> {
-        // Plain counts and texts: whole whatever a holder did.
+        // Ignoring poisoning is safe, because the counters and strings have no invariants.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts a refusal; says whether its reason is to be said now.
+    /// Counts a failure, and returns true if its reason should be logged now.
     pub fn count(&self, now: Instant, reason: &Reason) -> bool {
         let mut said = self.lock();
         said.count += 1;
@@ -94,7 +93,7 @@ impl Refusals {
         reasons.len() < max && reasons.insert(reason.words().to_owned())
     }
 
-    /// How many there were, and why the last one was.
+    /// Returns the number of failures and the latest reason.
     #[must_use]
     pub fn so_far(&self) -> (u64, Option<String>) {
         let said = self.lock();

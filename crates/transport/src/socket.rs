@@ -1,5 +1,5 @@
-//! A TCP socket under TLS: tuned, counted until its other end is authenticated, and read in large
-//! pieces.
+//! The TCP socket beneath TLS. It sets socket options, buffers reads, and limits the bytes accepted
+//! before authentication.
 
 use crate::error::TransportError;
 use crate::limits::{BACKLOG, Limits, MAX_UNAUTHENTICATED_BYTES};
@@ -13,38 +13,38 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-/// What is read at once while nobody is authenticated.
+/// The read buffer size before authentication.
 const STRANGER_READ_BYTES: usize = 4 * 1024;
-/// TCP asks whether a silent other end still lives after this long, and then as often.
+/// The idle time before the first TCP keepalive probe, and the interval between probes.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
-/// A socket with its read buffer. TLS asks for 4 KiB at a time, and a system call for each would
-/// cost more than the copy.
+/// A TCP socket with a read buffer. TLS reads 4 KiB at a time, and an extra copy is cheaper than a
+/// system call for each read.
 #[derive(Debug)]
 pub struct Socket {
     inner: TcpStream,
     buffer: Box<[u8]>,
     start: usize,
     end: usize,
-    /// How much may still come in before authentication; `None` once that is done.
+    /// The number of bytes still accepted before authentication, or `None` afterwards.
     allowance: Option<usize>,
-    /// Whether it was used up, and somebody wanted more.
+    /// Whether a read was already attempted after the allowance ran out.
     is_used_up: bool,
 }
 
 impl Socket {
-    /// Takes a connected socket, whose other end is a stranger.
+    /// Wraps a connected socket that is not authenticated yet.
     ///
     /// # Errors
-    /// When the system refuses an option, because the connection has ended already.
+    /// Fails if a socket option cannot be set, because the connection has already ended.
     pub fn new(inner: TcpStream, limits: &Limits) -> io::Result<Self> {
-        // A vote must not wait for the acknowledgement of the one before it.
+        // Disable Nagle's algorithm, so that a vote does not wait for the previous one's
+        // acknowledgement.
         inner.set_nodelay(true)?;
         let options = socket2::SockRef::from(&inner);
         let keepalive = socket2::TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE);
         options.set_tcp_keepalive(&keepalive)?;
-        // F-N11: what is not acknowledged for this long ends the connection; a black hole sends no
-        // reset.
+        // F-N11: time out unacknowledged data, because a network that drops packets sends no reset.
         #[cfg(target_os = "linux")]
         options.set_tcp_user_timeout(Some(limits.user_timeout))?;
         #[cfg(not(target_os = "linux"))]
@@ -54,7 +54,7 @@ impl Socket {
         Ok(Self { inner, buffer, start: 0, end: 0, allowance, is_used_up: false })
     }
 
-    /// The other end is known now: no more counting, and larger reads.
+    /// Marks the handshake as complete, which lifts the byte limit and enlarges the read buffer.
     pub fn trust(&mut self, read_bytes: usize) {
         self.allowance = None;
         let mut buffer = vec![0; read_bytes.max(self.end - self.start)].into_boxed_slice();
@@ -62,27 +62,25 @@ impl Socket {
         (self.end, self.start, self.buffer) = (self.end - self.start, 0, buffer);
     }
 
-    /// The other end is a client. Bounds what the system holds of this connection in each direction
-    /// (twice as much, with what it costs to hold it), and lets the client pause for as long as a
-    /// write may take.
+    /// Configures the socket for a client. Limits the kernel's buffers in each direction, which use
+    /// twice that size with overhead, and lets the client pause for as long as a write may take.
     ///
     /// # Errors
-    /// When the connection has ended already.
+    /// Fails if the connection has already ended.
     pub fn bound(&self, limits: &Limits) -> io::Result<()> {
         let options = socket2::SockRef::from(&self.inner);
-        // A peer that does not read lets nothing in, and to TCP that is as good as dead. A laptop
-        // that sleeps is not, nor is a follower that writes to its database. What waits for it has
-        // a bound (F-N13).
+        // TCP treats a peer that stops reading as dead, but a client may just be a sleeping laptop
+        // or be busy writing to its database. The data queued for it is bounded (F-N13).
         #[cfg(target_os = "linux")]
         options.set_tcp_user_timeout(Some(limits.stall_timeout))?;
         options.set_recv_buffer_size(limits.client_socket_bytes)?;
         options.set_send_buffer_size(limits.client_socket_bytes)
     }
 
-    /// Has this runtime, and no longer the one that made it, watch the socket.
+    /// Moves the socket to the current tokio runtime.
     ///
     /// # Errors
-    /// When the system has no file descriptor left.
+    /// Fails if no file descriptor is available.
     pub fn rehome(&mut self) -> io::Result<()> {
         let twin = self.inner.as_fd().try_clone_to_owned()?;
         self.inner = TcpStream::from_std(twin.into())?;
@@ -103,11 +101,12 @@ impl Socket {
         Poll::Ready(Ok(()))
     }
 
-    /// Nothing more is read of a stranger. Behind a handshake that is done TLS reads on for as long
-    /// as there is something, up to a whole record of what the other end says next, which may be
-    /// longer than the allowance. So it hears once that there is nothing: then it ends the
-    /// handshake, and the rest is read after that. If it asks again, there is no end to the
-    /// handshake.
+    /// Handles a read after the unauthenticated allowance has run out.
+    ///
+    /// TLS keeps reading after the handshake while data is available, and the first application
+    /// record may exceed the allowance. Returning `Pending` once lets TLS report the finished
+    /// handshake, which lifts the limit. A second attempt means that the handshake itself is too
+    /// long.
     fn poll_used_up(&mut self, cx: &Context<'_>) -> Poll<io::Result<()>> {
         if self.is_used_up {
             let why = "too much was sent before authentication";
@@ -154,14 +153,14 @@ impl AsyncWrite for Socket {
     }
 }
 
-/// Listens at an address. `[::]` is every address of this machine, IPv4 ones among them, whatever
-/// the system's default is.
+/// Listens on an address. `[::]` covers all IPv6 and IPv4 addresses, regardless of the system's
+/// default.
 ///
 /// # Errors
-/// When the port is in use, or the system does not let us.
+/// Fails if the port is in use or the operating system refuses it.
 pub fn bind(address: SocketAddr) -> Result<TcpListener, TransportError> {
     let listening = match listen(address) {
-        // A machine without IPv6.
+        // Fall back to IPv4 on a machine without IPv6.
         Err(error) if address.ip() == Ipv6Addr::UNSPECIFIED && error.kind() != ErrorKind::AddrInUse => {
             listen(SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
         }
@@ -178,7 +177,7 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     if address.is_ipv6() {
         socket.set_only_v6(false)?;
     }
-    // A restart does not wait until the system has forgotten the connections of before.
+    // Allow a restart to bind while old connections are still in TIME_WAIT.
     socket.set_reuse_address(true)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;
@@ -186,8 +185,8 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     Ok(socket.into())
 }
 
-/// A listener whose port is free once this is dropped. To close it is not enough: a program that
-/// another thread starts just then has copies of all open sockets until it runs.
+/// A listener that frees its port on drop. Closing the socket is not enough, because a child
+/// process holds copies of all sockets between fork and exec.
 #[derive(Debug)]
 pub struct ListenerGuard(tokio::net::TcpListener);
 
@@ -206,13 +205,13 @@ impl std::ops::Deref for ListenerGuard {
 
 impl Drop for ListenerGuard {
     fn drop(&mut self) {
-        // Where the system does not end a listener so, closing it has to do.
+        // On systems that cannot shut down a listener, closing it has to suffice.
         let _ = socket2::SockRef::from(&self.0).shutdown(Shutdown::Both);
     }
 }
 
-/// A port that stays open from the links of one epoch to those of the next: who connects in between
-/// waits, and is not refused. It is free once this is dropped.
+/// A listening port that stays open across membership changes. Connections that arrive between two
+/// epochs wait instead of being refused. Dropping this value frees the port.
 #[derive(Debug)]
 pub struct Port(pub(crate) TcpListener);
 
@@ -224,7 +223,7 @@ impl From<TcpListener> for Port {
 
 impl Drop for Port {
     fn drop(&mut self) {
-        // As for a `ListenerGuard`.
+        // Shut down explicitly, for the same reason as in `ListenerGuard`.
         let _ = socket2::SockRef::from(&self.0).shutdown(Shutdown::Both);
     }
 }

@@ -1,6 +1,5 @@
-//! What tasks share. The files whose schedules are explored take it from here and from nowhere
-//! else: `crates/schedules` puts something in the place of this one under which it decides who runs
-//! next.
+//! Synchronisation primitives. The modules that `crates/schedules` tests must import them from
+//! here, because that crate replaces this module to control thread interleavings.
 
 pub(crate) use std::sync::{Arc, Mutex, MutexGuard, PoisonError, atomic};
 pub(crate) use tokio::sync as tasks;

@@ -1,5 +1,5 @@
-//! TLS 1.3 with raw public keys (RFC 7250): no names, no authorities, no dates; exactly the
-//! expected keys.
+//! TLS 1.3 with pinned raw public keys (RFC 7250). There are no host names, certificate authorities
+//! or expiry dates.
 
 use crate::key::{LinkKey, key_of};
 use outvote_types::PublicKey;
@@ -18,12 +18,12 @@ use rustls::{
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// What members speak with each other.
+/// The ALPN protocol name for connections between replicas.
 pub const REPLICA_ALPN: &[u8] = b"outvote-replica/1";
-/// What clients speak with a member.
+/// The ALPN protocol name for connections from clients.
 pub const CLIENT_ALPN: &[u8] = b"outvote-client/1";
 
-/// One cipher suite; the hybrid post-quantum key exchange first.
+/// Returns a provider with a single cipher suite that prefers the hybrid post-quantum key exchange.
 fn provider() -> Arc<CryptoProvider> {
     let mut provider = default_provider();
     provider.cipher_suites = vec![cipher_suite::TLS13_AES_128_GCM_SHA256];
@@ -31,10 +31,11 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(provider)
 }
 
-/// Accepts exactly these keys, and remembers the last other one for the error message.
+/// A verifier that accepts only the pinned keys. It remembers the last rejected key for error
+/// messages.
 #[derive(Debug)]
 pub(crate) struct Pinned {
-    /// `None`: any key will do, if its holder proves it.
+    /// The accepted keys. `None` accepts any key whose holder proves possession.
     keys: Option<BTreeSet<PublicKey>>,
     algorithms: WebPkiSupportedAlgorithms,
     refused: Mutex<Option<PublicKey>>,
@@ -46,7 +47,7 @@ impl Pinned {
         Arc::new(Self { keys, algorithms, refused: Mutex::new(None) })
     }
 
-    /// The last key that was shown and not expected.
+    /// Takes the most recently rejected key.
     pub(crate) fn take_refused(&self) -> Option<PublicKey> {
         self.refused.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
@@ -61,9 +62,8 @@ impl Pinned {
     }
 }
 
-/// What both ends' verifiers answer alike: raw Ed25519 keys under TLS 1.3, and nothing else. The
-/// two traits ask for it under the same names without sharing a supertrait, so a macro is the one
-/// place to write it.
+/// The methods shared by the client and server verifiers, which allow only raw Ed25519 keys under
+/// TLS 1.3. This is a macro because the two traits have no common supertrait.
 macro_rules! raw_ed25519_only {
     () => {
         fn verify_tls12_signature(
@@ -121,7 +121,7 @@ impl ClientCertVerifier for Pinned {
     raw_ed25519_only!();
 }
 
-/// The listener's two configurations; the ClientHello's ALPN says which one is meant.
+/// The listener's TLS configurations for replicas and clients, selected by the ClientHello's ALPN.
 #[derive(Clone, Debug)]
 pub(crate) struct ServerSide {
     pub(crate) replicas: Arc<ServerConfig>,
@@ -130,7 +130,8 @@ pub(crate) struct ServerSide {
 }
 
 impl ServerSide {
-    /// Replicas must show a member's key; clients show none and prove themselves by what they sign.
+    /// Creates both configurations. Replicas must present a key from `members`. Clients present
+    /// none, because they sign their requests.
     pub(crate) fn new(key: &LinkKey, members: &[PublicKey]) -> Result<Self, Error> {
         let provider = provider();
         let pinned = Pinned::new(Some(members.iter().copied().collect()), &provider);
@@ -142,8 +143,7 @@ impl ServerSide {
         let mut clients = builder()?.with_no_client_auth().with_cert_resolver(own);
         for (config, alpn) in [(&mut replicas, REPLICA_ALPN), (&mut clients, CLIENT_ALPN)] {
             config.alpn_protocols = vec![alpn.to_vec()];
-            // F-N16: no session is resumed and no early data taken, so nothing of one can be
-            // replayed.
+            // F-N16: disable session resumption and early data, so that nothing can be replayed.
             config.send_tls13_tickets = 0;
             config.max_early_data_size = 0;
         }
@@ -151,7 +151,8 @@ impl ServerSide {
     }
 }
 
-/// The dialler's configuration: exactly one key is expected; `own` is shown to it, if given.
+/// The dialling side's TLS configuration. It expects one server key, and presents its own key if it
+/// is a replica.
 #[derive(Clone, Debug)]
 pub(crate) struct ClientSide {
     pub(crate) config: Arc<ClientConfig>,
@@ -164,7 +165,7 @@ impl ClientSide {
         Self::expecting(Some(expected), own)
     }
 
-    /// Without a key, for whoever answers.
+    /// Like `new`, but accepts any server key if `expected` is `None`.
     pub(crate) fn expecting(expected: Option<PublicKey>, own: Option<&LinkKey>) -> Result<Self, Error> {
         let provider = provider();
         let pinned = Pinned::new(expected.map(|key| BTreeSet::from([key])), &provider);

@@ -1,6 +1,6 @@
-//! What clients have begun to say, or to hear, and not finished. It waits in memory, and costs a
-//! stranger nothing but its bytes: as many as may connect could leave their longest frames
-//! unfinished, and take gigabytes (B1).
+//! Limits the memory used by clients' partly received and partly sent frames (B1). Without a shared
+//! limit, an attacker could leave a maximum-size frame unfinished on every connection and use
+//! gigabytes.
 
 use crate::error::TransportError;
 use crate::limits::Limits;
@@ -10,19 +10,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-/// How often a connection that waits for the rest of a frame looks whether it has to give way.
+/// How often a connection with an unfinished frame checks whether it must be closed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// Bytes of all clients' unfinished frames, of those that they say or of those that they are told.
+/// The total size of all clients' unfinished frames in one direction.
 pub(crate) type AllUnfinished = Arc<AtomicUsize>;
 
-/// One client's unfinished frame, or frames that it is told at once.
+/// Accounts for one client's partly received frame, or for the batch being sent to it.
 #[derive(Debug)]
 pub(crate) struct Unfinished {
-    /// As much of it as came, or all that is told.
+    /// The bytes received so far, or the size of the whole batch being sent.
     bytes: usize,
-    /// How long its client was listened to for more of it, or spoken to. It does not answer for the
-    /// time in which it has to wait for us.
+    /// The time spent waiting for the client. Time in which the client waited for this node is
+    /// excluded.
     waited: Duration,
     all: AllUnfinished,
     all_max: usize,
@@ -30,19 +30,19 @@ pub(crate) struct Unfinished {
 }
 
 impl Unfinished {
-    /// Of a client that has said nothing yet.
+    /// Creates the accounting for data received from a client.
     pub(crate) fn new(all: &AllUnfinished, limits: &Limits) -> Self {
         let (all_max, patience) = (limits.unfinished_max, limits.unfinished_timeout);
         Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, patience }
     }
 
-    /// Of a client that was told nothing yet.
+    /// Creates the accounting for data sent to a client.
     pub(crate) fn told(all: &AllUnfinished, limits: &Limits) -> Self {
         let (all_max, patience) = (limits.unheard_max, limits.stall_timeout);
         Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, patience }
     }
 
-    /// So much of a frame is here now; nothing once it is whole.
+    /// Sets the size of the unfinished data, which is 0 once a frame is complete.
     pub(crate) fn note(&mut self, bytes: usize) {
         if bytes == self.bytes {
             return;
@@ -50,17 +50,18 @@ impl Unfinished {
         if self.bytes == 0 {
             self.waited = Duration::ZERO;
         }
-        // In this order: counted twice for a moment, a long frame could have others give way.
+        // Subtract first, because briefly counting a large frame twice could disconnect other
+        // clients.
         self.all.fetch_sub(self.bytes, Ordering::Relaxed);
         self.all.fetch_add(bytes, Ordering::Relaxed);
         self.bytes = bytes;
     }
 
-    /// Reads on for as long as that may take: where too much is unfinished, the one that has been
-    /// at it for long gives way.
+    /// Awaits a read. Gives up if the shared limit is exceeded and this client's frame has taken
+    /// too long.
     ///
     /// # Errors
-    /// Those of reading, and when this one gives way.
+    /// Fails if the read fails or is given up.
     pub(crate) async fn read<T>(
         &mut self,
         reading: impl Future<Output = Result<T, TransportError>>,
@@ -71,11 +72,11 @@ impl Unfinished {
         self.go_on(reading, || {}).await
     }
 
-    /// Writes so many bytes, for as long as that may take in the same way. Says each second that
-    /// the client is at it: a client that takes a long answer slowly is not idle.
+    /// Awaits a write of `bytes` bytes, and gives up under the same conditions as `read`. Calls
+    /// `note_use` every second, so that a client receiving a long response does not count as idle.
     ///
     /// # Errors
-    /// Those of writing, and when this one gives way.
+    /// Fails if the write fails or is given up.
     pub(crate) async fn write(
         &mut self,
         bytes: usize,
