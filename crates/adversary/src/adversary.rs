@@ -1,4 +1,4 @@
-//! The wrapper that makes a replica lie.
+//! The wrapper that makes an honest replica lie.
 
 use crate::asker::Asker;
 use crate::behaviour::Behaviour;
@@ -23,12 +23,13 @@ use outvote_replica::{Action, Event};
 use outvote_types::{Committee, Instant, PublicKey, QuorumError, ReplicaId, ToClient};
 use std::sync::Arc;
 
-/// Stands between a replica and the world. The replica itself stays honest; its events and actions
-/// are changed on the way.
+/// Sits between a replica and the network, and alters its events and actions. The replica's own
+/// code stays honest.
 ///
-/// The driver of the replica passes each event through [`hear`](Self::hear), the resulting actions
-/// through [`act`](Self::act), answers to clients through [`answer`](Self::answer), and calls
-/// [`act`](Self::act) with no actions at [`wake_at`](Self::wake_at) to get what was kept back.
+/// The caller passes each event through [`hear`](Self::hear), the resulting actions through
+/// [`act`](Self::act), and messages to clients through [`answer`](Self::answer). At
+/// [`wake_at`](Self::wake_at), it calls [`act`](Self::act) with no actions to collect delayed
+/// messages.
 pub struct Adversary {
     behaviour: Behaviour,
     liar: Option<Box<dyn Liar>>,
@@ -36,10 +37,10 @@ pub struct Adversary {
 }
 
 impl Adversary {
-    /// A replica's companion; it signs with the replica's own key and no other.
+    /// Creates the adversary for replica `me`. It can sign only with that replica's key.
     ///
     /// # Errors
-    /// When the committee has an impossible size.
+    /// Fails if the committee's size is invalid for its mode.
     pub fn new(
         behaviour: Behaviour,
         scheme: Arc<dyn Scheme>,
@@ -53,16 +54,15 @@ impl Adversary {
         Ok(adversary)
     }
 
-    /// Whoever sends more than its replica does, to burden others, does so with one in `every` of
-    /// that one's messages. To be read takes no time of simulated replicas, but much of whoever
-    /// simulates them.
+    /// Makes flooding behaviours add their extra messages to only one in `every` real messages.
+    /// Processing them takes no simulated time, but slows down the simulator.
     #[must_use]
     pub const fn sparing(mut self, every: u64) -> Self {
         self.toolkit.burdens_every = every;
         self
     }
 
-    /// Changes the behaviour from now on.
+    /// Switches to a different behaviour.
     pub fn behave(&mut self, behaviour: Behaviour) {
         self.behaviour = behaviour;
         self.liar = match behaviour {
@@ -90,30 +90,30 @@ impl Adversary {
         };
     }
 
-    /// Censors this client from now on.
+    /// Starts censoring the client with this session key.
     pub fn censor(&mut self, victim: PublicKey) {
         self.behaviour = Behaviour::Censor;
         self.liar = Some(Box::new(Censor::of(victim)));
     }
 
-    /// Lies in a way of the caller's own.
+    /// Installs a custom behaviour.
     pub fn lie(&mut self, liar: Box<dyn Liar>) {
         self.liar = Some(liar);
     }
 
-    /// The present behaviour.
+    /// Returns the current behaviour.
     #[must_use]
     pub const fn behaviour(&self) -> Behaviour {
         self.behaviour
     }
 
-    /// Whether the replica hears every event as it is, as one without a liar before it does.
+    /// Returns true if no behaviour is installed, so that all events reach the replica unchanged.
     #[must_use]
     pub const fn hears_all(&self) -> bool {
         self.liar.is_none()
     }
 
-    /// What the replica gets to hear of an event; `None` if nothing.
+    /// Returns the event to pass to the replica, or `None` to drop it.
     #[must_use]
     pub fn hear(&mut self, now: Instant, event: Event) -> Option<Event> {
         match &mut self.liar {
@@ -122,7 +122,8 @@ impl Adversary {
         }
     }
 
-    /// What is done instead of these actions, and what was kept back until now.
+    /// Returns the actions to perform instead of `actions`, including delayed ones that are now
+    /// due.
     #[must_use]
     pub fn act(&mut self, now: Instant, actions: Vec<Action>) -> Vec<Action> {
         let mut out = self.toolkit.due(now);
@@ -136,7 +137,7 @@ impl Adversary {
         out
     }
 
-    /// What a client gets to hear instead of this; `None` if nothing.
+    /// Returns the message to send to a client instead of `answer`, or `None` to drop it.
     #[must_use]
     pub fn answer(&mut self, answer: ToClient) -> Option<ToClient> {
         match &mut self.liar {
@@ -145,7 +146,7 @@ impl Adversary {
         }
     }
 
-    /// When something that was kept back is due.
+    /// Returns when the next delayed action is due.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         self.toolkit.wake_at()

@@ -1,4 +1,4 @@
-//! Asks its peers for their whole state, again and again.
+//! A liar that repeatedly requests its peers' whole state, to overload them.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, send};
@@ -6,26 +6,27 @@ use outvote_replica::{Action, Event, Recipients};
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{Blob, Fetch, Instant, Message, Sequence, ToLedger};
 
-/// Questions for each message of the replica's own.
+/// The number of useless fetches added to each real message.
 const PER_ACTION: usize = 8;
-/// Blocks that one question may bring.
+/// The number of blocks requested per range.
 const BLOCKS: u64 = 64;
-/// For so long after a question of its own the replica gets the blocks that come, microseconds.
+/// How long range responses are passed to the replica after one of its real fetches, in
+/// microseconds.
 const READS_US: u64 = 4_000_000;
-/// How a FETCH frame begins.
+/// The first byte of a FETCH frame.
 const FETCH: u8 = 14;
-/// How a DATA frame begins that brings a range of blocks.
+/// The prefix of a DATA frame with a range of blocks.
 const RANGE: [u8; 2] = [15, 2];
-/// One that brings a manifest.
+/// The prefix of a DATA frame with a state manifest.
 const MANIFEST: [u8; 2] = [15, 3];
-/// And one that brings a bucket.
+/// The prefix of a DATA frame with a state bucket.
 const BUCKET: [u8; 2] = [15, 4];
 
-/// The asker: it needs nothing, and asks for everything.
+/// Requests blocks and state that its replica does not need.
 #[derive(Default)]
 pub struct Asker {
     checkpoint: Sequence,
-    /// The latest block.
+    /// The sequence number of the latest committed block.
     tip: Sequence,
     asked: u64,
     reads_until: Instant,
@@ -38,7 +39,8 @@ impl Asker {
         match self.asked % 4 {
             0 => Fetch::Manifest { replica },
             1 => {
-                // All blocks, one stretch after the other: the first ones of a cluster are small.
+                // Cycle through all ranges, because a cluster's first blocks are too small to be a
+                // burden.
                 let first = Sequence(1 + self.asked / 4 * BLOCKS % self.tip.0.max(1));
                 Fetch::Range { first, last: first.plus(BLOCKS - 1), replica }
             }
@@ -53,13 +55,13 @@ impl Asker {
 impl Liar for Asker {
     fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
-        // What was asked for nothing is thrown away unread. It is much, and blocks alone may be
-        // what the replica itself has asked for.
+        // Drop the large useless responses without decoding them. Only a range may be one that the
+        // replica really requested.
         if bytes.starts_with(&BUCKET) || bytes.starts_with(&RANGE) && now > self.reads_until {
             return None;
         }
         if let Some(manifest) = bytes.strip_prefix(&MANIFEST) {
-            // It begins with the place of its checkpoint.
+            // A manifest starts with its checkpoint's sequence number.
             if let Some(place) = manifest.first_chunk() {
                 self.checkpoint = Sequence(u64::from_le_bytes(*place));
             }

@@ -1,55 +1,56 @@
-//! The ways to lie, by name.
+//! The list of Byzantine behaviours and their names.
 
-/// How a replica behaves. The names are those of `outvote traitor`.
+/// How a replica behaves. `outvote traitor` selects these by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Behaviour {
-    /// By the rules.
+    /// Follows the protocol.
     #[default]
     Honest,
-    /// Says nothing to anybody.
+    /// Sends nothing to replicas or clients.
     Mute,
-    /// Tells one half of the replicas one thing and the other half another.
+    /// Sends conflicting messages to two halves of the cluster.
     Equivocate,
-    /// Sends bad signatures, votes in others' names, and impossible times.
+    /// Sends invalid signatures, votes in other replicas' names, and wrong timestamps.
     Forge,
-    /// Sends its batches to one half only, refuses them to the rest, and unplugs.
+    /// Sends its batches to only half of the replicas, refuses fetches for them, and then goes
+    /// offline for a while.
     HalfBatch,
-    /// Proposes just before the others lose patience.
+    /// Delays each proposal until just before the view timeout.
     Slow,
     /// Never proposes one client's requests.
     Censor,
-    /// Answers clients and peers with false data.
+    /// Sends false data to clients and peers.
     CorruptAnswers,
-    /// Says again what it and others said before.
+    /// Resends old messages, both its own and other replicas'.
     Replay,
-    /// Adds a millisecond to each of its proposals.
+    /// Delays each proposal by 1 ms.
     SlowBy1Ms,
-    /// Adds ten milliseconds to each of its proposals.
+    /// Delays each proposal by 10 ms.
     SlowBy10Ms,
-    /// Adds a hundred milliseconds to each of its proposals.
+    /// Delays each proposal by 100 ms.
     SlowBy100Ms,
-    /// Lets half of its proposals be as late as the rules on slow leaders allow.
+    /// Delays every other proposal by as much as the slow-leader rules allow.
     Smart,
     /// Proposes one request at a time.
     TinyBatches,
-    /// Always votes last.
+    /// Delays its votes so that they always arrive last.
     LateVotes,
     /// Floods its peers with valid but useless messages.
     Flood,
-    /// Wants another leader at every chance.
+    /// Asks for a new leader at every opportunity.
     Storm,
-    /// Talks of views that no replica will ever reach.
+    /// Sends messages for views far in the future.
     Jump,
-    /// Asks its peers for their whole state again and again.
+    /// Repeatedly requests its peers' whole state.
     AskForState,
-    /// Takes part, but leaves out one kind of message, and ten seconds later another one.
+    /// Omits one kind of message, and switches to another kind every ten seconds.
     Omit,
-    /// Keeps votes, blocks and its state to itself, and only shows that it has them.
+    /// Withholds its votes, blocks and state, while advertising that it has them.
     Hoard,
 }
 
 impl Behaviour {
-    /// All of them, honesty first.
+    /// All behaviours, starting with `Honest`.
     pub const ALL: [Self; 21] = [
         Self::Honest,
         Self::Mute,
@@ -74,7 +75,7 @@ impl Behaviour {
         Self::Hoard,
     ];
 
-    /// Its name on the command line.
+    /// Returns the behaviour's name on the command line.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -102,13 +103,13 @@ impl Behaviour {
         }
     }
 
-    /// The behaviour of this name.
+    /// Looks up a behaviour by its command-line name.
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|behaviour| behaviour.name() == name)
     }
 
-    /// What it does, in a sentence for people.
+    /// Returns a short description for users.
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {

@@ -1,19 +1,19 @@
-//! Never proposes one client's requests.
+//! A leader that never proposes one client's requests.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, hear_some};
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, PublicKey};
 
-/// The censor: it does not hear one client, directly or through others. The victim is the first
-/// client that it meets, unless it was told one.
+/// Drops one client's requests, whether they arrive directly or are relayed. By default, the victim
+/// is the first client seen.
 #[derive(Default)]
 pub struct Censor {
     victim: Option<PublicKey>,
 }
 
 impl Censor {
-    /// Silences this client.
+    /// Creates a censor for the client with this session key.
     #[must_use]
     pub const fn of(victim: PublicKey) -> Self {
         Self { victim: Some(victim) }

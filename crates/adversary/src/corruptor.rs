@@ -1,4 +1,4 @@
-//! Answers clients and peers with false data.
+//! A liar that sends false data to clients and peers.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send};
@@ -11,12 +11,12 @@ use outvote_types::{
     Answer, Batch, Blob, BoundedVec, Data, Digest, Instant, Message, Outcome, Reply, Sealed, Signed, ToClient,
 };
 
-/// The corruptor.
+/// Falsifies results, query responses and fetched data.
 #[derive(Default)]
 pub struct Corruptor;
 
-/// A false answer that hangs together: it is all that came of the block, its leaves have that root,
-/// and the root is signed. Only the others' word contradicts.
+/// Builds a false but self-consistent result, with a valid Merkle proof and signature. Only a
+/// comparison with other replicas' replies exposes it.
 fn falsified(toolkit: &Toolkit, reply: &Signed<Reply>, mut result: ProvenResult) -> (Signed<Reply>, Bundle) {
     let answer = Answer::done(b"all is well".to_vec());
     let kinds = result.operations.iter().map(|operation| operation.kind);

@@ -1,48 +1,48 @@
-//! Lets proposals, or votes, leave late: by a fixed time, each one or every other one.
+//! A liar that delays its proposals or votes by a fixed time.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read};
 use outvote_replica::Action;
 use outvote_types::{Instant, Message};
 
-/// How late the votes of a replica leave that always votes last: later than any honest one on a
-/// local network, and long before anybody loses patience.
+/// The vote delay, which is longer than any honest delay on a local network but well below the view
+/// timeout.
 const VOTES_LATE_BY_US: u64 = 50_000;
-/// How late every other proposal of a smart leader leaves: just below the base window.
+/// The delay of a smart leader's late proposals, which is just below the initial view timeout.
 const SMART_LATE_BY_US: u64 = 400_000;
 
-/// What leaves late.
+/// The kind of message to delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum What {
     Proposals,
     Votes,
 }
 
-/// The delayer. Unlike the laggard it does not wait for one message before it holds back the next.
+/// Delays messages independently of each other. `Laggard` instead lets its delays accumulate.
 #[derive(Debug)]
 pub struct Delayer {
     what: What,
     late_by_us: u64,
-    /// One in so many is late.
+    /// One in this many messages is delayed.
     one_in: u64,
     seen: u64,
 }
 
 impl Delayer {
-    /// A leader whose proposals all leave so much later, microseconds.
+    /// Creates a leader that delays every proposal by `late_by_us` microseconds.
     #[must_use]
     pub const fn of_proposals(late_by_us: u64) -> Self {
         Self { what: What::Proposals, late_by_us, one_in: 1, seen: 0 }
     }
 
-    /// A leader that is as slow as the performance rule lets it: half of its rounds are late, and
-    /// late by almost the window.
+    /// Creates a leader that is as slow as the slow-leader rule allows. It delays every other
+    /// proposal by almost the view timeout.
     #[must_use]
     pub const fn smart() -> Self {
         Self { what: What::Proposals, late_by_us: SMART_LATE_BY_US, one_in: 2, seen: 0 }
     }
 
-    /// A replica that votes last.
+    /// Creates a replica that always votes last.
     #[must_use]
     pub const fn of_votes() -> Self {
         Self { what: What::Votes, late_by_us: VOTES_LATE_BY_US, one_in: 1, seen: 0 }
@@ -50,7 +50,7 @@ impl Delayer {
 
     fn is_meant(&self, action: &Action) -> bool {
         let Action::Send { frame, .. } = action else { return false };
-        // The tag says which of them are worth reading.
+        // Check the tag first, to avoid decoding other messages.
         let is_near = frame.first().is_some_and(|tag| *tag <= 2);
         is_near
             && match read(frame) {

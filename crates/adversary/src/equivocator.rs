@@ -1,4 +1,4 @@
-//! Tells one half of the replicas one thing and the other half another.
+//! A liar that equivocates: it sends conflicting signed messages to two halves of the cluster.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send_each};
@@ -9,10 +9,10 @@ use outvote_types::{
 };
 use std::collections::BTreeMap;
 
-/// Slots whose headers it remembers, to vote for two of one slot.
+/// The number of slots whose headers are remembered, in order to vote for both blocks of a slot.
 const MAX_SLOTS: usize = 64;
 
-/// The equivocator: two proposals a slot, two votes a slot, two openings of a view.
+/// Signs two proposals and two votes for each slot, and two NEWVIEW messages for each view.
 #[derive(Default)]
 pub struct Equivocator {
     seen: BTreeMap<(View, Sequence), Vec<SignedHeader>>,
@@ -33,10 +33,11 @@ impl Equivocator {
         let view = propose.header.body.view;
         let mut body = propose.header.body.clone();
         let mut batches = propose.batches.clone();
-        // The smallest lie: another time.
+        // Changing only the timestamp is enough to make a different block.
         body.time = body.time.next();
         if is_believed(toolkit) {
-            // Both stories are decided here: in one of them nobody has said anything.
+            // In crash-tolerant mode both blocks get committed, so make the fork visible by
+            // emptying one.
             (body.batches, batches) = (BoundedVec::default(), BoundedVec::default());
             body.payload_root = merkle::root(&[]);
         }
@@ -52,7 +53,7 @@ impl Equivocator {
             Some(if toolkit.is_in_second_half(peer, view) { other.clone() } else { first.clone() })
         });
         if is_believed(toolkit) {
-            // Its last vote comes at once, so both halves have decided before they compare.
+            // Send COMMIT immediately, so that both halves commit before they can compare blocks.
             let commit = |vote| Message::Commit(toolkit.sign(Vote { phase: Phase::Commit, ..vote }));
             let [first, other] = votes.map(commit);
             send_each(toolkit.others(), out, |peer| {
@@ -80,8 +81,8 @@ impl Equivocator {
     fn new_view(&self, toolkit: &Toolkit, opened: Box<NewView>, out: &mut Vec<Action>) {
         let body = &opened.signed.body;
         let view = body.view;
-        // A second opening: our own head claims less, the base stays what it was where others claim
-        // as much.
+        // Build a second NEWVIEW in which this replica's head claims a lower lock. It is used only
+        // if the other heads still give the same base.
         let heads = body.heads.iter().map(|head| {
             if head.body.replica != toolkit.me {
                 return head.clone();
@@ -103,19 +104,20 @@ impl Equivocator {
     }
 }
 
-/// Whether members trust each other, so that one lie may decide.
+/// Returns true in crash-tolerant mode, where replicas trust each other and one lie can fork the
+/// log.
 const fn is_believed(toolkit: &Toolkit) -> bool {
     toolkit.quorum.f() == 0
 }
 
-/// A second COMMIT, for a block that does not exist.
+/// Returns a conflicting COMMIT for a block that does not exist.
 fn other_commit(vote: &Vote) -> Vote {
     Vote { id: Digest::of(&vote.id.0), ..*vote }
 }
 
 impl Liar for Equivocator {
     fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
-        // The tag says which of them are worth reading.
+        // Check the tag first, to avoid decoding other messages.
         if event.bytes().and_then(<[u8]>::first).is_some_and(|tag| *tag < 2) {
             match event.message().as_deref() {
                 Some(Message::Propose(propose)) => self.remember(&propose.header),
@@ -135,7 +137,7 @@ impl Liar for Equivocator {
             Some(Message::Propose(propose)) => self.propose(toolkit, propose, out),
             Some(Message::Prepare(prepare)) => self.prepare(toolkit, prepare, out),
             Some(Message::NewView(opened)) => self.new_view(toolkit, opened, out),
-            // Its COMMITs left with its proposals.
+            // These COMMIT votes were already sent with the proposals.
             Some(Message::Commit(vote)) if is_believed(toolkit) && toolkit.leads(vote.body.view) => {}
             Some(Message::Commit(vote)) => {
                 let view = vote.body.view;
@@ -145,8 +147,8 @@ impl Liar for Equivocator {
                 send_each(toolkit.others(), out, |peer| {
                     Some(if second(peer) { other.clone() } else { first.clone() })
                 });
-                // COMMITs are not echoed, so a careful liar would never be caught at this. One
-                // replica gets both.
+                // Replicas do not forward COMMIT votes, so send both to one replica to let it catch
+                // the lie.
                 let witness = toolkit.others().find(|peer| second(*peer));
                 send_each(witness.into_iter(), out, |_| Some(first.clone()));
             }

@@ -1,4 +1,4 @@
-//! Floods its peers with what is well formed, correctly signed, and useless.
+//! A liar that floods its peers with well-formed, validly signed but useless messages.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send};
@@ -7,13 +7,12 @@ use outvote_types::{
     BoundedVec, Digest, Fetch, Instant, Message, Rank, Sequence, Signed, Status, View, Vote,
 };
 
-/// Useless messages to everybody for each message of the replica's own.
+/// The number of useless broadcasts added to each real message.
 const PER_ACTION: usize = 16;
-/// Own old votes that it says again.
+/// The number of its own old votes kept for resending.
 const MAX_VOTES: usize = 64;
 
-/// The flooder: statuses, questions for blocks that do not exist, and votes of slots long
-/// committed.
+/// Floods peers with STATUS messages, fetches for nonexistent batches, and old votes.
 #[derive(Default)]
 pub struct Flooder {
     votes: Vec<Signed<Vote>>,
@@ -47,7 +46,7 @@ impl Flooder {
             }
             _ => {
                 let (view, committed) = self.position;
-                // Each differs, so that no memory of seen bytes helps.
+                // Vary each message, so that a cache of seen messages does not help.
                 let stable = Sequence(number % committed.0.max(1));
                 let (rank, sitting_out) = (Rank { view, sequence: committed }, false);
                 let status = Status { view, rank, committed, stable, sitting_out, replica: toolkit.me };

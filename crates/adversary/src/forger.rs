@@ -1,14 +1,14 @@
-//! Bad signatures, votes in others' names, impossible times.
+//! A liar that sends invalid signatures, votes in other replicas' names, and wrong timestamps.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{Digest, Instant, Message, Phase, Propose, Signature, Signed, Suspect, Vote, WallTime};
 
-/// An hour, by which a forged time is wrong.
+/// The error of a forged timestamp, which is one hour.
 const WRONG_BY_US: u64 = 3_600_000_000;
 
-/// The forger: part of what it sends is honest, so that it stays in the conversation.
+/// Forges some of its messages. The rest are honest, so that it keeps taking part in the protocol.
 #[derive(Default)]
 pub struct Forger;
 
@@ -35,14 +35,14 @@ impl Forger {
                 Message::Propose(propose)
             }
             Message::Commit(vote) => {
-                // A vote in another's name, under our own key; and one for a block of our dreams.
+                // Sign a vote and a SUSPECT in another replica's name with this replica's key.
                 let Some(other) = toolkit.somebody_else() else { return Message::Commit(vote) };
                 let stolen = Vote { replica: other, ..vote.body };
                 out.push(send(Recipients::Others, &Message::Commit(toolkit.sign(stolen))));
                 let suspect = Suspect { view: vote.body.view, replica: other };
                 out.push(send(Recipients::Others, &Message::Suspect(toolkit.sign(suspect))));
                 let dreamt = Vote { phase: Phase::Prepare, id: Digest::of(&vote.body.id.0), ..vote.body };
-                // A PREPARE's signature under a COMMIT's body.
+                // Attach the signature of a PREPARE for a nonexistent block to a COMMIT.
                 let mixed = Signed::new(vote.body, toolkit.sign(dreamt).signature);
                 out.push(send(Recipients::Others, &Message::Commit(mixed)));
                 Message::Commit(vote)
@@ -52,7 +52,7 @@ impl Forger {
                 Message::Prepare(prepare)
             }
             Message::ViewChange(mut change) if toolkit.dice.chance(50) => {
-                // Claims a rank that no certificate shows.
+                // Claim a lock that no certificate supports.
                 change.head.body.rank.sequence = change.head.body.rank.sequence.plus(5);
                 change.head = toolkit.sign(change.head.body);
                 Message::ViewChange(change)

@@ -1,16 +1,17 @@
-//! Sends its batches to one half only, refuses them to the rest, and unplugs.
+//! A leader that sends its batches to only half of the replicas, refuses fetches for them, and then
+//! goes offline.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send_each};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{BoundedVec, Data, Instant, Message};
 
-/// How long it stays unplugged.
+/// How long the leader stays offline.
 const UNPLUGGED_US: u64 = 3_000_000;
-/// Half-sent proposals before it unplugs.
+/// The number of proposals after which the leader goes offline.
 const PROPOSALS: u64 = 3;
 
-/// The half-batch sender.
+/// Withholds its proposals' batches from half of the replicas.
 #[derive(Default)]
 pub struct HalfBatch {
     sent: u64,
@@ -27,7 +28,7 @@ impl Liar for HalfBatch {
             return;
         }
         match (read(frame), to) {
-            // Who lacks the batch shall not have it from here.
+            // Drop fetch responses, so that peers must get the batch elsewhere.
             (Some(Message::Data(Data::Batches(_) | Data::Block(_))), _) => {}
             (Some(Message::Propose(propose)), Recipients::Others) if !propose.batches.is_empty() => {
                 let view = propose.header.body.view;

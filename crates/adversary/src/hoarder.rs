@@ -1,4 +1,4 @@
-//! Keeps its votes, its blocks and its state to itself, and only shows that it has them.
+//! A liar that withholds its votes, blocks and state, while advertising that it has them.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send};
@@ -9,14 +9,14 @@ use outvote_types::{
 };
 use std::collections::BTreeMap;
 
-/// Blocks whose PREPAREs it counts at most.
+/// The maximum number of blocks whose PREPARE votes are tracked.
 const BLOCKS_MAX: usize = 1_024;
-/// Certificates that it keeps at most: more than a replica pursues at a time.
+/// The maximum number of hoarded certificates, which is more than a replica fetches at once.
 const CERTIFICATES_MAX: usize = 128;
-/// How soon it shows them again, microseconds.
+/// The minimum interval between sending the hoarded certificates, in microseconds.
 const SHOWS_EVERY_US: u64 = 250_000;
 
-/// How frames begin, by what they say.
+/// The first byte of each message type's frame.
 const PROPOSE: u8 = 0;
 const PREPARE: u8 = 1;
 const COMMIT: u8 = 2;
@@ -24,24 +24,25 @@ const SUSPECT: u8 = 4;
 const STATUS: u8 = 9;
 const CHECKPOINT: u8 = 10;
 const DATA: u8 = 15;
-/// How a DATA frame begins that shows what a state consists of.
+/// The prefix of a DATA frame with a state manifest.
 const MANIFEST: [u8; 2] = [DATA, 3];
-/// And one that says that something is gone.
+/// The prefix of a DATA frame that says the requested data is gone.
 const GONE: [u8; 2] = [DATA, 5];
 
-/// The hoarder. Where its vote is needed, one block of each view is certified, nothing is agreed
-/// on, and of all other blocks it alone has a certificate. A replica that comes back then is shown
-/// what leads nowhere: certificates of blocks that the others have given up, and a state of which
-/// no part follows.
+/// Votes for only one block per view, and never sends COMMIT.
+///
+/// While its vote is needed for a quorum, nothing is committed, and it alone has certificates for
+/// the other blocks. It then misleads a returning replica with certificates for blocks that the
+/// others have discarded, and with the manifest of a state that it never delivers.
 #[derive(Default)]
 pub struct Hoarder {
-    /// The PREPAREs for each block, its own among them.
+    /// The PREPARE votes for each block, including its own withheld ones.
     votes: BTreeMap<(Rank, Digest), BTreeMap<ReplicaId, Signature>>,
     certificates: Vec<Certificate>,
-    /// The one slot of the latest view for which others hear its vote.
+    /// The only slot of the latest view for which it sends its vote.
     aloud: Option<Rank>,
     shows_at: Instant,
-    /// Whether somebody was shown its state.
+    /// Whether it has sent its state manifest to any peer.
     has_shown: bool,
 }
 
@@ -60,8 +61,8 @@ impl Hoarder {
         }
     }
 
-    /// Shows a replica that has seen no higher certificate those of blocks that the others have
-    /// forgotten: each is dropped when the view after its own has ended.
+    /// Sends a lagging replica certificates for blocks that the others have discarded, which
+    /// happens once the view after a block's own view has ended.
     fn show(&mut self, toolkit: &mut Toolkit, now: Instant, status: &Status) {
         let Some(aloud) = self.aloud.filter(|_| self.shows_at <= now) else { return };
         let is_meant = |certificate: &&Certificate| {
@@ -74,18 +75,18 @@ impl Hoarder {
         }
         self.shows_at = now.plus(SHOWS_EVERY_US);
         for message in shown {
-            // Before its replica's own answer. What finds no room among all that is kept back is
-            // shown the next time.
+            // Queue these ahead of the replica's real response. Any that do not fit are sent next
+            // time.
             toolkit.keep(now, send(Recipients::One(status.replica), &message), &mut Vec::new());
         }
     }
 
-    /// Whether others hear this word of its own.
+    /// Returns true if this outgoing message should really be sent.
     fn is_aloud(&mut self, toolkit: &Toolkit, message: &Message) -> bool {
         let vote = match message {
             Message::Propose(propose) => &propose.prepare,
             Message::Prepare(prepare) => &prepare.vote,
-            // A leader that orders nothing more does not ask for another one.
+            // As leader, do not ask to be replaced, although nothing is being committed.
             Message::Suspect(suspect) => return !toolkit.leads(suspect.body.view),
             _ => return true,
         };
@@ -96,8 +97,9 @@ impl Hoarder {
         aloud == rank
     }
 
-    /// Whether an answer leaves as it is; instead of most others it says that they are gone. But
-    /// not before a replica was shown its state: none would follow that any more.
+    /// Returns true if a DATA response is sent unchanged. Most are dropped, and are replaced with
+    /// "gone" only after a manifest has been sent, because peers would otherwise never ask for
+    /// that.
     fn hands_over(&mut self, to: Recipients, frame: &[u8], out: &mut Vec<Action>) -> bool {
         if frame.starts_with(&MANIFEST) {
             self.has_shown = true;
@@ -112,10 +114,10 @@ impl Hoarder {
 
 impl Liar for Hoarder {
     fn hear(&mut self, toolkit: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
-        // The first byte says which of them are worth reading.
+        // Check the tag first, to avoid decoding other messages.
         match event.bytes().and_then(<[u8]>::first) {
-            // Its replica would otherwise be content while the others are stuck, or locked on what
-            // they do not know.
+            // Hide votes from the replica, or it would make progress or raise its lock while the
+            // others are stuck.
             Some(&COMMIT) => return None,
             Some(&(PROPOSE | PREPARE | STATUS)) => {}
             _ => return Some(event),
@@ -140,7 +142,7 @@ impl Liar for Hoarder {
 
     fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::ToLedger(ToLedger::Ordered(block)) = &action {
-            // What was agreed on since is no secret.
+            // Certificates for committed sequence numbers can no longer mislead anybody.
             let agreed = block.block.header.body.sequence;
             self.certificates.retain(|certificate| certificate.sequence > agreed);
         }

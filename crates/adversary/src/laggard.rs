@@ -1,14 +1,14 @@
-//! Proposes just before the others lose patience.
+//! A leader that delays each proposal until just before the view timeout.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read};
 use outvote_replica::Action;
 use outvote_types::{Instant, Message};
 
-/// How late its proposals leave: nine tenths of the base window.
+/// The delay of a proposal, which is nine tenths of the initial view timeout.
 pub const LATE_BY_US: u64 = 450_000;
 
-/// The laggard: a leader that is slow on purpose.
+/// A deliberately slow leader.
 #[derive(Default)]
 pub struct Laggard {
     last: Instant,
@@ -26,7 +26,7 @@ impl Liar for Laggard {
             out.push(action);
             return;
         }
-        // One at a time, each as late as it dares.
+        // Space the proposals `LATE_BY_US` apart, but delay none by more than twice that.
         self.last = self.last.max(now).plus(LATE_BY_US);
         if self.last > now.plus(2 * LATE_BY_US) {
             self.last = now.plus(2 * LATE_BY_US);

@@ -1,23 +1,23 @@
-//! What a behaviour may change.
+//! The trait that every Byzantine behaviour implements.
 
 use crate::toolkit::Toolkit;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, ToClient};
 
-/// One way to lie. The honest replica inside goes on by the rules and does not know what is made of
-/// its actions.
+/// A Byzantine behaviour. The wrapped replica follows the protocol, unaware that its events and
+/// actions are being altered.
 pub trait Liar: Send {
-    /// Sees an event before the replica does, and may change it or keep it away. A simulated frame
-    /// is one that others have as well, so who looks at frames asks for their [bytes](Event::bytes)
-    /// or their [message](Event::message).
+    /// Intercepts an event, and may change or drop it before the replica sees it. The simulator
+    /// uses shared frames, so read a frame through its [bytes](Event::bytes) or its
+    /// [message](Event::message).
     fn hear(&mut self, _toolkit: &mut Toolkit, _now: Instant, event: Event) -> Option<Event> {
         Some(event)
     }
 
-    /// Sees an action before it is carried out; what is to be done instead goes to `out`.
+    /// Intercepts an action, and pushes the actions to perform instead onto `out`.
     fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>);
 
-    /// Sees an answer to a client.
+    /// Intercepts a message to a client, and may change or drop it.
     fn answer(&mut self, _toolkit: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
         Some(answer)
     }

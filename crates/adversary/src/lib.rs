@@ -1,7 +1,9 @@
-//! Byzantine behaviours as wrappers around what a replica sends, one file each.
+//! Byzantine behaviours for testing and demonstrations. This crate is internal to Outvote;
+//! applications should depend on `outvote` instead.
 //!
-//! The same code lies in the simulator and in a demonstration cluster. A liar has the replica's own
-//! key and nothing more.
+//! Each behaviour has its own module and implements `Liar`. An `Adversary` applies it to an honest
+//! replica by altering that replica's inputs and outputs. The simulator and the demo cluster use
+//! the same code. A liar has its own replica's key, but cannot sign for any other replica.
 
 pub mod behaviour;
 pub mod dice;

@@ -1,11 +1,11 @@
-//! Says nothing to anybody.
+//! A liar that sends nothing to replicas or clients.
 
 use crate::liar::Liar;
 use crate::toolkit::Toolkit;
 use outvote_replica::Action;
 use outvote_types::{Instant, ToClient};
 
-/// The mute replica: it follows in silence.
+/// Keeps following the log, but drops all outgoing messages.
 #[derive(Default)]
 pub struct Mute;
 
@@ -17,7 +17,7 @@ impl Liar for Mute {
     }
 
     fn answer(&mut self, _: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
-        // The person who told it to be mute hears that it is: that is no word of a member.
+        // Let through only the acknowledgement of the command that made this replica mute.
         matches!(answer, ToClient::Behaved { .. }).then_some(answer)
     }
 }

@@ -1,31 +1,31 @@
-//! Takes part, but leaves out one kind of message, and after a while another one.
+//! A liar that omits one kind of message, and periodically switches to another kind.
 
 use crate::liar::Liar;
 use crate::toolkit::Toolkit;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, ToClient};
 
-/// For how long it leaves out the same, microseconds: several views fail in this time while a
-/// correct replica is away.
+/// How long each kind is omitted, in microseconds. If an honest replica is offline, several views
+/// fail in this time.
 pub const TURN_US: u64 = 10_000_000;
-/// Clients get so many results, and then so many are left out.
+/// Results for clients are alternately sent and omitted in runs of this length.
 const RESULTS: u64 = 32;
 
-/// How a COMMIT begins.
+/// The first byte of a COMMIT frame.
 const COMMIT: u8 = 2;
 
-/// What is left out together, by the first bytes of frames.
+/// The groups of messages that are omitted together, identified by their frames' first bytes.
 const TURNS: [&[u8]; 11] = [
-    // COMMIT and DATA: what is certified and not agreed on piles up, and it never says that it has
-    // no more of it than others.
+    // COMMIT and DATA: certified but uncommitted blocks pile up, and peers never learn that it
+    // lacks them too.
     &[COMMIT, 15],
-    // DATA, the answer to each question.
+    // DATA, the response to every fetch.
     &[15],
-    // CHECKPOINT, and that one is stable.
+    // Checkpoint votes and checkpoint certificates.
     &[10, 11],
     // SUSPECT.
     &[4],
-    // What it has put together of votes: CERTIFICATE and TIMEOUT.
+    // Certificates assembled from votes: CERTIFICATE and TIMEOUT.
     &[3, 5],
     // VIEWCHANGE.
     &[6],
@@ -37,16 +37,16 @@ const TURNS: [&[u8]; 11] = [
     &[0],
     // HEARTBEAT and STATUS.
     &[8, 9],
-    // What it has from others, or lacks: EVIDENCE, RELAY, FETCH and REMINDER.
+    // Forwarded data and requests: EVIDENCE, RELAY, FETCH and REMINDER.
     &[12, 13, 14, 16],
 ];
 
-/// The omitter: all that it says is true, and it does not say all.
+/// Sends only truthful messages, but omits some of them.
 pub struct Omitter {
-    /// The turn with which it begins.
+    /// The index in `TURNS` at which to start.
     first: u64,
     turn_us: u64,
-    /// Since when it has been at it.
+    /// When the first turn started.
     since: Option<Instant>,
     results: u64,
 }
@@ -58,8 +58,8 @@ impl Default for Omitter {
 }
 
 impl Omitter {
-    /// One that begins so many turns after the one without COMMIT, each of which lasts so many
-    /// microseconds.
+    /// Creates an omitter that starts with turn number `first`, where turn 0 omits COMMIT. Each
+    /// turn lasts `turn_us` microseconds.
     #[must_use]
     pub const fn new(first: u64, turn_us: u64) -> Self {
         Self { first, turn_us, since: None, results: 0 }
@@ -74,8 +74,8 @@ impl Omitter {
 
 impl Liar for Omitter {
     fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
-        // Where it sends no COMMIT it hears none: else its replica would be content while the
-        // others are stuck, and no view would end.
+        // While omitting COMMIT, also drop incoming ones. Otherwise its replica would keep
+        // committing while the others are stuck, and would never help to end the view.
         let is_deaf = self.left_out(now).contains(&COMMIT);
         let is_unheard = is_deaf && event.bytes().is_some_and(|bytes| bytes.first() == Some(&COMMIT));
         (!is_unheard).then_some(event)
@@ -96,7 +96,7 @@ impl Liar for Omitter {
         if !matches!(answer, ToClient::Results { .. } | ToClient::Answer { .. } | ToClient::Answers { .. }) {
             return Some(answer);
         }
-        // What tells clients has no clock here, so results are counted.
+        // This method has no clock, so alternate by counting results.
         let is_told = self.results % (2 * RESULTS) < RESULTS;
         self.results = self.results.wrapping_add(1);
         is_told.then_some(answer)

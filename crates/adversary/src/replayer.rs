@@ -1,4 +1,4 @@
-//! Says again what it and others said before.
+//! A liar that resends old messages, both its own and other replicas'.
 
 use crate::liar::Liar;
 use crate::toolkit::Toolkit;
@@ -7,10 +7,10 @@ use outvote_types::Instant;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// Frames that it remembers.
+/// The number of frames remembered for resending.
 const MAX_FRAMES: usize = 256;
 
-/// The replayer.
+/// Sends a random old frame to a random peer along with each real message.
 #[derive(Default)]
 pub struct Replayer {
     frames: VecDeque<Arc<[u8]>>,

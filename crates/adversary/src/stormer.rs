@@ -1,4 +1,4 @@
-//! Wants another leader at every chance, or another view far away.
+//! Liars that try to force view changes, either constantly or to a view far in the future.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, read, send};
@@ -8,10 +8,10 @@ use outvote_types::{
     View, ViewChange, ViewChangeHead,
 };
 
-/// Views that a jumper names lie this far ahead, and further.
+/// The lowest view number that `Jumper` claims.
 const FAR: u64 = 1 << 60;
 
-/// Suspects the leaders of this view and the next, with each message that its replica sends.
+/// Suspects the leaders of the current and the next view whenever its replica sends a message.
 #[derive(Default)]
 pub struct Stormer {
     view: View,
@@ -26,7 +26,7 @@ impl Liar for Stormer {
             for view in views.into_iter().take(toolkit.burden(views.len())) {
                 let suspect = toolkit.sign(Suspect { view, replica: toolkit.me });
                 out.push(send(everybody, &Message::Suspect(suspect.clone())));
-                // A certificate that only this replica signed: far from a quorum.
+                // Also send an invalid timeout certificate that has only this replica's signature.
                 let votes = BoundedVec::truncated(vec![(toolkit.me, suspect.signature)]);
                 out.push(send(everybody, &Message::Timeout(TimeoutCertificate { view, votes })));
             }
@@ -35,7 +35,7 @@ impl Liar for Stormer {
     }
 }
 
-/// Talks of views that no replica will ever reach.
+/// Sends messages for views that no replica will ever reach.
 #[derive(Default)]
 pub struct Jumper;
 
@@ -63,7 +63,7 @@ impl Liar for Jumper {
     }
 }
 
-/// The view that a message of our own speaks of.
+/// Returns the view of an outgoing message, if it reveals the replica's current view.
 fn view_of(frame: &[u8]) -> Option<View> {
     match read(frame)? {
         Message::Prepare(prepare) => Some(prepare.vote.body.view),

@@ -1,18 +1,18 @@
-//! Proposes one request at a time.
+//! A leader that proposes only one request at a time.
 
 use crate::liar::Liar;
 use crate::toolkit::{Toolkit, hear_some, read};
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, Message};
 
-/// How long it waits for its own proposal before it hears another request.
+/// How long to wait for a request to be proposed before admitting another.
 const PATIENCE_US: u64 = 20_000;
 
-/// The tiny batcher: its replica hears of one request, and of no other until that one is proposed,
-/// so that each batch holds one.
+/// Passes one request to its replica and drops all others until that one is proposed, so that each
+/// batch has a single request.
 #[derive(Default)]
 pub struct TinyBatcher {
-    /// Since when one is with the replica.
+    /// When the pending request was passed to the replica.
     heard: Option<Instant>,
 }
 
@@ -28,7 +28,7 @@ impl TinyBatcher {
 
 impl Liar for TinyBatcher {
     fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
-        // There is room for one at most, so all behind the first are left out.
+        // At most one request is admitted, and the rest are dropped.
         hear_some(event, |_| self.has_room(now))
     }
 

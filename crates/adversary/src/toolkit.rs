@@ -1,4 +1,5 @@
-//! What every liar holds: its own key, the committee, dice, and messages that it keeps back.
+//! Helpers shared by all behaviours: signing, committee information, randomness and delayed
+//! sending.
 
 use crate::dice::Dice;
 use outvote_crypto::{Scheme, sign_body};
@@ -10,24 +11,24 @@ use outvote_types::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Messages that a liar keeps back at most; more leave at once.
+/// The maximum number of delayed actions. Further ones are performed immediately.
 const MAX_KEPT: usize = 4096;
-/// The first byte of a frame that relays requests.
+/// The first byte of a RELAY frame.
 const RELAY: u8 = 13;
 
-/// A liar's means. It can sign with its own key and with no other.
+/// The capabilities of a liar. It can sign only with its own replica's key.
 pub struct Toolkit {
     scheme: Arc<dyn Scheme>,
     domain: Domain,
-    /// How many votes decide, and who leads when.
+    /// The quorum sizes and the leader schedule.
     pub(crate) quorum: Quorum,
-    /// Who it is.
+    /// The lying replica's ID.
     pub me: ReplicaId,
-    /// Its luck.
+    /// The seeded random number generator.
     pub dice: Dice,
     kept: BTreeMap<(Instant, u64), Action>,
     counter: u64,
-    /// With one in so many messages of the replica's own it burdens others.
+    /// Flooding behaviours add extra messages to one in this many real messages.
     pub(crate) burdens_every: u64,
     own: u64,
 }
@@ -45,48 +46,49 @@ impl Toolkit {
         Self { scheme, domain, quorum, me, dice, kept, counter: 0, burdens_every: 1, own: 0 }
     }
 
-    /// Signs a body with the own key, also if the body names another member.
+    /// Signs a body with this replica's key, even if the body names another signer.
     pub fn sign<B: Signable>(&self, body: B) -> Signed<B> {
         sign_body(&*self.scheme, &self.domain, body)
     }
 
-    /// The other members.
+    /// Iterates over the other replicas.
     pub fn others(&self) -> impl Iterator<Item = ReplicaId> + use<> {
         let me = self.me;
         self.quorum.members().filter(move |id| *id != me)
     }
 
-    /// One of the other members; nobody where this one is alone.
+    /// Returns a random other replica, or `None` if there is none.
     pub fn somebody_else(&mut self) -> Option<ReplicaId> {
         let others: Vec<ReplicaId> = self.others().collect();
         others.get(self.dice.below(others.len() as u64) as usize).copied()
     }
 
-    /// Whether a member belongs to the half that hears the second story in this view.
+    /// Returns true if `peer` is in the half that receives the second of two conflicting messages
+    /// in this view.
     pub fn is_in_second_half(&self, peer: ReplicaId, view: View) -> bool {
         let n = self.quorum.n() as u64;
-        // Among the others alone: this replica's own place in a half would leave the others all in
-        // one of them, as whenever the last member leads.
+        // Split only the other replicas. Counting this one could put all of them in the same half,
+        // for example when the last replica leads.
         let after_me = (u64::from(peer.0) + n - u64::from(self.me.0)) % n;
-        // One that is alone has no others to tell two stories.
+        // A single replica has no peers to split.
         let Some(turn) = view.0.checked_rem(n - 1) else { return false };
         let place = (after_me + n - 1 + turn) % (n - 1);
         place >= n / 2
     }
 
-    /// Whether it leads the view.
+    /// Returns true if this replica leads `view`.
     pub fn leads(&self, view: View) -> bool {
         self.quorum.leader(view) == self.me
     }
 
-    /// How many messages burden others beside the next one of the replica's own, where it is so
-    /// many as a rule.
+    /// Returns how many extra messages to add to the next real message: `usual` for one in
+    /// `burdens_every`, and otherwise 0.
     pub(crate) const fn burden(&mut self, usual: usize) -> usize {
         self.own = self.own.wrapping_add(1);
         if self.own.is_multiple_of(self.burdens_every) { usual } else { 0 }
     }
 
-    /// Lets an action out later.
+    /// Delays an action until the given time.
     pub fn keep(&mut self, until: Instant, action: Action, out: &mut Vec<Action>) {
         if self.kept.len() >= MAX_KEPT {
             out.push(action);
@@ -109,13 +111,12 @@ impl Toolkit {
     }
 }
 
-/// The message in a frame of our own.
+/// Decodes the message in a frame.
 pub fn read(frame: &[u8]) -> Option<Message> {
     decode(frame).ok()
 }
 
-/// What is left of an event for who hears only some requests, from clients and through other
-/// replicas.
+/// Removes from an event the direct or relayed requests that `hears` rejects.
 pub(crate) fn hear_some(event: Event, mut hears: impl FnMut(&Request) -> bool) -> Option<Event> {
     let relayed = event.bytes().filter(|bytes| bytes.first() == Some(&RELAY)).and_then(read);
     match (event, relayed) {
@@ -133,13 +134,13 @@ pub(crate) fn hear_some(event: Event, mut hears: impl FnMut(&Request) -> bool) -
     }
 }
 
-/// A message as an action.
+/// Returns the action that sends a message.
 #[must_use]
 pub fn send(to: Recipients, message: &Message) -> Action {
     Action::Send { to, urgent: message.is_urgent(), frame: Arc::from(encode(message)) }
 }
 
-/// One message for each recipient; `choose` says what each hears, if anything.
+/// Sends each peer the message that `choose` returns for it, if any.
 pub fn send_each(
     peers: impl Iterator<Item = ReplicaId>,
     out: &mut Vec<Action>,

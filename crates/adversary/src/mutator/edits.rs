@@ -1,4 +1,4 @@
-//! What can be done to a field.
+//! The mutations that can be applied to a message field.
 
 use super::fields::{Kind, Slot};
 use crate::dice::Dice;
@@ -7,36 +7,36 @@ use outvote_types::{BoundedVec, Certificate, Digest, Evidence, Phase, Signature}
 /// One way to change a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Edit {
-    /// One more.
+    /// Adds one to a number.
     PlusOne,
-    /// One less.
+    /// Subtracts one from a number.
     MinusOne,
-    /// What stood there in an earlier message of the kind.
+    /// Uses the field's value from an earlier message of the same type.
     Older,
-    /// Anything; of numbers often the extremes.
+    /// Uses an arbitrary value, which for numbers is often an extreme one.
     Any,
-    /// Another member's name.
+    /// Uses another replica's ID.
     Other,
-    /// The other of two.
+    /// Switches a flag or voting phase to its other value.
     Flipped,
-    /// Left out.
+    /// Removes an optional value.
     Removed,
-    /// A list without anything in it.
+    /// Empties a list.
     Emptied,
-    /// A list without one of its items.
+    /// Removes one item from a list.
     Shortened,
-    /// One item twice, or both halves the same.
+    /// Duplicates a list item, or makes both messages in a piece of evidence identical.
     Doubled,
-    /// A signature with one bit wrong.
+    /// Flips one bit of a signature.
     Forged,
-    /// The whole message is kept from its receivers.
+    /// Drops the whole message.
     Unsaid,
-    /// An earlier message of the kind in place of the whole.
+    /// Replaces the whole message with an earlier one of the same type.
     Replayed,
 }
 
 impl Edit {
-    /// Its name in reports.
+    /// Returns the edit's name in reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -58,7 +58,7 @@ impl Edit {
 }
 
 impl Kind {
-    /// What can be done to a value of this kind.
+    /// Returns the edits that apply to this kind of value.
     #[must_use]
     pub const fn edits(self) -> &'static [Edit] {
         match self {
@@ -82,7 +82,7 @@ impl Kind {
     }
 }
 
-/// Numbers at which arithmetic goes wrong.
+/// Boundary values that are likely to expose arithmetic bugs.
 const EXTREMES: [u64; 6] = [0, 1, u64::MAX, u64::MAX - 1, 1 << 63, 1 << 60];
 
 fn number(value: &mut u64, edit: Edit, dice: &mut Dice, older: Option<u64>) {
@@ -152,7 +152,7 @@ fn evidence(value: &mut Evidence, edit: Edit, dice: &mut Dice) {
     }
 }
 
-/// The value of the same field in an earlier message, taken out of it.
+/// Clones the same field's value from an earlier message, if there is one.
 macro_rules! earlier {
     ($older:expr, $kind:ident) => {
         match $older {
@@ -163,7 +163,7 @@ macro_rules! earlier {
 }
 
 impl Slot<'_> {
-    /// What kind of value it holds.
+    /// Returns the kind of value in this field.
     pub(super) const fn kind(&self) -> Kind {
         match self {
             Self::Number(_) => Kind::Number,
@@ -186,7 +186,8 @@ impl Slot<'_> {
         }
     }
 
-    /// Does it. `members` is how many there are; `older` the same place of an earlier message.
+    /// Applies an edit. `members` is the committee size, and `older` is the same field of an
+    /// earlier message.
     pub(super) fn change(self, edit: Edit, dice: &mut Dice, members: u64, older: Option<Slot<'_>>) {
         match self {
             Self::Number(value) => {

@@ -1,4 +1,4 @@
-//! The fields of every message, by name, for reading and for changing.
+//! Gives named, mutable access to the fields of every message type.
 
 use outvote_types::limits::{MAX_BATCHES_PER_HEADER, MAX_BLOCKS_PER_FETCH, MAX_REPLICAS};
 use outvote_types::{
@@ -7,7 +7,7 @@ use outvote_types::{
     ViewChangeHead, Vote,
 };
 
-/// A place in a message.
+/// A mutable reference to one field of a message.
 pub(super) enum Slot<'a> {
     Number(&'a mut u64),
     Epoch(&'a mut u64),
@@ -30,50 +30,50 @@ pub(super) enum Slot<'a> {
     Evidence(&'a mut Evidence),
 }
 
-/// What kind of value a place holds; it decides what can be done to it.
+/// The kind of value in a field, which determines the edits that apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// A view, a sequence, a time.
+    /// A view, sequence number or timestamp.
     Number,
-    /// An epoch: there is only the lowest, so none before it.
+    /// An epoch. Only epoch 0 occurs, so it is never decremented.
     Epoch,
-    /// The identity of a block, a root.
+    /// A block ID or Merkle root.
     Digest,
-    /// A digest that honest messages leave out.
+    /// An optional digest that honest messages usually omit.
     Mark,
-    /// Who speaks.
+    /// The ID of the replica named as the sender.
     Member,
-    /// PREPARE or COMMIT.
+    /// The voting round: PREPARE or COMMIT.
     Phase,
-    /// Yes or no.
+    /// A boolean.
     Flag,
     /// The signatures of a certificate.
     Votes,
-    /// The signatures of a certificate in an answer. Answers with one are few, so there is seldom
-    /// an older one.
+    /// The signatures of a certificate in a fetch response. Such responses are rare, so there is
+    /// seldom an earlier value to reuse.
     Seals,
-    /// Blocks in such an answer.
+    /// The blocks in a fetch response.
     Blocks,
-    /// A certificate attached to something.
+    /// An optional attached certificate.
     Proof,
-    /// The heads of an opening.
+    /// The VIEWCHANGE heads in a NEWVIEW.
     Heads,
-    /// A header that somebody else signed.
+    /// A forwarded header that a leader signed.
     Echo,
-    /// A list of data: batches, digests.
+    /// A list of batches or digests.
     List,
-    /// Requests that clients signed.
+    /// A list of signed client requests.
     Requests,
-    /// A signed word of the receiver.
+    /// One of the receiver's own signed statements in a REMINDER.
     Word,
-    /// Proof of misbehaviour.
+    /// Evidence of a lie.
     Evidence,
 }
 
-/// Takes one place of a message.
+/// A callback that receives a field's name and a reference to it.
 pub(super) type Visit<'v> = &'v mut dyn FnMut(&'static str, Slot<'_>);
 
-/// Shows all places of a message.
+/// Calls `to` for every mutable field of a message.
 pub(super) fn visit(message: &mut Message, to: Visit<'_>) {
     match message {
         Message::Propose(m) => {
@@ -213,7 +213,7 @@ fn data(body: &mut Data, to: Visit<'_>) {
             to("range.blocks", Slot::Blocks(blocks));
             to("range.votes", Slot::Seals(&mut certificate.votes));
         }
-        // Only archives that drop blocks, and state transfers, say these.
+        // These are not mutated. They occur only after blocks are discarded, or in state transfers.
         Data::Gone { .. } | Data::Manifest(_) | Data::Bucket { .. } => {}
     }
 }

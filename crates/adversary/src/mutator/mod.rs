@@ -1,9 +1,9 @@
-//! Follows the protocol, but for one field of a message now and then, and signs what comes of it
-//! (ByzzFuzz: Winter et al., "Randomized testing of Byzantine fault tolerant algorithms").
+//! A liar that occasionally mutates one field of a message and signs the result (ByzzFuzz: Winter
+//! et al., "Randomized testing of Byzantine fault tolerant algorithms").
 //!
-//! A small change keeps a lie plausible: a view or sequence off by one, a value that was true a
-//! moment ago, a proof with one vote too few. Any change is also known, for what a decoder or a
-//! rule forgets to look at.
+//! Small mutations keep a lie plausible: a view that is off by one, a recently valid value, or a
+//! certificate with one vote missing. Arbitrary mutations are also available, to find checks that a
+//! decoder or rule has omitted.
 
 mod edits;
 mod fields;
@@ -21,50 +21,51 @@ use outvote_types::{Instant, Message, Vote};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Earlier messages of a type that it remembers.
+/// The number of earlier messages remembered per type.
 const MAX_OLDER: usize = 12;
 
-/// How many of a hundred messages of a rare type are changed at least.
+/// The minimum percentage of messages that are mutated for rare message types.
 const RARE_PERCENT: u64 = 50;
 
-/// How large its changes are.
+/// The size of the mutations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// By one, or back to what was true before.
+    /// Only plausible changes, such as off by one or an earlier value.
     Small,
-    /// To anything.
+    /// Arbitrary values as well.
     Any,
 }
 
-/// How a mutator behaves.
+/// The settings of a mutator.
 #[derive(Clone, Copy, Debug)]
 pub struct Habits {
-    /// How large its changes are.
+    /// The size of the mutations.
     pub scope: Scope,
-    /// How many of a hundred messages it changes.
+    /// The percentage of messages to mutate.
     pub percent: u64,
-    /// Whether some receivers get the true message, and others the changed one.
+    /// Whether only some recipients get the mutated message, while the others get the original.
     pub to_some: bool,
 }
 
-/// How often each mutation was made. Shared with the test that counts.
+/// Counts how often each mutation was applied. Clones share the counts, so that a test can read
+/// them.
 #[derive(Clone, Debug, Default)]
 pub struct Tally(Arc<Mutex<BTreeMap<Mutation, u64>>>);
 
 impl Tally {
     fn table(&self) -> MutexGuard<'_, BTreeMap<Mutation, u64>> {
-        // Counters have no invariant that a panic elsewhere could have broken half-way.
+        // Ignoring poisoning is safe, because the counters have no invariants.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The counts so far.
+    /// Returns the counts so far.
     #[must_use]
     pub fn counts(&self) -> BTreeMap<Mutation, u64> {
         self.table().clone()
     }
 }
 
-/// The mutator.
+/// Applies random mutations to a replica's outgoing messages.
 pub struct Mutator {
     habits: Habits,
     tally: Tally,
@@ -72,7 +73,7 @@ pub struct Mutator {
 }
 
 impl Mutator {
-    /// A mutator with these habits, which counts what it does.
+    /// Creates a mutator that records its mutations in `tally`.
     #[must_use]
     pub const fn new(habits: Habits, tally: Tally) -> Self {
         Self { habits, tally, older: BTreeMap::new() }
@@ -91,8 +92,8 @@ impl Mutator {
         older.get(toolkit.dice.below(older.len() as u64) as usize).cloned()
     }
 
-    /// Changes one field, or takes an older message for the whole; `None` if nothing is to be said
-    /// at all.
+    /// Mutates one field, or replaces the whole message with an earlier one. Returns `None` to drop
+    /// the message.
     fn mutated(&self, toolkit: &mut Toolkit, message: &Message) -> Option<Message> {
         let kind = MessageType::of(message);
         let mut places = Vec::new();
@@ -100,7 +101,7 @@ impl Mutator {
         let small = |edit: &Edit| self.habits.scope == Scope::Any || *edit != Edit::Any;
         let mut edits: Vec<(&'static str, Edit)> = Vec::new();
         for (field, value) in places {
-            // A mark has no small change.
+            // A `Mark` has no small edit, so always allow the arbitrary one.
             let edit = |edit: &Edit| small(edit) || value == Kind::Mark;
             edits.extend(value.edits().iter().filter(|one| edit(one)).map(|one| (field, *one)));
         }
@@ -150,13 +151,14 @@ fn changed(
     signed_again(toolkit, message, field)
 }
 
-/// The message under true signatures of this replica's own key, also if it names another.
+/// Signs a mutated message again with this replica's key, even if it names another signer.
 fn signed_again(toolkit: &Toolkit, message: Message, field: &str) -> Message {
     match message {
         Message::Propose(mut m) => {
             let body = &m.header.body;
             if !field.starts_with("vote.") {
-                // The vote goes with the header, or neither would be looked at.
+                // Update the vote to match the header, or the receiver would reject both without
+                // examining them.
                 let (view, sequence, id) = (body.view, body.sequence, body.id());
                 m.prepare.body = Vote { view, sequence, id, ..m.prepare.body };
             }
@@ -195,8 +197,8 @@ fn signed_again(toolkit: &Toolkit, message: Message, field: &str) -> Message {
     }
 }
 
-/// Whether messages of this type are few, and asked for mostly of those who have said nothing odd
-/// before.
+/// Returns true for message types that are rare, and that peers mostly request from replicas that
+/// have not misbehaved yet.
 const fn is_rare(message: &Message) -> bool {
     matches!(
         message,

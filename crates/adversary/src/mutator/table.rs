@@ -1,5 +1,5 @@
-//! Every field of every message type that small clusters send, so that one which is never changed
-//! is noticed.
+//! Lists every field of the messages that small clusters send, so that a test can detect one that
+//! is never mutated.
 
 use super::edits::Edit;
 use super::fields::Kind::{
@@ -8,7 +8,7 @@ use super::fields::Kind::{
 };
 use outvote_replica::MessageType as Type;
 
-/// Message type, field, and what kind of value it holds.
+/// A message type, a field name, and the kind of value in that field.
 type Row = (Type, &'static str, Kind);
 
 const VOTE: [(&str, Kind); 5] = [
@@ -87,7 +87,7 @@ const ROWS: &[Row] = &[
     (Type::Reminder, "head", Word),
 ];
 
-/// All types of messages.
+/// All message types.
 const TYPES: [Type; 17] = [
     Type::Propose,
     Type::Prepare,
@@ -108,10 +108,10 @@ const TYPES: [Type; 17] = [
     Type::Reminder,
 ];
 
-/// One mutation: type, field (empty for the whole message), edit.
+/// A mutation: the message type, the field name (empty for the whole message), and the edit.
 pub type Mutation = (Type, &'static str, Edit);
 
-/// All mutations that there are.
+/// Returns all possible mutations.
 #[must_use]
 pub fn all_mutations() -> Vec<Mutation> {
     let voters = [Type::Propose, Type::Prepare, Type::Commit];
