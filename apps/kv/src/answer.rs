@@ -1,4 +1,4 @@
-//! What the store answers.
+//! The results of operations and queries.
 
 #[cfg(doc)]
 use crate::operation::{KvOperation, KvQuestion};
@@ -6,46 +6,46 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::Answer;
 use outvote_types::{DecodeError, decode};
 
-/// The answer to a [`KvOperation`] or a [`KvQuestion`].
+/// The result of a [`KvOperation`] or a [`KvQuestion`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum KvAnswer {
-    /// The value stands as asked.
+    /// The requested change was applied.
     Stored,
-    /// Nothing was changed, since something else was there.
+    /// A compare-and-set changed nothing, because the current value was not the expected one.
     Mismatch {
-        /// What was there.
+        /// The current value, or `None` if the key does not exist.
         found: Option<Vec<u8>>,
     },
-    /// The key is gone.
+    /// The key no longer exists.
     Deleted {
-        /// Whether it was there.
+        /// Whether the key existed before.
         existed: bool,
     },
-    /// What stands under the key.
+    /// The key's value, or `None` if the key does not exist.
     Value(Option<Vec<u8>>),
 }
 
-/// Why there is no [`KvAnswer`].
+/// An error in obtaining a [`KvAnswer`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KvError {
-    /// All honest replicas refused alike.
+    /// The cluster rejected the operation or query. All honest replicas reject it identically.
     #[error("refused: {message} ({code})")]
     Refused {
-        /// A stable word for programs: `malformed`, or the name of a limit.
+        /// A stable error code: `malformed`, or the name of the exceeded limit.
         code: String,
-        /// A sentence for people.
+        /// A human-readable explanation.
         message: String,
     },
-    /// The answer is no answer of this application.
+    /// The result cannot be decoded, so the cluster must be running a different application.
     #[error("the cluster does not run the key-value application: {0}")]
     Foreign(#[from] DecodeError),
 }
 
 impl KvAnswer {
-    /// Reads what the cluster answered.
+    /// Decodes the cluster's result.
     ///
     /// # Errors
-    /// When the cluster refused the operation, or runs another application.
+    /// Fails if the cluster rejected the operation or runs a different application.
     pub fn parse(answer: &Answer) -> Result<Self, KvError> {
         match answer {
             Answer::Done(bytes) => Ok(decode(bytes)?),

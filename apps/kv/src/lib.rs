@@ -1,9 +1,12 @@
-//! A key-value application: example and benchmark load. Its own tests are of single operations, and
-//! `outvote kv` is tested at a live cluster with rivals for one key; whole histories are judged for
-//! linearizability by `cargo xtask torture`.
+//! A replicated key-value store that serves as an example and as the benchmark workload. This crate
+//! is internal to Outvote; applications should depend on `outvote` instead.
 //!
-//! [`Kv`] is what replicas run. Clients send an encoded [`KvOperation`], or an encoded
-//! [`KvQuestion`] as a query, and read the reply with [`KvAnswer::parse`].
+//! [`Kv`] is the state machine that replicas run. Clients submit an encoded [`KvOperation`], or
+//! send an encoded [`KvQuestion`] as a query, and decode the result with [`KvAnswer::parse`].
+//!
+//! This crate's tests cover single operations. `outvote kv` is tested on a live cluster with
+//! clients competing for one key, and `cargo xtask torture` checks whole histories for
+//! linearizability.
 
 mod answer;
 mod machine;

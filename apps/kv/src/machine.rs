@@ -1,4 +1,4 @@
-//! The state machine: what operations do to the state and what questions read from it.
+//! The state machine, which applies operations and answers queries.
 
 use crate::answer::KvAnswer;
 use crate::operation::{KvOperation, KvQuestion};
@@ -6,7 +6,7 @@ use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::codec::encode_into;
 use outvote_types::decode;
 
-/// The state machine.
+/// The key-value store's replicated state machine.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Kv;
 
@@ -30,20 +30,21 @@ impl Application for Kv {
     }
 }
 
-/// What most operations are, read from where it lies: key and value of a [`KvOperation::Put`].
+/// Parses a [`KvOperation::Put`] into its key and value without copying. This is a fast path for
+/// the most common operation.
 fn put_in(operation: &[u8]) -> Option<(&[u8], &[u8])> {
     let (key, rest) = piece(operation.strip_prefix(&[0])?)?;
     let (value, rest) = piece(rest)?;
     rest.is_empty().then_some((key, value))
 }
 
-/// Bytes behind their length, and the rest.
+/// Splits off a length-prefixed byte string, and returns it with the remaining bytes.
 fn piece(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
     rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)
 }
 
-/// The answer in no more room than it needs: each is kept for a while.
+/// Encodes a result without reserving extra capacity, because results stay in memory for a while.
 fn told(answer: &KvAnswer) -> Answer {
     let mut bytes = Vec::new();
     encode_into(answer, &mut bytes);

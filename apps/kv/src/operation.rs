@@ -1,58 +1,58 @@
-//! What a client asks of the store: operations that change it, questions that only read.
+//! The client requests: operations that change the store, and queries that only read it.
 
 #[cfg(doc)]
 use crate::answer::KvAnswer;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::encode;
 
-/// What changes the store. Keys have at most 1023 bytes; key and value together at most 68 KiB, as
-/// any operation.
+/// An operation that changes the store. A key may have at most 1023 bytes. Like any operation, key
+/// and value together may have at most 68 KiB.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum KvOperation {
-    /// Stores a value, whatever was there. Answered by [`KvAnswer::Stored`].
+    /// Stores a value, replacing any existing one. The result is [`KvAnswer::Stored`].
     Put {
-        /// Under which key.
+        /// The key to write.
         #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
         key: Vec<u8>,
-        /// The value.
+        /// The value to store.
         #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
         value: Vec<u8>,
     },
-    /// Compare and set: changes the value only if it is the expected one. Answered by
-    /// [`KvAnswer::Stored`] or [`KvAnswer::Mismatch`]. Replicas read all of what is there, however
-    /// short the operation is: 70 µs for 68 KiB.
+    /// Compare-and-set: changes the value only if it equals `expected`. The result is
+    /// [`KvAnswer::Stored`] or [`KvAnswer::Mismatch`]. Replicas read the whole current value even
+    /// for a short operation, which takes 70 µs for 68 KiB.
     Cas {
-        /// Which key.
+        /// The key to compare and set.
         #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
         key: Vec<u8>,
-        /// What must be there; `None` for nothing.
+        /// The expected current value, or `None` if the key must not exist.
         #[borsh(deserialize_with = "outvote_types::bounded::maybe_bytes")]
         expected: Option<Vec<u8>>,
-        /// What shall be there; `None` for nothing.
+        /// The new value, or `None` to delete the key.
         #[borsh(deserialize_with = "outvote_types::bounded::maybe_bytes")]
         value: Option<Vec<u8>>,
     },
-    /// Removes a key. Answered by [`KvAnswer::Deleted`].
+    /// Removes a key. The result is [`KvAnswer::Deleted`].
     Delete {
-        /// Which key.
+        /// The key to remove.
         #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
         key: Vec<u8>,
     },
 }
 
-/// What only reads.
+/// A read-only query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum KvQuestion {
-    /// The value under a key. Answered by [`KvAnswer::Value`].
+    /// Reads a key's value. The result is [`KvAnswer::Value`].
     Get {
-        /// Which key.
+        /// The key to read.
         #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
         key: Vec<u8>,
     },
 }
 
 impl KvOperation {
-    /// The operation's bytes.
+    /// Encodes the operation for submitting it to the cluster.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
@@ -60,7 +60,7 @@ impl KvOperation {
 }
 
 impl KvQuestion {
-    /// The question's bytes, for a query, ordered or not.
+    /// Encodes the query, for either an ordered or an unordered read.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
