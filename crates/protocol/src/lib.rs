@@ -10,13 +10,9 @@
 //! inputs, and these modules in order. Only the first two can break safety.
 //!
 //! 1. `agreement`: proposing, the two rounds of voting, and the view change.
-//!
 //! 2. `durable`: the state that must be on disk before a vote is sent, and crash recovery.
-//!
 //! 3. `leadership`: timeouts and other reasons to replace the leader.
-//!
 //! 4. `requests`: the pool of pending client requests.
-//!
 //! 5. `catch_up`: checkpoints, and fetching missing blocks or state.
 #![no_std]
 

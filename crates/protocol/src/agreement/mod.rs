@@ -1,17 +1,14 @@
 //! The BFT agreement algorithm. Only bugs here or in `durable` can break safety.
 //!
-//! The examples assume four replicas, of which one may lie and any three are a quorum. Any two
-//! quorums then share an honest replica, which never signs two contradictory votes. `docs/bft.md`
+//! Every decision needs votes from a *quorum*, such as three of four replicas when one may lie. Any
+//! two quorums share an honest replica, which never signs two contradictory votes. `docs/bft.md`
 //! introduces the algorithm, and `docs/protocol.md` has the safety argument.
 //!
 //! A block is committed in four steps. Read the modules in this order:
 //!
 //! 1. `propose`: the leader signs a block of requests. `header` receives it.
-//!
 //! 2. `prepare`: replicas vote PREPARE, so that at most one block per slot is certified.
-//!
 //! 3. `certificate`: replicas lock that block and vote COMMIT, so that it survives a leader change.
-//!
 //! 4. `commit`: a quorum of COMMIT votes makes the block final, and it is executed.
 //!
 //! If the leader fails, `view_change` moves to the next leader, and `new_view` checks that this
