@@ -16,6 +16,7 @@ pub struct Row {
 
 const TYPES: &str = "outvote-types";
 const BOUNDS: &str = "outvote-bounds";
+const FSYNC: &str = "outvote-fsync";
 const PROTOCOL: &str = "outvote-protocol";
 const CRYPTO: &str = "outvote-crypto";
 const REPLICA: &str = "outvote-replica";
@@ -50,6 +51,7 @@ pub(crate) const TABLE: &[Row] = &[
     },
     // Means for all: they know nothing of what they bound.
     Row { name: BOUNDS, may_name: &[], may_use: Some(&[]), must_not_reach: &[] },
+    Row { name: FSYNC, may_name: &[], may_use: Some(&["rustix"]), must_not_reach: &[] },
     Row {
         name: PROTOCOL,
         may_name: &[TYPES],
@@ -57,7 +59,12 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: Some(&["borsh"]),
         must_not_reach: &["tokio", "rand", "getrandom", "curve25519-dalek", "aws-lc-rs"],
     },
-    Row { name: CRYPTO, may_name: &[TYPES, BOUNDS], may_use: None, must_not_reach: &[PROTOCOL, "tokio"] },
+    Row {
+        name: CRYPTO,
+        may_name: &[FSYNC, TYPES, BOUNDS],
+        may_use: None,
+        must_not_reach: &[PROTOCOL, "tokio"],
+    },
     Row {
         name: REPLICA,
         may_name: &[PROTOCOL, CRYPTO, TYPES],
@@ -88,13 +95,15 @@ pub(crate) const TABLE: &[Row] = &[
     Row { name: TRANSPORT, may_name: &[CRYPTO, TYPES, BOUNDS], may_use: None, must_not_reach: &[PROTOCOL] },
     Row {
         name: CLIENT,
-        may_name: &[SESSION, TRANSPORT, CRYPTO, TYPES, BOUNDS],
+        may_name: &[FSYNC, SESSION, TRANSPORT, CRYPTO, TYPES, BOUNDS],
         may_use: None,
         must_not_reach: &[PROTOCOL, NODE],
     },
     Row {
         name: NODE,
-        may_name: &[REPLICA, LEDGER, SESSION, STORAGE, WAL, TRANSPORT, CRYPTO, TYPES, BOUNDS, ADVERSARY],
+        may_name: &[
+            FSYNC, REPLICA, LEDGER, SESSION, STORAGE, WAL, TRANSPORT, CRYPTO, TYPES, BOUNDS, ADVERSARY,
+        ],
         may_use: None,
         must_not_reach: &[SIM],
     },
@@ -108,7 +117,7 @@ pub(crate) const TABLE: &[Row] = &[
     // name it themselves.
     Row {
         name: CHAT,
-        may_name: &[LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
+        may_name: &[FSYNC, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
         may_use: None,
         must_not_reach: &[SIM],
     },
@@ -150,13 +159,13 @@ pub(crate) const TABLE: &[Row] = &[
     // for a terminal.
     Row {
         name: COMMAND,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, CHAT],
+        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, CHAT],
         may_use: None,
         must_not_reach: &[SIM, BENCH],
     },
     Row {
         name: TERMINAL,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, COMMAND, CHAT],
+        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, COMMAND, CHAT],
         may_use: None,
         must_not_reach: &[SIM, BENCH],
     },

@@ -162,7 +162,7 @@ impl Identities {
             linked => linked.map(|()| true),
         };
         let _ = fs::remove_file(&draft);
-        let synced = linked.and_then(|is_kept| File::open(&self.folder)?.sync_all().map(|()| is_kept));
+        let synced = linked.and_then(|is_kept| outvote_fsync::sync_directory(&self.folder).map(|()| is_kept));
         synced.map_err(|error| files::cannot("write", &path, &error))
     }
 

@@ -117,13 +117,13 @@ impl KeyFile {
         text.extend_from_slice(b"\npublic ");
         text.extend_from_slice(pair.public_key().to_hex().as_bytes());
         text.push(b'\n');
-        file.write_all(&text).and_then(|()| file.sync_all()).map_err(|error| {
+        file.write_all(&text).and_then(|()| outvote_fsync::sync_all(&file)).map_err(|error| {
             // Remove the partial file, which is useless and would make the next attempt fail.
             let _ = fs::remove_file(path);
             io("write")(error)
         })?;
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        File::open(folder).and_then(|folder| folder.sync_all()).map_err(io("flush the folder of"))
+        outvote_fsync::sync_directory(folder).map_err(io("flush the folder of"))
     }
 
     /// Parses the contents of a key file. `path` is only used in error messages.

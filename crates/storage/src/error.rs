@@ -133,6 +133,8 @@ pub enum Cause {
     Exists,
     /// The process has too many open files.
     OpenFiles,
+    /// The file system does not implement the operation, as with a full flush on a network volume.
+    Unsupported,
     /// A device failure or any other error, with the operating system's message.
     Device(String),
 }
@@ -152,6 +154,9 @@ impl fmt::Display for Cause {
             Self::OpenFiles => {
                 formatter.write_str("too many open files; raise the limit (ulimit -n) and start again")
             }
+            Self::Unsupported => formatter.write_str(
+                "this file system does not support that; move the replica directory to a local disk",
+            ),
             Self::Device(text) => {
                 write!(formatter, "{text}; check the disk (its cable, its health, its log), then start again")
             }
@@ -168,6 +173,7 @@ impl From<&io::Error> for Cause {
             io::ErrorKind::NotFound => Self::Missing,
             io::ErrorKind::AlreadyExists => Self::Exists,
             _ if error.raw_os_error() == Some(rustix::io::Errno::MFILE.raw_os_error()) => Self::OpenFiles,
+            _ if error.raw_os_error() == Some(rustix::io::Errno::NOTSUP.raw_os_error()) => Self::Unsupported,
             _ => Self::Device(error.to_string()),
         }
     }

@@ -107,7 +107,7 @@ fn token(path: &Path) -> io::Result<String> {
         let random = KeyPair::generate().map_err(|error| io::Error::other(error.to_string()))?;
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
         writeln!(file, "{}", hex::encode(&random.seed()[..]))?;
-        file.sync_all()?;
+        outvote_fsync::sync_all(&file)?;
     }
     let token = fs::read_to_string(path)?.trim().to_string();
     let is_long = token.len() >= TOKEN_BYTES;

@@ -76,13 +76,14 @@ impl Outbox {
         let draft = with_ending(&self.path, &format!(".new{writer}"));
         let _ = fs::remove_file(&draft);
         let mut file = OpenOptions::new().write(true).create_new(true).mode(OWNER_ONLY).open(&draft)?;
-        let written = file.write_all(&serde_json::to_vec(contents)?).and_then(|()| file.sync_all());
+        let written =
+            file.write_all(&serde_json::to_vec(contents)?).and_then(|()| outvote_fsync::sync_all(&file));
         if let Err(error) = written.and_then(|()| fs::rename(&draft, &self.path)) {
             let _ = fs::remove_file(&draft);
             return Err(error);
         }
         let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+        outvote_fsync::sync_directory(folder.unwrap_or(Path::new(".")))
     }
 
     /// Waits for this process's turn. None where the file system gives no lock.

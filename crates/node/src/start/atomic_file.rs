@@ -59,7 +59,7 @@ impl Finished<'_> {
         fs::rename(place, path)?;
         *self.is_over = true;
         let above = path.parent().filter(|above| !above.as_os_str().is_empty());
-        File::open(above.unwrap_or(Path::new(".")))?.sync_all()
+        outvote_fsync::sync_directory(above.unwrap_or(Path::new(".")))
     }
 }
 
@@ -108,7 +108,7 @@ impl Draft {
     /// # Errors
     /// As [`Draft::keep`].
     pub fn finish(&self) -> io::Result<Finished<'_>> {
-        self.file.sync_all()?;
+        outvote_fsync::sync_all(&self.file)?;
         let is_over = self.is_over();
         if *is_over {
             return Err(io::Error::new(ErrorKind::Interrupted, "it was given up"));

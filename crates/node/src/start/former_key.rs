@@ -1,7 +1,7 @@
 //! Deletes the consensus key of a replica that has left the committee (H21). The key could
 //! otherwise sign messages for its old epoch forever.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::Path;
 
@@ -32,5 +32,5 @@ pub(super) fn delete(path: &Path) {
 
 fn remove(path: &Path) -> io::Result<()> {
     fs::remove_file(path)?;
-    File::open(path.parent().unwrap_or(path))?.sync_all()
+    outvote_fsync::sync_directory(path.parent().unwrap_or(path))
 }

@@ -54,7 +54,8 @@ pub fn found_homes(
     })?;
     for home in others {
         found(home, &application, |path| {
-            let copied = fs::copy(folder.state_path(), path).and_then(|_| File::open(path)?.sync_all());
+            let copied =
+                fs::copy(folder.state_path(), path).and_then(|_| outvote_fsync::sync_all(&File::open(path)?));
             Ok(copied.map_err(|source| NodeError::Write { path: path.into(), source })?)
         })?;
     }

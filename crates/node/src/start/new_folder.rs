@@ -32,7 +32,7 @@ pub fn abandon(root: &Path) -> Result<(), NodeError> {
 /// last file and this.
 pub fn confirm(root: &Path) {
     // Where it cannot be taken away, nothing else can.
-    let _ = fs::remove_file(root.join(MARK)).and_then(|()| File::open(root)?.sync_all());
+    let _ = fs::remove_file(root.join(MARK)).and_then(|()| outvote_fsync::sync_directory(root));
 }
 
 /// Something in a folder that is neither a part nor nobody's: with it there, no other folder can be
@@ -107,7 +107,7 @@ impl NewFolder {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             done => done,
         };
-        let done = unmarked.and_then(|()| File::open(&self.root)?.sync_all());
+        let done = unmarked.and_then(|()| outvote_fsync::sync_directory(&self.root));
         done.map_err(|source| NodeError::Write { path: self.root.clone(), source })
     }
 

@@ -177,6 +177,7 @@ pub(crate) fn create_folder(folder: &Path) -> Result<(), StorageError> {
 }
 
 /// Makes a directory's entries durable (fsync).
+#[allow(clippy::disallowed_methods, reason = "replica data needs a full flush, with no fallback")]
 pub(crate) fn sync_folder(folder: &Path) -> Result<(), StorageError> {
     let result = File::open(folder).and_then(|open| open.sync_all());
     result.map_err(|error| StorageError::io("sync", folder.display(), &error))
@@ -249,6 +250,7 @@ impl Disk for RealDisk {
         self.poison.keep(result)
     }
 
+    #[allow(clippy::disallowed_methods, reason = "replica data needs a full flush, with no fallback")]
     fn sync_data(&mut self, file: &str) -> Result<(), StorageError> {
         let result = self.with_file("sync", file, |handle| {
             handle.file.sync_data()?;

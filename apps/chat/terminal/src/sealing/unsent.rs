@@ -96,9 +96,9 @@ impl Unsent {
             if is_unplaced {
                 write!(file, "\n{UNPLACED}")?;
             }
-            file.sync_all()?;
+            outvote_fsync::sync_all(&file)?;
             fs::rename(&draft, &path)?;
-            folder.sync_all().map(|()| file)
+            outvote_fsync::sync_all(&folder).map(|()| file)
         };
         let file = write().inspect_err(|_| drop(fs::remove_file(&draft))).map_err(cannot)?;
         Ok(Waiting { number, file: Some((file, path)), ..Waiting::in_memory(operation, is_unplaced) })
@@ -157,7 +157,7 @@ impl Waiting {
     pub(super) fn note(&mut self, attempt: Attempt) -> Result<(), Failure> {
         if let Some((file, path)) = &mut self.file {
             let line = format!("\n{} {}", attempt.after, attempt.content.to_hex());
-            let written = file.write_all(line.as_bytes()).and_then(|()| file.sync_all());
+            let written = file.write_all(line.as_bytes()).and_then(|()| outvote_fsync::sync_all(file));
             written.map_err(|error| files::cannot("write", path, &error))?;
         }
         self.attempts.push(attempt);

@@ -221,6 +221,7 @@ fn flush_time(path: &Path) -> std::io::Result<Duration> {
     heard.recv_timeout(FLUSHES_PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
 }
 
+#[allow(clippy::disallowed_methods, reason = "measures the full flush that replica data needs")]
 fn time_flushes(probe: &Path) -> std::io::Result<Duration> {
     let mut file = File::create(probe)?;
     let mut times = Vec::new();
