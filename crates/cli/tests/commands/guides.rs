@@ -5,12 +5,10 @@
 //! member's name and the link, and sends the public files between the members. `cargo install` is
 //! replaced by the binary under test. Without systemd, the service's `ExecStart` is run directly.
 
-mod hosts;
-
 use crate::common::running::PATIENCE;
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{PROGRAM, until};
-use hosts::{Host, Network};
+use crate::hosts::{Host, Network};
 use serde_json::Value;
 use std::fs;
 

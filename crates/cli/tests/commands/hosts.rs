@@ -20,22 +20,22 @@ const PRIVATE_SYSTEM: &str = "mkdir .system && mount -t tmpfs tmpfs .system && m
 for d in /etc /var/lib /var/log /usr/local/bin; do mkdir -p .system$d/upper .system$d/work && \
 mount -t overlay overlay -o lowerdir=$d,upperdir=$PWD/.system$d/upper,workdir=$PWD/.system$d/work $d || return 1; done";
 
-pub(super) struct Network {
+pub(crate) struct Network {
     hosts: BTreeMap<String, Host>,
     _switch: Host,
     _directory: TempDir,
 }
 
-pub(super) struct Host {
+pub(crate) struct Host {
     /// The user's home and working directory.
-    pub(super) directory: PathBuf,
+    pub(crate) directory: PathBuf,
     shell: Child,
     statuses: BufReader<ChildStdout>,
 }
 
 impl Network {
     /// Creates a host `NAME.example.org` for each name. The error names what this machine lacks.
-    pub(super) fn create(names: &[&str], programs: &[&str]) -> Result<Self, String> {
+    pub(crate) fn create(names: &[&str], programs: &[&str]) -> Result<Self, String> {
         let succeeds = |script: &str| {
             let output = Command::new("sh").args(["-c", script]).env("PATH", SYSTEM_PATH).output();
             output.is_ok_and(|output| ended(output).code == 0)
@@ -73,7 +73,7 @@ impl Network {
         Ok(Self { hosts, _switch: switch, _directory: directory })
     }
 
-    pub(super) fn host(&mut self, name: &str) -> &mut Host {
+    pub(crate) fn host(&mut self, name: &str) -> &mut Host {
         self.hosts.get_mut(name).unwrap_or_else(|| panic!("there is no host {name}"))
     }
 }
@@ -92,7 +92,7 @@ impl Host {
     }
 
     /// Runs one command per line, expects each to succeed, and returns their combined output.
-    pub(super) fn run(&mut self, code: &str) -> String {
+    pub(crate) fn run(&mut self, code: &str) -> String {
         self.try_run(code)
             .unwrap_or_else(|output| panic!("in {}:\n{code}\n{output}", self.directory.display()))
     }
@@ -108,12 +108,12 @@ impl Host {
     }
 
     /// Runs commands in the background, as if in a terminal of their own.
-    pub(super) fn start(&mut self, code: &str) {
+    pub(crate) fn start(&mut self, code: &str) {
         self.write_script(".background", code);
         self.run("(. ~/.background) >~/.background-output 2>&1 &");
     }
 
-    pub(super) fn background_output(&self) -> String {
+    pub(crate) fn background_output(&self) -> String {
         fs::read_to_string(self.directory.join(".background-output")).unwrap_or_default()
     }
 
