@@ -77,6 +77,13 @@ pub fn read(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     })
 }
 
+/// Reads a file that only saves the program some work. Returns `None` if the file is missing,
+/// unreadable or longer than [`SECRETS_BYTES_MAX`].
+#[must_use]
+pub fn read_cache(path: &Path) -> Option<Vec<u8>> {
+    text_file::read_bytes(path, SECRETS_BYTES_MAX).ok()
+}
+
 /// Reads a receipt or a piece of evidence. A file that cannot be one fails with exit code 1, as an
 /// invalid proof does.
 pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {

@@ -65,7 +65,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
     // The file itself: the committee's identity does not cover what people call its machines.
     let path = Home::new(handle.home()).present_committee();
-    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let text = outvote_node::text_file::read(&path, outvote_session::borders::MAX_CHARACTERS as u64)
+        .unwrap_or_default();
     let names = if committee.epoch.0 == 0 { machine_names(&text) } else { handle.machine_names() };
     let members: Vec<Value> = committee
         .members

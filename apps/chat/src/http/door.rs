@@ -109,7 +109,7 @@ fn token(path: &Path) -> io::Result<String> {
         writeln!(file, "{}", hex::encode(&random.seed()[..]))?;
         outvote_fsync::sync_all(&file)?;
     }
-    let token = fs::read_to_string(path)?.trim().to_string();
+    let token = outvote_node::text_file::read_small(path).map_err(io::Error::other)?.trim().to_string();
     let is_long = token.len() >= TOKEN_BYTES;
     is_long.then_some(token).ok_or_else(|| io::Error::other("it is too short: delete it, and start again"))
 }

@@ -76,7 +76,11 @@ impl Home {
     /// When they are other ones than before, and cannot be written.
     pub fn note_address(&self, address: &str, http: &str, name: &str) -> Result<(), NodeError> {
         let (path, text) = (self.address_file(), format!("{address}\n{http}\n{name}\n"));
-        if fs::read_to_string(&path).is_ok_and(|noted| noted == text) { Ok(()) } else { write(&path, &text) }
+        if text_file::read_small(&path).is_ok_and(|noted| noted == text) {
+            Ok(())
+        } else {
+            write(&path, &text)
+        }
     }
 
     /// Whether [`Home::note_address`] was called for it. Older programs did not.
@@ -86,7 +90,7 @@ impl Home {
     }
 
     pub(super) fn own_place(&self) -> Option<NotedPlace> {
-        let text = fs::read_to_string(self.address_file()).ok()?;
+        let text = text_file::read_small(&self.address_file()).ok()?;
         let mut lines = text.lines().map(String::from);
         let (address, http) = (lines.next()?, lines.next().unwrap_or_default());
         let age = fs::metadata(self.address_file()).ok()?.modified().ok()?.elapsed().unwrap_or_default();

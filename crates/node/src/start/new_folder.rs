@@ -166,7 +166,8 @@ fn remove(part: &Path, follows_links: bool) -> io::Result<()> {
         return fs::remove_file(part);
     }
     let is_ours = |name: &str| match name {
-        IGNORE_FILE => fs::read(part.join(name)).is_ok_and(|content| content == IGNORE_ALL),
+        IGNORE_FILE => super::text_file::read_bytes(&part.join(name), IGNORE_ALL.len() as u64)
+            .is_ok_and(|content| content == IGNORE_ALL),
         _ => name.starts_with(MARK_PREFIX) || !is_nobodys(name),
     };
     for name in names_in(part)?.iter().filter(|name| is_ours(name)) {

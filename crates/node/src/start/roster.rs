@@ -1,8 +1,8 @@
 //! What a home holds of its members: the committee file that it was given, and in `data/` what has
 //! happened since. `config/` may be read-only.
 
-use super::atomic_file;
 use super::home::{Home, committee_text};
+use super::{atomic_file, text_file};
 use crate::process::{Identity, NO_PLACE, NodeError};
 use crate::serving::{AddressBook, Board, Known};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -21,6 +21,8 @@ use std::sync::Arc;
 const PRESENT: &str = "data/committee.toml";
 /// What is open: [`Notes`].
 const NOTES: &str = "data/changes";
+/// The size limit of that file. A longer file is ignored, like a damaged one.
+const NOTES_BYTES_MAX: u64 = 64 << 20;
 
 /// Since when members are away, by their consensus keys.
 pub(super) type Away = BTreeMap<PublicKey, WallTime>;
@@ -92,8 +94,9 @@ impl Roster {
         let (lineage, path) =
             kept.map_or_else(|| (given.lineage, home.committee()), |kept| (kept.lineage, path));
         let board = Board::new(Arc::new(lineage), addresses);
-        let notes =
-            std::fs::read(home.root().join(NOTES)).ok().and_then(|bytes| decode::<Notes>(&bytes).ok());
+        let notes = text_file::read_bytes(&home.root().join(NOTES), NOTES_BYTES_MAX)
+            .ok()
+            .and_then(|bytes| decode::<Notes>(&bytes).ok());
         let Notes { tidings, fork, away } = notes.unwrap_or_default();
         let fork = Tidings { borders: BoundedVec::truncated(fork), ..Tidings::default() };
         // What does not hold is left out.

@@ -24,7 +24,7 @@ impl StartOver {
     /// The wish in this folder, if there is one.
     #[must_use]
     pub fn read(folder: &Path) -> Option<Self> {
-        let text = fs::read_to_string(folder.join(START_OVER_FILE)).ok()?;
+        let text = super::text_file::read_small(&folder.join(START_OVER_FILE)).ok()?;
         let (due_ms, by) = text.split_once(' ').unwrap_or_default();
         let due = Duration::from_millis(due_ms.parse().unwrap_or(0));
         Some(Self { by: by.into(), wait: due.saturating_sub(since_1970()) })

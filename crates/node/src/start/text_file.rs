@@ -46,10 +46,30 @@ pub fn read(path: &Path, bytes_max: u64) -> Result<String, Unread> {
 /// # Errors
 /// As [`read`].
 pub fn read_open(file: File, bytes_max: u64) -> Result<String, Unread> {
+    decode(bounded(file, bytes_max)?)
+}
+
+/// Reads a small text file that the program wrote itself, up to 1 MiB.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_small(path: &Path) -> Result<String, Unread> {
+    read(path, TEXT_BYTES_MAX)
+}
+
+/// Reads a binary file of at most `bytes_max` bytes.
+///
+/// # Errors
+/// Fails if the file cannot be read or is longer.
+pub fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Unread> {
+    bounded(File::open(path)?, bytes_max)
+}
+
+fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, Unread> {
     let mut bytes = Vec::new();
     // One byte more than the bound tells that there is more; nothing longer is ever held.
     file.take(bytes_max + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > bytes_max { Err(Unread::TooLong { bytes_max }) } else { decode(bytes) }
+    if bytes.len() as u64 > bytes_max { Err(Unread::TooLong { bytes_max }) } else { Ok(bytes) }
 }
 
 /// The text in these bytes: UTF-8, or UTF-16 where they are that. A byte order mark is no part of

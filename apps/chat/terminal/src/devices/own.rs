@@ -125,7 +125,7 @@ pub(super) fn lie(claim: impl std::fmt::Display) -> Failure {
 
 /// The lists that [`Own::keep`] stored. Unreadable ones are fetched and verified again.
 pub(super) fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
-    decode(&std::fs::read(speaker.notes(DEVICES).ok()??).ok()?).ok()
+    decode(&files::read_cache(&speaker.notes(DEVICES).ok()??)?).ok()
 }
 
 /// Whose device the speaker's is, if it is known here that they have lists.

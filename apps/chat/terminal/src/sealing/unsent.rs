@@ -69,7 +69,7 @@ impl Unsent {
 
     /// Those of these attempts that are not known to be refused.
     pub(super) fn unrefused(&self, attempts: &[Attempt]) -> Vec<Attempt> {
-        let refused = fs::read_to_string(self.0.join(REFUSED)).unwrap_or_default();
+        let refused = files::read(&self.0.join(REFUSED), files::SECRETS_BYTES_MAX).unwrap_or_default();
         attempts.iter().copied().filter(|attempt| !refused.contains(&attempt.content.to_hex())).collect()
     }
 

@@ -147,7 +147,7 @@ fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
     let Ok(lock) = File::open(&file) else { return };
     // On NFS a file that is open for reading takes a shared lock only.
     let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
-    let holder = fs::read_to_string(&file).unwrap_or_default();
+    let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
     findings.push(Finding::well(
         format!("{name}: process"),
         if is_used {
