@@ -1,4 +1,4 @@
-//! What people are told.
+//! The responses that clients receive for operations and queries.
 
 use crate::devices::{OfferView, OwnDevices, PersonDevices, as_hexes};
 use crate::invitation_state::{InvitationStatus, InvitationView, SeatView};
@@ -17,428 +17,433 @@ fn hex_optional_key<S: Serializer>(key: &Option<PublicKey>, serializer: S) -> Re
     Serialize::serialize(&key.map(|key| key.to_hex()), serializer)
 }
 
-/// A room as it is shown.
+/// A room's metadata, as returned by a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct RoomView {
-    /// Its name.
+    /// The room's name.
     pub room: String,
-    /// For whom it is.
+    /// Whether the room is public or private.
     pub access: Access,
-    /// Its owner's key.
+    /// The public key of the room's owner.
     #[serde(serialize_with = "hex_key")]
     pub owner: PublicKey,
-    /// Its owner's name.
+    /// The name of the room's owner.
     pub owner_name: String,
-    /// When it was opened, microseconds since the Unix epoch; 0 for the lobby of a chat in which
-    /// nothing has happened yet.
+    /// When the room was created, in microseconds since the Unix epoch. It is 0 for the lobby until
+    /// the chat's first operation.
     pub created_us: u64,
-    /// The index that its next message will get, which is the number of messages.
+    /// The index of the room's next message, which equals the number of messages so far.
     pub next_index: u64,
     /// The number of members.
     pub members: u64,
 }
 
-/// A member as it is shown.
+/// A member of a room, as returned by a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct MemberView {
-    /// The key.
+    /// The member's public key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The name.
+    /// The member's name.
     pub name: String,
-    /// Since when, microseconds since the Unix epoch.
+    /// When the member joined, in microseconds since the Unix epoch.
     pub since_us: u64,
 }
 
-/// A person as shown.
+/// A registered user, as returned by a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct IdentityView {
-    /// The name.
+    /// The user's name.
     pub name: String,
-    /// The key.
+    /// The public key that identifies the user.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// Since when, microseconds since the Unix epoch.
+    /// When the user registered, in microseconds since the Unix epoch.
     pub since_us: u64,
 }
 
-/// The answer to a [`crate::ChatOperation`] or a [`crate::ChatQuestion`].
+/// The successful response to a [`crate::ChatOperation`] or a [`crate::ChatQuestion`].
 ///
-/// Answers to operations have the operation's number, answers to questions count from 128.
-/// Those to concealed operations leave out rooms and people: see
-/// [`crate::ChatOperation::completed`].
+/// The result of an operation has the same variant number as the operation, and responses to
+/// queries are numbered from 128. The result of a concealed operation has empty room and user
+/// fields, which [`crate::ChatOperation::completed`] fills in.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum ChatAnswer {
-    /// The name is taken, by the author.
+    /// The name is now registered to the operation's author.
     Registered {
-        /// The name.
+        /// The registered name.
         name: String,
     } = 0,
-    /// The room is open.
+    /// The room was created.
     RoomCreated {
-        /// The room.
+        /// The room's name.
         room: String,
     } = 1,
-    /// The author is a member.
+    /// The author is now a member of the room.
     Joined {
-        /// The room.
+        /// The room's name.
         room: String,
     } = 2,
-    /// The author is no member any more.
+    /// The author has left the room.
     Left {
-        /// The room.
+        /// The room's name.
         room: String,
     } = 3,
-    /// The person is a member.
+    /// The invited user is now a member of the room.
     Invited {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Whose key.
+        /// The invited user's public key.
         #[serde(serialize_with = "hex_key")]
         member: PublicKey,
     } = 4,
-    /// The person is no member any more.
+    /// The user was removed from the room.
     Removed {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Whose key.
+        /// The removed user's public key.
         #[serde(serialize_with = "hex_key")]
         member: PublicKey,
     } = 5,
-    /// The message stands.
+    /// The message was appended to the room.
     Posted {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Its place in the room, from 0 without gaps.
+        /// The message's index in the room. Indices count from 0 without gaps.
         index: u64,
-        /// The block that holds it.
+        /// The sequence number of the block that contains the message.
         sequence: u64,
-        /// Its place among that block's results.
+        /// The message's position among that block's results.
         position: u32,
-        /// The agreed time, microseconds since the Unix epoch.
+        /// The block's timestamp, in microseconds since the Unix epoch.
         time_us: u64,
     } = 6,
-    /// Newer rules hold.
+    /// The chat was upgraded to a newer rules version.
     RulesUsed {
-        /// Which.
+        /// The rules version that is now in effect.
         version: u16,
     } = 7,
-    /// The device has that encryption key.
+    /// The device's new encryption key was stored.
     EncryptionKeySet {
-        /// Its version.
+        /// The version number of the encryption key.
         version: u32,
     } = 8,
-    /// The invitation link works.
+    /// The invitation link was created.
     TicketCreated {
-        /// The room that it opens.
+        /// The room to which the link admits people.
         room: String,
-        /// The public half of its key.
+        /// The link's public key.
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 9,
-    /// Somebody is a member.
+    /// A user joined a room through an invitation link.
     TicketRedeemed {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Whose key.
+        /// The user's public key.
         #[serde(serialize_with = "hex_key")]
         person: PublicKey,
-        /// Their name.
+        /// The user's name.
         name: String,
     } = 10,
-    /// The list of devices holds, or waits.
+    /// The new device list took effect, or is waiting for a second signature.
     DevicesSet {
-        /// Its number.
+        /// The number of the device list.
         number: u32,
-        /// Whether it counts only once a second device signs it.
+        /// True if the list takes effect only when a second device signs it.
         waits: bool,
     } = 11,
-    /// The invitation link works no more.
+    /// The invitation link was withdrawn.
     TicketRevoked {
-        /// The room that it opened.
+        /// The room to which the link admitted people.
         room: String,
-        /// The public half of its key.
+        /// The link's public key.
         #[serde(serialize_with = "hex_key")]
         key: PublicKey,
     } = 12,
-    /// The person is a member of the sealed room.
+    /// The user is now a member of the encrypted room.
     Admitted {} = 13,
-    /// The room has the new key.
+    /// The room key was rotated.
     KeyRotated {
-        /// Its number, from 1.
+        /// The number of the new room key, counting from 1.
         number: u64,
     } = 14,
-    /// The request stands.
+    /// The request for room keys was recorded.
     KeysRequested {} = 15,
-    /// The keys wait for their reader.
+    /// The shared room keys were stored for the recipient to fetch.
     KeysShared {} = 16,
-    /// The offer takes an answer.
+    /// The offer to pair a new device is open for a response.
     DeviceOffered {
-        /// Until when, microseconds since the Unix epoch.
+        /// When the offer expires, in microseconds since the Unix epoch.
         until_us: u64,
     } = 17,
-    /// This is the offer's one answer.
+    /// The new device's response was recorded. The pairing offer accepts no further response.
     DeviceProposed {} = 18,
-    /// The room of two people is there.
+    /// The direct message room exists, whether it was just created or existed before.
     DirectOpened {
-        /// What it is asked by.
+        /// The room's generated name, to be used in operations and queries.
         room: String,
-        /// The other one's key.
+        /// The other user's public key.
         #[serde(serialize_with = "hex_key")]
         person: PublicKey,
     } = 19,
-    /// The message is gone.
+    /// The message was deleted.
     MessageHidden {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// The message.
+        /// The deleted message's index.
         index: u64,
     } = 20,
-    /// The piece is stored, or another one is wanted.
+    /// The piece of the file was stored, or was ignored because another piece was expected.
     PieceStored {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// The file.
+        /// The file's digest.
         #[serde(serialize_with = "hex_digest")]
         file: Digest,
-        /// The piece that is wanted next; the number of pieces once all are there.
+        /// The number of the piece to upload next. Equals the piece count once the file is
+        /// complete.
         next: u16,
     } = 22,
-    /// The file is gone.
+    /// The file was deleted.
     FileDropped {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// The file.
+        /// The file's digest.
         #[serde(serialize_with = "hex_digest")]
         file: Digest,
     } = 23,
-    /// Somebody has that role.
+    /// A member's role was set.
     RoleSet {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Whose key.
+        /// The member's public key.
         #[serde(serialize_with = "hex_key")]
         person: PublicKey,
-        /// Which.
+        /// The member's new role.
         role: Role,
     } = 24,
-    /// Somebody may not do that for a time, or may again.
+    /// A user was muted or banned, or such a restriction was lifted.
     Restricted {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Whose key.
+        /// The affected user's public key.
         #[serde(serialize_with = "hex_key")]
         person: PublicKey,
-        /// What.
+        /// Whether the restriction is a mute or a ban.
         what: Restriction,
-        /// Until when, microseconds since the Unix epoch; 0 if it was lifted.
+        /// When the restriction ends, in microseconds since the Unix epoch, or 0 if it was lifted.
         until_us: u64,
     } = 25,
-    /// Somebody asked for a room without owners.
+    /// A member claimed ownership of a room whose owners are inactive.
     RoomClaimed {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// Who has the best right so far.
+        /// The best-placed claimant so far.
         #[serde(serialize_with = "hex_key")]
         owner: PublicKey,
-        /// From when on it is theirs: then it takes another claim by any member.
+        /// When the waiting period ends. After that, a further claim by any member transfers the
+        /// room to `owner`.
         from_us: u64,
     } = 26,
-    /// The room is shown as was asked. Answers stand in blocks, so this one leaves the title out.
+    /// The room's title was changed. The result omits the title, because results are public.
     RoomRenamed {
-        /// The room.
+        /// The room's name.
         room: String,
     } = 27,
-    /// The link of a machine's owner is known.
+    /// The invitation link for a replica's owner was registered.
     SeatOpened {} = 28,
-    /// Rooms by name.
+    /// A page of rooms, sorted by name.
     Rooms {
-        /// The rooms.
+        /// The rooms on this page.
         rooms: Vec<RoomView>,
-        /// Where the next page begins; `None` at the end. A page may be empty and not the last.
+        /// The cursor for the next page, or `None` on the last page. A page can be empty without
+        /// being the last.
         next: Option<String>,
     } = 128,
-    /// One room.
+    /// The metadata of a single room.
     Room {
-        /// The room.
+        /// The requested room.
         room: RoomView,
     } = 129,
-    /// Members by key.
+    /// A page of a room's members, sorted by public key.
     Members {
-        /// The members.
+        /// The members on this page.
         members: Vec<MemberView>,
-        /// Where the next page begins; `None` at the end.
+        /// The cursor for the next page, or `None` on the last page.
         #[serde(serialize_with = "hex_optional_key")]
         next: Option<PublicKey>,
     } = 130,
-    /// Messages, oldest first.
+    /// A page of messages, oldest first.
     History {
-        /// The messages.
+        /// The messages on this page.
         messages: Vec<MessageView>,
         /// The index that the room's next message will get.
         next_index: u64,
     } = 131,
-    /// A place in a room.
+    /// A message index in a room.
     Head {
-        /// The room.
+        /// The room's name.
         room: String,
-        /// The index.
+        /// The room's next index, or the index that an `IndexAt` query found.
         next_index: u64,
     } = 132,
-    /// One person.
+    /// A single registered user.
     Identity {
-        /// The person.
+        /// The requested user.
         identity: IdentityView,
     } = 133,
-    /// Which rules hold.
+    /// The chat's current rules version and time.
     Rules {
-        /// Which.
+        /// The rules version that is in effect.
         version: u16,
-        /// The chat's own time, up to a minute old, microseconds since the Unix epoch.
+        /// The time recorded in the chat's state, in microseconds since the Unix epoch. It is up to
+        /// a minute older than the last operation.
         time_us: u64,
     } = 134,
-    /// The reader's rooms, that with the latest message first.
+    /// The caller's rooms, most recently active first.
     MyRooms {
-        /// The rooms.
+        /// A summary of each room.
         rooms: Vec<RoomSummary>,
-        /// The names of those for which there was no room here.
+        /// The names of further rooms whose summaries did not fit into this response.
         others: Vec<String>,
     } = 135,
-    /// Entries, oldest first.
+    /// A page of a room's entries, oldest first.
     Entries {
-        /// The entries.
+        /// The entries on this page.
         entries: Vec<EntryView>,
         /// The index that the room's next entry will get.
         next_index: u64,
     } = 136,
-    /// People of a room by key.
+    /// A page of a room's members with their roles, sorted by public key.
     People {
-        /// The people.
+        /// The members on this page.
         people: Vec<PersonInRoom>,
-        /// On the first page: who is banned, and until when.
+        /// The banned users and the end of each ban. Only the first page includes them.
         banned: Vec<BannedPerson>,
-        /// Where the next page begins; `None` at the end.
+        /// The cursor for the next page, or `None` on the last page.
         #[serde(serialize_with = "hex_optional_key")]
         next: Option<PublicKey>,
     } = 137,
-    /// People by name.
+    /// A page of registered users, sorted by name.
     Directory {
-        /// The people.
+        /// The users on this page.
         people: Vec<IdentityView>,
-        /// Where the next page begins; `None` at the end.
+        /// The cursor for the next page, or `None` on the last page.
         next: Option<String>,
     } = 138,
-    /// Pieces of a file.
+    /// Consecutive pieces of a file.
     File {
-        /// Bytes of the whole file.
+        /// The size of the whole file in bytes.
         size: u32,
-        /// The pieces, one behind the other.
+        /// The pieces, concatenated.
         #[serde(serialize_with = "hex_bytes")]
         data: Vec<u8>,
-        /// Which piece comes next; `None` at the end.
+        /// The number of the next piece to fetch, or `None` at the end of the file.
         next: Option<u16>,
     } = 139,
-    /// One room.
+    /// The summary of a single room.
     Summary {
-        /// The room.
+        /// The requested room's summary.
         summary: Box<RoomSummary>,
     } = 140,
-    /// Invitation links to a room, the latest first.
+    /// A room's invitation links, newest first.
     Tickets {
-        /// The invitations.
+        /// The links that the caller may see.
         tickets: Vec<InvitationView>,
     } = 141,
-    /// One invitation link.
+    /// The status of a single invitation link.
     Ticket {
-        /// How it stands.
+        /// The link's status.
         ticket: InvitationStatus,
     } = 142,
-    /// How rooms are shown.
+    /// The display titles of rooms.
     Titles {
-        /// Of the rooms that have a title and are open to the asker.
+        /// One item for each requested room that has a title and that the caller may see.
         titles: Vec<RoomTitle>,
     } = 143,
-    /// Whose the machines are.
+    /// The users who own the replicas.
     Seats {
-        /// One for each member, by number.
+        /// One item for each replica, in order of replica ID.
         seats: Vec<SeatView>,
     } = 144,
-    /// Lists of devices.
+    /// The device lists of users.
     Devices {
-        /// As they were asked for. Where the answer was full, those at the end are missing.
+        /// The users in the order requested. The last ones are missing if the response reached its
+        /// size limit.
         people: Vec<PersonDevices>,
     } = 147,
-    /// Whose the asker's key is.
+    /// The user to whom the key that signed the query belongs.
     MyDevices {
-        /// The person, and how their list stands.
+        /// The user and the status of their device list.
         own: OwnDevices,
     } = 148,
-    /// An offer to another device.
+    /// An offer to pair a new device.
     Offer {
-        /// `None` where it is over, or not the asker's.
+        /// The offer, or `None` if it has ended or does not belong to the caller.
         offer: Option<OfferView>,
     } = 149,
-    /// Whose keys are.
+    /// The users to whom the requested keys belong.
     Whose {
-        /// For each key its person, if it has one.
+        /// For each requested key, its user, or `None` if the key is unknown.
         #[serde(serialize_with = "as_hexes")]
         people: Vec<Option<PublicKey>>,
     } = 150,
-    /// How sealed rooms stand.
+    /// The status of encrypted rooms.
     Seals {
-        /// Of the rooms that are sealed and open to the asker.
+        /// One item for each requested room that is encrypted and that the caller may see.
         #[serde(serialize_with = "crate::views::hex_encoded")]
         seals: Vec<crate::sealed::Seal>,
     } = 153,
-    /// What the next rotation has to name.
+    /// The values that the room's next key rotation must refer to.
     Roster {
-        /// The roster, and its encryption keys.
+        /// The current roster and its members' encryption keys.
         #[serde(serialize_with = "crate::views::hex_encoded")]
         next: crate::sealed::NextRoster,
     } = 154,
-    /// Rotations, oldest first and without gaps.
+    /// A page of a room's key rotations, oldest first and without gaps.
     Rotations {
-        /// The rotations.
+        /// The rotations on this page.
         #[serde(serialize_with = "crate::views::hex_encoded")]
         rotations: Vec<crate::sealed::Rotation>,
-        /// The number of the room's newest one.
+        /// The number of the room's newest rotation.
         newest: u64,
     } = 155,
-    /// What was shared with one key.
+    /// A page of the room keys that were shared with one device or recovery code.
     SharedKeys {
-        /// The shares; none at the end.
+        /// The shares on this page. An empty list means that there are no more.
         #[serde(serialize_with = "crate::views::hex_encoded")]
         shares: Vec<crate::sealed::Share>,
     } = 156,
-    /// Who waits for room keys.
+    /// The devices that are waiting for room keys.
     KeyRequests {
-        /// One for each device.
+        /// One request for each waiting device.
         #[serde(serialize_with = "crate::views::hex_encoded")]
         requests: Vec<crate::sealed::KeyRequest>,
     } = 157,
 }
 
-/// Why there is no [`ChatAnswer`].
+/// The reason why a response could not be parsed as a successful [`ChatAnswer`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChatError {
-    /// All honest replicas refused alike.
+    /// The chat rejected the operation or query. All honest replicas give the same reason.
     #[error("refused: {message} ({code})")]
     Refused {
-        /// A stable word for programs, such as `no-such-room`.
+        /// A stable error code, such as `no-such-room`.
         code: String,
-        /// A sentence for people.
+        /// A human-readable error message.
         message: String,
     },
-    /// The answer is no answer of this application.
+    /// The response could not be decoded, so it comes from another application or a newer version.
     #[error("the cluster does not run this chat, or a newer one: {0}")]
     Foreign(#[from] DecodeError),
 }
 
 impl ChatAnswer {
-    /// The room in which an operation did something.
+    /// Returns the room that the operation affected, if the result names one.
     #[must_use]
     pub fn room(&self) -> Option<&str> {
         match self {
@@ -461,16 +466,16 @@ impl ChatAnswer {
         }
     }
 
-    /// The answer's bytes.
+    /// Returns the canonical encoding of the response.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// Reads what the cluster answered.
+    /// Decodes a response from the cluster.
     ///
     /// # Errors
-    /// When the cluster refused the operation, or runs another application.
+    /// Fails if the cluster rejected the operation, or if it runs another application.
     pub fn parse(answer: &Answer) -> Result<Self, ChatError> {
         match answer {
             Answer::Done(bytes) => Ok(decode(bytes)?),

@@ -1,4 +1,4 @@
-//! The application that replicas run.
+//! The chat's implementation of the `Application` trait, which replicas run.
 
 use crate::keys::Named;
 use crate::names::is_name;
@@ -10,27 +10,28 @@ use crate::{discretion, questions, rules};
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
-/// Who may enter the room of this name, if it is there.
+/// Returns whether the named room is public or private, or `None` if it does not exist.
 fn access(room: &str, records: Records<'_>) -> Option<Access> {
     let room = records.stored_name(Named::Room, room).ok()??;
     records.find_room(&room).ok()?.map(|room| room.access)
 }
 
-/// Whether it is for some people alone what an operation says, also where blocks are handed out:
-/// what is done in a closed room, and that it is there. Whether its author may do it makes no
-/// difference.
+/// Returns true if an operation must be concealed from clients that download blocks, because it
+/// reveals a private room's activity or existence. It does not matter whether the operation will be
+/// accepted.
 fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
-    // Invitations are about closed rooms alone. Programs that do not know them yet show them.
+    // Invitation links (rules version 3) are concealed because they were introduced for private
+    // rooms. Under earlier rules they stay visible, to match older programs that do not know them.
     if operation.rules() == 3 {
         return records.rules().is_ok_and(rules::Rules::has_links);
     }
-    // Which devices somebody has is not for strangers.
+    // Operations on a user's devices are hidden from outsiders.
     if operation.rules() == 5 && operation.room().is_none() {
         return records.rules().is_ok_and(rules::Rules::has_devices);
     }
     let Some(room) = operation.room() else { return matches!(operation, ChatOperation::OpenDirect { .. }) };
-    // What is called so may be a closed room when it is the operation's turn, or something secret
-    // that was typed for a name.
+    // Treat an unknown room as private: it may be private by the time the operation executes, or
+    // the user may have typed a secret as the room name.
     let unless_there = match operation {
         ChatOperation::CreateRoom { access, .. } if is_name(room) => *access,
         _ => Access::InviteOnly,
@@ -38,12 +39,13 @@ fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
     access(room, records).unwrap_or(unless_there) == Access::InviteOnly
 }
 
-/// G35: where only the invited get in, strangers are shown nothing that anybody does or asks.
+/// G35: returns true if the chat requires an invitation, in which case every operation and query is
+/// concealed from outsiders.
 fn conceals_all(records: Records<'_>) -> bool {
     records.is_by_invitation().unwrap_or(true)
 }
 
-/// The group chat.
+/// The group chat's state machine. It has no fields, because the engine holds all of its state.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Chat;
 
@@ -76,8 +78,8 @@ impl Application for Chat {
             return true;
         }
         if operation.query {
-            // For some minutes whoever has a signed question can ask it again, and is told what its
-            // asker may know.
+            // Anybody who sees a signed query can replay it for a few minutes, and would receive
+            // the signer's private data.
             let question = ChatQuestion::decode(&operation.payload);
             return matches!(question, Ok(ChatQuestion::Signed { .. } | ChatQuestion::Vouched { .. }));
         }

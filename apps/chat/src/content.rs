@@ -1,150 +1,152 @@
-//! What people say: bytes that replicas order and do not read, so that they can be sealed later.
+//! The content of a room's entries. Replicas treat it as opaque bytes, so it can also be encrypted.
 //!
-//! A kind, then its fields in the canonical encoding. Readers ignore bytes behind the fields that
-//! they know, and say of a kind that they do not know that it needs a newer program: so new kinds
-//! and fields do no harm.
+//! Content is one byte for its kind, followed by its fields in the canonical encoding. The format
+//! is forward compatible: clients ignore bytes after the fields that they know, and show an unknown
+//! kind as needing a newer program.
 
 use crate::names::is_name;
 use crate::title::Title;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime, encode};
 
-/// Bytes of one content at most.
+/// The maximum size of an entry's content in bytes.
 pub const MAX_CONTENT_BYTES: usize = 18 * 1024;
-/// Edits of one message at most.
+/// The maximum number of edits of one message.
 pub const MAX_EDITS: usize = 200;
-/// The first kind that replicas write themselves. People may not post one.
+/// Content kinds from this number up are system notices, which only replicas may write.
 pub const FIRST_NOTE: u8 = 128;
-/// Characters of a text that a preview has at most.
+/// The maximum number of characters of text in a message preview.
 const PREVIEW_CHARACTERS: usize = 200;
 
-/// What changed for somebody in a room.
+/// A change to a user's membership, role or restrictions in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Change {
-    /// Came in.
+    /// The user joined the room.
     Joined = 0,
-    /// Went.
+    /// The user left the room.
     Left = 1,
-    /// Was let in.
+    /// The user was added by somebody else.
     Invited = 2,
-    /// Was put out.
+    /// The user was removed from the room.
     Removed = 3,
-    /// May not write until a time, or may again.
+    /// The user was muted until a given time, or unmuted.
     Muted = 4,
-    /// May not be there until a time, or may again.
+    /// The user was banned until a given time, or unbanned.
     Banned = 5,
-    /// Is a member and nothing more.
+    /// The user became an ordinary member.
     Member = 6,
-    /// Is a moderator.
+    /// The user became a moderator.
     Moderator = 7,
-    /// Is an owner.
+    /// The user became an owner.
     Owner = 8,
 }
 
-/// What an entry of a room says. The numbers are the format: they are never reused.
+/// The content of an entry in a room. The variant numbers are part of the wire format and are never
+/// reused.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Content {
-    /// A message.
+    /// A text message.
     Text {
-        /// What was said.
+        /// The message's text.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         text: String,
-        /// The message of this room that it answers.
+        /// The index of the message in this room to which this one replies.
         reply: Option<u64>,
-        /// When it was said elsewhere, if it was brought in.
+        /// For an imported message, the time at which it was originally sent.
         said: Option<WallTime>,
     } = 0,
-    /// Another text for an own message.
+    /// An edit that replaces the text of one of the author's own messages.
     Edit {
-        /// Which message.
+        /// The index of the edited message.
         index: u64,
-        /// Its text from now on.
+        /// The message's new text.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         text: String,
     } = 1,
-    /// A sign under a message, or none any more.
+    /// Adds or removes a reaction to a message.
     Reaction {
-        /// Which message.
+        /// The index of the message that is reacted to.
         index: u64,
-        /// Which sign.
+        /// The reaction's symbol, usually an emoji.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         symbol: String,
-        /// Whether it stands.
+        /// True to add the reaction, false to remove it.
         is_on: bool,
     } = 2,
-    /// A file whose pieces are stored beside the room.
+    /// A file attachment. The file's bytes are stored separately from the room's entries.
     File(Attachment) = 3,
-    /// A replica's note: the entry's author hid a message.
+    /// A system notice that the entry's author deleted a message.
     Hidden {
-        /// Which.
+        /// The index of the deleted message.
         index: u64,
     } = 128,
-    /// A replica's note: the entry's author changed what somebody may do here.
+    /// A system notice that the entry's author changed a user's membership, role or restrictions.
     Changed {
-        /// Whose key.
+        /// The affected user's public key.
         person: PublicKey,
-        /// Whose name.
+        /// The affected user's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
-        /// What.
+        /// The kind of change.
         change: Change,
-        /// Until when, where that is said; 0 where it was lifted.
+        /// When a mute or ban ends. It is 0 if the restriction was lifted, and for other changes.
         until: WallTime,
     } = 129,
-    /// A replica's note: the entry's author renamed the room.
+    /// A system notice that the entry's author renamed the room.
     Renamed(Title) = 130,
 }
 
-/// A file as its message describes it. Only the reader checks that this is true.
+/// The description of an attached file. Replicas do not validate it, so the receiving client must.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Attachment {
-    /// SHA-256 of the whole file: with the message's author, what its pieces are asked by.
+    /// The SHA-256 digest of the whole file. The digest and the message's author identify the file
+    /// in a download.
     pub file: Digest,
-    /// Its bytes.
+    /// The file's size in bytes.
     pub size: u32,
-    /// Its name.
+    /// The file's name.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub name: String,
-    /// Its media type, such as `image/webp`.
+    /// The file's media type, such as `image/webp`.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub media: String,
-    /// Pixels across; 0 for what is no picture.
+    /// The width in pixels, or 0 if the file is not a picture.
     pub width: u16,
-    /// Pixels down.
+    /// The height in pixels.
     pub height: u16,
-    /// What was said with it, maybe nothing.
+    /// The caption, which may be empty.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub text: String,
-    /// The message of this room that it answers.
+    /// The index of the message in this room to which this one replies.
     pub reply: Option<u64>,
-    /// When it was said elsewhere, if it was brought in.
+    /// For an imported message, the time at which it was originally sent.
     pub said: Option<WallTime>,
 }
 
-/// The message that a report is about. It stands behind the fields of a text, as a field that may
-/// be missing: a program that does not know it passes over it, and shows the text.
+/// A reference to a message that a user reports to the moderators. It is encoded as an optional
+/// field after the fields of a text message, so older programs ignore it and show only the text.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 pub struct Reported {
-    /// In which room.
+    /// The room that contains the reported message.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub room: String,
-    /// Which message.
+    /// The index of the reported message.
     pub index: u64,
 }
 
 impl Reported {
-    /// A text that reports this message.
+    /// Encodes a text message that reports the referenced message.
     #[must_use]
     pub fn content(&self, text: impl Into<String>) -> Vec<u8> {
         [Content::text(text).encode(), encode(&Some(self))].concat()
     }
 
-    /// The message that this content reports, if it does.
+    /// Returns the message that `content` reports, or `None` if the content is not a report.
     #[must_use]
     pub fn read(mut content: &[u8]) -> Option<Self> {
         match Content::deserialize(&mut content) {
@@ -154,21 +156,22 @@ impl Reported {
     }
 }
 
-/// Who said an imported line where it came from: the word of its author, who brought it in.
+/// The nickname of an imported message's original sender. It is an unverified claim by the user who
+/// imported the message.
 ///
-/// Like [`Reported`] it is a field that may be missing: of a text the one behind that, of a file
-/// the one behind its key.
+/// Like [`Reported`], it is an optional trailing field. In a text message it follows the `Reported`
+/// field, and in a file message it follows the file's key.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 pub struct Nick(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 
 impl Nick {
-    /// A text or a file as this nick said it.
+    /// Encodes a text or file message with this nickname appended.
     #[must_use]
     pub fn behind(&self, content: &Content) -> Vec<u8> {
         [content.encode(), encode(&None::<Reported>), encode(&Some(self))].concat()
     }
 
-    /// The nick of this content, if it has one that is a name.
+    /// Returns the nickname in `content`, if there is one and it is a valid name.
     #[must_use]
     pub fn read(mut content: &[u8]) -> Option<Self> {
         match Content::deserialize(&mut content).ok()? {
@@ -180,44 +183,46 @@ impl Nick {
     }
 }
 
-/// Whether clients draw a file of this media type: what browsers draw and nothing else can hide in.
+/// Returns true if clients display this media type inline. These are the image formats that
+/// browsers render and that cannot contain active content.
 #[must_use]
 pub fn is_shown_as_picture(media: &str) -> bool {
     ["image/webp", "image/jpeg", "image/png", "image/gif", "image/avif"].contains(&media)
 }
 
 impl Content {
-    /// A plain message.
+    /// Creates a plain text message.
     #[must_use]
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text { text: text.into(), reply: None, said: None }
     }
 
-    /// The bytes.
+    /// Returns the canonical encoding of the content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// Reads what somebody posted; `None` if it takes a newer program, or is damaged.
+    /// Decodes an entry's content. Returns `None` if it is malformed or needs a newer program.
     #[must_use]
     pub fn read(mut bytes: &[u8]) -> Option<Self> {
         Self::deserialize(&mut bytes).ok()
     }
 
-    /// Whether these bytes say something of their own, rather than about another entry. What is not
-    /// known may well do.
+    /// Returns true if the content is a standalone message, rather than an edit, a reaction or a
+    /// system notice. Unknown kinds count as messages.
     pub(crate) fn is_said(bytes: &[u8]) -> bool {
         bytes.first().is_some_and(|kind| *kind < FIRST_NOTE && !matches!(kind, 1 | 2))
     }
 
-    /// The message that these bytes edit, if they are an edit. This is all that replicas read of
-    /// one.
+    /// If the content is an edit, returns the index of the edited message. Replicas read no other
+    /// part of an edit.
     pub(crate) fn edited_index(bytes: &[u8]) -> Option<u64> {
         bytes.strip_prefix(&[1])?.first_chunk().copied().map(u64::from_le_bytes)
     }
 
-    /// The same content with no more text than a list shows. What is not known is its kind alone.
+    /// Truncates the content's text for a preview in the room list. Any content other than a text
+    /// or a file is reduced to its kind byte.
     pub(crate) fn preview(bytes: &[u8]) -> Vec<u8> {
         let cut = |text: &str| text.chars().take(PREVIEW_CHARACTERS).collect::<String>();
         match Self::read(bytes) {
@@ -232,7 +237,7 @@ impl Content {
         }
     }
 
-    /// The content as one text, for programs that know nothing but texts.
+    /// Renders the content as plain text, for clients that only understand text messages.
     #[must_use]
     pub fn as_text(bytes: &[u8]) -> String {
         match Self::read(bytes) {
@@ -260,7 +265,7 @@ impl Content {
 }
 
 impl Change {
-    /// What happened to somebody of this name.
+    /// Describes the change in English, such as "Ben was invited".
     #[must_use]
     pub fn in_words(self, name: &str, until: WallTime) -> String {
         let what = match self {

@@ -1,7 +1,7 @@
-//! What is kept about devices, and how it is read.
+//! The stored records about users' devices, and the functions that read them.
 //!
-//! A person who has done nothing under the fifth rules has no record here: their key is their one
-//! device, and list 0 holds.
+//! A user who has not been active under rules version 5 has no records here. Such a user implicitly
+//! has device list 0, in which their identity key is the only device.
 
 use crate::devices::{Head, Known, Proposal, Standing};
 use crate::keys::{self, OfDevices};
@@ -14,11 +14,11 @@ use outvote_types::{PublicKey, WallTime};
 
 type Outcome<T> = Result<T, Refusal>;
 
-/// A key that is or was on a list.
+/// The record of a key that is, or once was, on a user's device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Device {
     pub(crate) person: PublicKey,
-    /// Its last operation, to the minute.
+    /// The time of the key's last operation, accurate to a minute.
     pub(crate) used: WallTime,
     pub(crate) known: Known,
 }
@@ -37,33 +37,34 @@ impl Device {
     }
 }
 
-/// An offer to another device.
+/// An open offer to pair a new device.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Offer {
     pub(crate) person: PublicKey,
-    /// The device that made it.
+    /// The existing device that made the offer.
     pub(crate) by: PublicKey,
     pub(crate) until: WallTime,
     pub(crate) answer: Option<Proposal>,
 }
 
-/// A person's present list.
+/// A user's current device list.
 pub(crate) struct Listing {
     pub(crate) number: u32,
-    /// Devices and codes, by rising key.
+    /// The devices and recovery codes, in ascending order of key.
     pub(crate) keys: Vec<ListedKey>,
 }
 
-/// A key on it.
+/// A device or recovery code on a user's current device list.
 pub(crate) struct ListedKey {
     pub(crate) key: PublicKey,
-    /// Zeros while it is asleep.
+    /// All zeros while the device has no published encryption key.
     pub(crate) encryption_key: [u8; 32],
     pub(crate) used: WallTime,
 }
 
 impl Records<'_> {
-    /// What this key is or was to somebody.
+    /// Returns the device record for a key, including a revoked key, or `None` if the key is
+    /// unknown.
     pub(crate) fn device(&self, key: &PublicKey) -> Outcome<Option<Device>> {
         match self.load(&keys::device(key))? {
             None => Ok(self.identity(key)?.map(|_| Device::first(*key))),
@@ -71,12 +72,14 @@ impl Records<'_> {
         }
     }
 
-    /// Whose key it is or was.
+    /// Returns the user to whom this key belongs or once belonged.
     pub(crate) fn person_of(&self, key: &PublicKey) -> Outcome<Option<PublicKey>> {
         Ok(self.device(key)?.map(|device| device.person))
     }
 
-    /// G38: no key is two things. Questions that it signs would be answered as to the wrong one.
+    /// G38: returns true if the key is already used by a user, an invitation link or a pairing
+    /// offer. A key must have only one use, or its queries could be answered with the wrong
+    /// permissions.
     pub(crate) fn is_key_taken(&self, key: &PublicKey) -> Outcome<bool> {
         let is_link = self.invitation(key)?.is_some() || self.seat(key)?.is_some();
         Ok(is_link || self.device(key)?.is_some() || self.offer(key)?.is_some())
@@ -86,7 +89,7 @@ impl Records<'_> {
         Ok(self.load(&keys::of_devices(OfDevices::Head, person))?.unwrap_or_else(|| Head::first(*person)))
     }
 
-    /// The present list of somebody who is registered.
+    /// Returns the current device list of a registered user.
     pub(crate) fn devices_of(&self, person: &PublicKey) -> Outcome<Listing> {
         let head = self.list_head(person)?;
         let listed = |key: PublicKey| {
@@ -108,14 +111,15 @@ impl Records<'_> {
         self.load(&keys::of_devices(OfDevices::Offer, key))
     }
 
-    /// The one offer of a person, with its key.
+    /// Returns a user's pairing offer and its key. A user has at most one offer.
     pub(crate) fn offer_of(&self, person: &PublicKey) -> Outcome<Option<(PublicKey, Offer)>> {
         let Some(key) = self.load(&keys::of_devices(OfDevices::OfferOf, person))? else { return Ok(None) };
         Ok(Some((key, self.offer(&key)?.ok_or(Refusal::StateDamaged)?)))
     }
 
-    /// G41: a link ends when the device that made it is struck off, also if that comes back. It is
-    /// found out here, since one list cannot visit all rooms of a person.
+    /// G41: returns true if the device that created a link has been revoked, even if it was
+    /// restored later. Such a link is invalid. This is checked on read, because revoking a device
+    /// cannot afford to scan all of the user's rooms.
     pub(crate) fn has_lost_its_maker(&self, key: &PublicKey, link: &StoredInvitation) -> Outcome<bool> {
         let maker = self.load(&keys::of_devices(OfDevices::LinkMaker, key))?.unwrap_or(link.by);
         let maker: Option<Device> = self.load(&keys::device(&maker))?;

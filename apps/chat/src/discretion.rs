@@ -1,20 +1,20 @@
-//! What stands in blocks of a concealed operation.
+//! Redacts the results of concealed operations, which are stored in public blocks.
 //!
-//! Everybody who reaches a client port can follow the answers, and clients check their digests, so
-//! the engine cannot blank them. So the answer itself leaves out rooms and people, and whoever has
-//! the operation puts them back.
+//! Anybody who can reach a client port can read results, and the engine cannot blank them because
+//! clients verify their digests. The chat therefore omits rooms and users from the result itself,
+//! and a client that knows the operation fills them in again.
 
 use crate::answer::ChatAnswer;
 use crate::names::{composed, direct_name, quoted};
 use crate::operation::ChatOperation;
 use outvote_types::{Answer, PublicKey};
 
-/// What stands in a sentence for a name, and for a key.
+/// The placeholders that replace a name and a key in an error message.
 const NO_NAME: &str = "\"…\"";
 const NO_KEY: &str = "the key …";
 const KEY_BEGINS: &str = "the key ";
 
-/// Where an answer to an operation names a room, a person's key and a person's name.
+/// The fields of an operation's result that contain a room, a user's key or a user's name.
 #[derive(Default)]
 struct Named<'a> {
     room: Option<&'a mut String>,
@@ -52,7 +52,7 @@ impl ChatAnswer {
     }
 }
 
-/// G35: the answer without rooms and people.
+/// G35: removes all room names, user names and user keys from a result or an error message.
 pub(crate) fn nameless(answer: Answer) -> Answer {
     match (ChatAnswer::parse(&answer), answer) {
         (Ok(mut said), _) => {
@@ -62,7 +62,8 @@ pub(crate) fn nameless(answer: Answer) -> Answer {
             Answer::done(said.encode())
         }
         (_, Answer::Refused { code, mut message }) => {
-            // Every name in a sentence is quoted, and may have quotes of its own.
+            // Names in error messages are always quoted and may contain quotes, so replace
+            // everything from the first quote to the last.
             if let Some((first, last)) = message.find('"').zip(message.rfind('"')) {
                 message.replace_range(first..=last, NO_NAME);
             }
@@ -79,7 +80,7 @@ pub(crate) fn nameless(answer: Answer) -> Answer {
 }
 
 impl ChatOperation {
-    /// The person whom it is about, if that is not the one who does it.
+    /// Returns the user whom the operation targets, for operations that target another user.
     const fn person(&self) -> Option<PublicKey> {
         match self {
             Self::Invite { member: person, .. }
@@ -92,8 +93,9 @@ impl ChatOperation {
         }
     }
 
-    /// The answer to this operation of the person `by`, with what blocks leave out of it. An
-    /// operation does not say where a link leads, nor who has the best claim: that stays empty.
+    /// Restores the redacted fields in the result of this operation, which user `by` submitted. An
+    /// invitation link's room and a room's best-placed claimant stay empty, because the operation
+    /// does not contain them.
     #[must_use]
     pub fn completed(&self, by: &PublicKey, answer: &Answer) -> Answer {
         let (room, name, person) = match self {

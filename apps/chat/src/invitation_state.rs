@@ -1,4 +1,4 @@
-//! Invitation links as the log knows them: by the public half of a key.
+//! The replicas' view of invitation links, which they identify by the link's public key.
 
 use crate::answer::MemberView;
 use crate::views::{PersonName, hex_key};
@@ -6,60 +6,61 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey};
 use serde::Serialize;
 
-/// People whom one invitation lets in at most.
+/// The maximum number of people that one invitation link admits.
 pub const MAX_GUESTS: u16 = 100;
-/// Invitations of one room that work at a time.
+/// The maximum number of valid invitation links per room.
 pub const MAX_INVITATIONS: usize = 20;
-/// Bytes of an invitation's label at most.
+/// The maximum length of an invitation link's label in bytes.
 pub const MAX_LABEL_BYTES: usize = 256;
 
-/// What an invitation opens.
+/// The access that an invitation link grants.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Opens {
-    /// A room.
+    /// Membership of a room.
     Room {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// For encrypted rooms; zeros until there are any.
+        /// The ID of an encrypted room's newest key rotation. All zeros for an unencrypted room.
         previous: Digest,
-        /// As above.
+        /// The number of the oldest room key that guests may have. It is 0 if the room is not
+        /// encrypted or the link grants no history.
         first_key: u64,
-        /// For how many people, see [`MAX_GUESTS`].
+        /// How many people the link admits, at most [`MAX_GUESTS`].
         uses: u16,
     } = 0,
 }
 
 impl Opens {
-    /// A room, for so many people.
+    /// Grants membership of an unencrypted room to `uses` people.
     #[must_use]
     pub const fn room(room: String, uses: u16) -> Self {
         Self::Room { room, previous: Digest::ZERO, first_key: 0, uses }
     }
 }
 
-/// Whether an invitation lets people in.
+/// Whether an invitation link is still valid and, if not, why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum InvitationState {
-    /// It does.
+    /// The link is valid.
     Open = 0,
-    /// As many came as it was for.
+    /// The link has admitted as many people as it was created for.
     UsedUp = 1,
-    /// Its time is over.
+    /// The link's expiry time has passed.
     Expired = 2,
-    /// Somebody ended it.
+    /// The link was withdrawn.
     Withdrawn = 3,
-    /// There is none with this key, or none any more.
+    /// No link with this key exists, or its record has been pruned.
     Unknown = 4,
 }
 
 impl InvitationState {
-    /// What is to be said of an invitation.
+    /// Returns a phrase that completes the sentence "this invitation ...".
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {
@@ -72,53 +73,55 @@ impl InvitationState {
     }
 }
 
-/// An invitation as everybody is told of it who has its key.
+/// The status of an invitation link, which anybody who knows its public key can query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct InvitationStatus {
-    /// Whether it lets people in.
+    /// Whether the link is still valid.
     pub state: InvitationState,
-    /// For how many people it is.
+    /// How many people the link admits in total.
     pub uses: u16,
-    /// How many came.
+    /// How many people have used the link.
     pub came: u16,
-    /// Until when it works, microseconds since the Unix epoch.
+    /// When the link expires, in microseconds since the Unix epoch.
     pub until_us: u64,
-    /// What it opens, for who asks with the link's own key: whoever holds the link.
+    /// The link's room. It is disclosed to the link's holder, who signs the query with the link's
+    /// key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub room: Option<String>,
-    /// Who made it, told with the room: nothing signs the name that a link gives. Nobody made the
-    /// link of a machine's owner.
+    /// The link's creator, disclosed together with the room. Use this field, because the inviter
+    /// named in the link itself is not authenticated. The link for a replica's owner has no
+    /// creator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<PersonName>,
 }
 
-/// An invitation as those see it who look after its room.
+/// The details of an invitation link, as shown to the room's moderators and owners.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct InvitationView {
-    /// Its key.
+    /// The link's public key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// What its maker calls it.
+    /// The label that the creator gave the link.
     pub label: String,
-    /// Who made it.
+    /// The link's creator.
     pub by: PersonName,
-    /// When, microseconds since the Unix epoch.
+    /// When the link was created, in microseconds since the Unix epoch.
     pub created_us: u64,
-    /// Whether it lets people in.
+    /// Whether the link is still valid.
     pub state: InvitationState,
-    /// For how many people it is.
+    /// How many people the link admits in total.
     pub uses: u16,
-    /// Until when it works, microseconds since the Unix epoch.
+    /// When the link expires, in microseconds since the Unix epoch.
     pub until_us: u64,
-    /// Who came, in this order.
+    /// The users who joined through the link, in the order in which they joined.
     pub came: Vec<MemberView>,
 }
 
-/// A machine, and who came in by its own link.
+/// A replica and the user who joined through that replica's owner link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct SeatView {
-    /// The member's number.
+    /// The replica's ID.
     pub replica: u16,
-    /// Its owner, once the link is used.
+    /// The replica's owner, or `None` until the owner link is used.
     pub owner: Option<PersonName>,
 }

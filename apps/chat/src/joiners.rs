@@ -1,21 +1,21 @@
-//! Joiners: characters that have no width and change how their neighbours look. Where they change
-//! nothing, two names would differ by what is not seen. The page has the same rules
-//! (`web/src/lib/escape.ts`).
+//! Decides where a zero-width joiner or non-joiner is legitimate in a name. These invisible
+//! characters change how adjacent letters are drawn. Where they have no effect, they could make two
+//! different names look identical. The web app has the same rules in `web/src/lib/escape.ts`.
 
 const NON_JOINER: char = '\u{200c}';
 const JOINER: char = '\u{200d}';
-/// Characters of the longest emoji.
+/// The number of code points in the longest emoji.
 const PICTURE_MAX: usize = 10;
 
-/// The emoji at the beginning of the text, also one of several characters, of which some are not
-/// seen by themselves. Empty if there is none.
+/// Returns the emoji at the start of the text, or an empty string. The emoji may be a sequence of
+/// several code points, some of which are invisible on their own.
 pub(crate) fn picture(text: &str) -> &str {
     let ends = text.char_indices().map(|(at, character)| at + character.len_utf8()).take(PICTURE_MAX);
     let is_picture = |part: &str| emojis::get(part).is_some_and(|emoji| emoji.as_str() == part);
     ends.map(|end| &text[..end]).filter(|part| is_picture(part)).last().unwrap_or_default()
 }
 
-/// Whether a joiner changes how the letters beside it look.
+/// Returns true if a zero-width joiner or non-joiner visibly changes the adjacent letters.
 pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool {
     let (previous, next) = (before.chars().next_back(), after.chars().next());
     let (Some(previous), next) = (previous, next.unwrap_or(' ')) else { return false };
@@ -28,8 +28,8 @@ pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool 
     }
 }
 
-/// Persian and other languages in Arabic letters: two letters that would be written as one stroke
-/// are not.
+/// Returns true if a non-joiner here separates two Arabic-script letters that would otherwise be
+/// connected, as is common in Persian.
 fn parts_letters(before: &str, after: &str) -> bool {
     let is_letter = |character: &char| !is_vowel_mark(*character);
     let previous = before.chars().rev().find(is_letter);
@@ -42,7 +42,7 @@ fn is_vowel_mark(character: char) -> bool {
     matches!(character, '\u{64b}'..='\u{65f}' | '\u{670}')
 }
 
-/// Arabic letters that join the one before and the one behind them.
+/// Returns true for Arabic letters that connect to both the previous and the next letter.
 fn joins_both_sides(character: char) -> bool {
     matches!(
         character,
@@ -52,7 +52,7 @@ fn joins_both_sides(character: char) -> bool {
     )
 }
 
-/// Arabic letters that join only the one before them.
+/// Returns true for Arabic letters that connect only to the previous letter.
 fn joins_before(character: char) -> bool {
     matches!(
         character,
@@ -62,15 +62,15 @@ fn joins_before(character: char) -> bool {
     )
 }
 
-/// Signs of Indic scripts that make one shape of the consonants around them: Devanagari, Bengali,
-/// Gujarati, Oriya, Telugu, Kannada, Malayalam.
+/// Returns true for the virama, which merges the adjacent consonants into one glyph, in Devanagari,
+/// Bengali, Gujarati, Oriya, Telugu, Kannada and Malayalam.
 fn forms_conjuncts(character: char) -> bool {
     matches!(character, '\u{94d}' | '\u{9cd}' | '\u{acd}' | '\u{b4d}' | '\u{c4d}' | '\u{ccd}' | '\u{d4d}')
 }
 
-/// Half forms of Devanagari, Bengali and Gujarati, joined ones of Sinhala, final ones of Malayalam;
-/// and `ra` before another consonant in Bengali and Kannada, where the joiner stands before the
-/// sign.
+/// Returns true if a joiner between these characters selects a special glyph: a half form in
+/// Devanagari, Bengali or Gujarati, a joined form in Sinhala, or a final form in Malayalam. For
+/// `ra` before another consonant in Bengali and Kannada, the joiner precedes the virama.
 fn has_joined_forms(previous: char, next: char) -> bool {
     match previous {
         '\u{94d}' | '\u{9cd}' | '\u{acd}' | '\u{dca}' => is_same_script(previous, next),
@@ -81,7 +81,7 @@ fn has_joined_forms(previous: char, next: char) -> bool {
     }
 }
 
-/// These scripts have a block of 128 characters each.
+/// Compares Unicode blocks, since each Indic script occupies one block of 128 code points.
 fn is_same_script(one: char, other: char) -> bool {
     u32::from(one) >> 7 == u32::from(other) >> 7
 }

@@ -1,45 +1,45 @@
-//! Where everything stands in the ordered key-value space. One tag byte, then the parts; numbers
-//! big-endian, so that they sort. A room's name that is followed by more carries its length first,
-//! so that no room's keys run into another's.
+//! The layout of the chat's state in the ordered key-value store. A key is one tag byte followed by
+//! its parts. Numbers are big-endian, so that they sort numerically. A room name that is followed
+//! by further parts is prefixed with its length, so that the key ranges of two rooms never overlap.
 //!
 //! | key | value |
 //! | --- | --- |
 //! | `i` key(32) | [`crate::records::Identity`] |
-//! | `n` name | its owner's key(32) |
+//! | `n` name | the key(32) of the user who has this name |
 //! | `r` room | [`crate::records::Room`] |
 //! | `m` length(1) room index(8) | [`crate::records::Message`] |
 //! | `p` length(1) room key(32) | [`crate::records::Member`] |
 //!
-//! Since the second rules:
+//! Added in rules version 2:
 //!
 //! | key | value |
 //! | --- | --- |
 //! | `v` | [`crate::rules::Rules`] |
-//! | `t` | the chat's own time, up to a minute old |
-//! | `s` key(32) | the day when this person last did something |
-//! | `a` `n` or `r`, composed name | the name or room under which it stands, where that is not composed |
+//! | `t` | the time of the last operation, accurate to a minute |
+//! | `s` key(32) | the day on which this user was last active |
+//! | `a` `n` or `r`, NFC name | the stored name of a user or room, if that name is not in NFC |
 //! | `x` room | [`crate::records::Staff`] |
 //! | `y` length(1) room key(32) | [`crate::records::Limits`] |
-//! | `u` key(32) room | nothing: this person is in that room |
+//! | `u` key(32) room | empty: this user is a member of this room |
 //! | `f` length(1) room key(32) file(32) | [`crate::records::StoredFile`] |
-//! | `g` length(1) room key(32) file(32) number(2) | a piece |
+//! | `g` length(1) room key(32) file(32) number(2) | a piece of a file |
 //! | `q` kind(1) key(32) or room | [`crate::records::Quota`] |
 //!
-//! Since the third rules:
+//! Added in rules version 3:
 //!
 //! | key | value |
 //! | --- | --- |
 //! | `k` key(32) | [`crate::records::StoredInvitation`] |
-//! | `l` length(1) room key(32) | nothing: this invitation opens that room |
+//! | `l` length(1) room key(32) | empty: this invitation link belongs to this room |
 //!
-//! Since the fourth rules:
+//! Added in rules version 4:
 //!
 //! | key | value |
 //! | --- | --- |
-//! | `e` length(1) room index(8) index(8) | nothing: the second entry is an edit of the first |
+//! | `e` length(1) room index(8) index(8) | empty: the second entry is an edit of the first |
 //! | `h` room | [`crate::Title`] |
 //!
-//! Since the fifth rules, about devices:
+//! Added in rules version 5, for devices:
 //!
 //! | key | value |
 //! | --- | --- |
@@ -47,16 +47,16 @@
 //! | `c` person(32) number(4) | [`crate::devices::SignedList`] |
 //! | `b` kind(1) key(32) | see [`OfDevices`] |
 //!
-//! For machines' owners, since the fifth rules:
+//! Added in rules version 5, for the invitation links of replicas' owners:
 //!
 //! | key | value |
 //! | --- | --- |
-//! | `o` 0 key(32) | the key of the link that this member signed |
+//! | `o` 0 key(32) | the key of the owner link that this replica signed |
 //! | `o` 1 key(32) | [`crate::records::Seat`] |
 //!
-//! Sealed rooms have `j`, `w` and `z`: see [`sealing`].
+//! Encrypted rooms use the tags `j`, `w` and `z`; see [`sealing`].
 //!
-//! What comes later takes tags of its own: nothing here has to move.
+//! New kinds of data get new tags, so existing records never have to move.
 
 pub(crate) mod sealing;
 
@@ -86,7 +86,7 @@ const DEVICE: u8 = b'd';
 const DEVICE_LIST: u8 = b'c';
 const OF_DEVICES: u8 = b'b';
 
-/// What a name is for: people and rooms do not share them.
+/// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Person,
@@ -109,7 +109,7 @@ impl Named {
         key(ALIAS, &[&[self.tag()], composed.as_bytes()])
     }
 
-    /// The names behind this one, or all of them: the first key, and the first behind all.
+    /// Returns the half-open key range of the names after `name`, or of all names for `None`.
     pub(crate) fn behind(self, name: Option<&str>) -> (Vec<u8>, Vec<u8>) {
         let from = name.map_or_else(Vec::new, |name| [name.as_bytes(), &[0]].concat());
         (key(self.tag(), &[&from]), vec![self.tag() + 1])
@@ -124,14 +124,14 @@ fn key(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     bytes
 }
 
-/// `tag length room`. Only rooms that exist have keys, so the name is a valid one and its length
-/// fits a byte.
+/// Builds the key `tag length room rest`. Only existing rooms have keys, so the name is valid and
+/// its length fits in a byte.
 fn in_room(tag: u8, room: &str, rest: &[u8]) -> Vec<u8> {
     let length = u8::try_from(room.len()).unwrap_or(u8::MAX);
     key(tag, &[&[length], room.as_bytes(), rest])
 }
 
-/// The reverse of [`in_room`].
+/// Splits a key that [`in_room`] built into the room name and the remaining bytes.
 fn split_in_room(tag: u8, key: &[u8]) -> Option<(String, &[u8])> {
     let (length, rest) = key.strip_prefix(&[tag])?.split_first()?;
     let (room, rest) = rest.split_at_checked(usize::from(*length))?;
@@ -150,7 +150,7 @@ pub(crate) fn room(room: &str) -> Vec<u8> {
     key(ROOM, &[room.as_bytes()])
 }
 
-/// The first key behind that of this room, or of all rooms.
+/// Returns the start of a scan over the rooms after `room`, or over all rooms for `None`.
 pub(crate) fn behind_room(room: Option<&str>) -> Vec<u8> {
     match room {
         Some(room) => key(ROOM, &[room.as_bytes(), &[0]]),
@@ -162,7 +162,7 @@ pub(crate) fn end_of_rooms() -> Vec<u8> {
     vec![ROOM + 1]
 }
 
-/// The name in a room's key.
+/// Extracts the room name from the key of a room record.
 pub(crate) fn room_name(key: &[u8]) -> Option<String> {
     let (tag, name) = key.split_first()?;
     (*tag == ROOM).then(|| String::from_utf8(name.to_vec()).ok())?
@@ -176,7 +176,7 @@ pub(crate) fn member(room: &str, of: &PublicKey) -> Vec<u8> {
     in_room(MEMBER, room, &of.0)
 }
 
-/// The first key behind that of this member, or before all members.
+/// Returns the start of a scan over a room's members after `of`, or over all members for `None`.
 pub(crate) fn behind_member(room: &str, of: Option<&PublicKey>) -> Vec<u8> {
     match of {
         Some(of) => in_room(MEMBER, room, &[&of.0[..], &[0]].concat()),
@@ -184,12 +184,12 @@ pub(crate) fn behind_member(room: &str, of: Option<&PublicKey>) -> Vec<u8> {
     }
 }
 
-/// The first key behind those of all members.
+/// Returns the exclusive end of a scan over a room's members.
 pub(crate) fn end_of_members(room: &str) -> Vec<u8> {
     in_room(MEMBER, room, &[u8::MAX; 33])
 }
 
-/// The member in a member's key.
+/// Extracts the member's public key from the key of a membership record.
 pub(crate) fn member_key(room: &str, key: &[u8]) -> Option<PublicKey> {
     let bytes = key.get(2 + room.len()..)?;
     bytes.try_into().ok().map(PublicKey)
@@ -219,7 +219,7 @@ pub(crate) fn limits(room: &str, person: &PublicKey) -> Vec<u8> {
     in_room(LIMITS, room, &person.0)
 }
 
-/// What the limits of all people in a room begin with.
+/// Returns the key prefix of all mute and ban records of a room.
 pub(crate) fn all_limits(room: &str) -> Vec<u8> {
     in_room(LIMITS, room, &[])
 }
@@ -228,23 +228,23 @@ pub(crate) fn room_of(person: &PublicKey, room: &str) -> Vec<u8> {
     key(ROOM_OF, &[&person.0, room.as_bytes()])
 }
 
-/// All memberships of all people.
+/// Returns the key prefix of the membership records of all rooms.
 pub(crate) fn memberships() -> Vec<u8> {
     vec![MEMBER]
 }
 
-/// The room and the person in a membership's key.
+/// Extracts the room and the user from the key of a membership record.
 pub(crate) fn membership(key: &[u8]) -> Option<(String, PublicKey)> {
     let (room, person) = split_in_room(MEMBER, key)?;
     Some((room, PublicKey(person.try_into().ok()?)))
 }
 
-/// All entries of all rooms.
+/// Returns the key prefix of the entries of all rooms.
 pub(crate) fn messages() -> Vec<u8> {
     vec![MESSAGE]
 }
 
-/// The room and the index in an entry's key.
+/// Extracts the room and the index from the key of an entry.
 pub(crate) fn message_index(key: &[u8]) -> Option<(String, u64)> {
     let (room, index) = split_in_room(MESSAGE, key)?;
     Some((room, u64::from_be_bytes(index.try_into().ok()?)))
@@ -258,7 +258,7 @@ pub(crate) fn piece(room: &str, author: &PublicKey, file: &Digest, number: u16) 
     in_room(PIECE, room, &[&author.0[..], &file.0, &number.to_be_bytes()].concat())
 }
 
-/// What is counted for a day.
+/// The kinds of usage that have a daily quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Counted {
@@ -285,21 +285,22 @@ pub(crate) fn device_list(person: &PublicKey, number: u32) -> Vec<u8> {
     key(DEVICE_LIST, &[&person.0, &number.to_be_bytes()])
 }
 
-/// What else is kept about devices, each under one key.
+/// The kinds of auxiliary device records. Each record is indexed by one public key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum OfDevices {
-    /// A person's present list.
+    /// A user's current device list.
     Head = 0,
-    /// A person's lists that wait for a second device.
+    /// A user's proposed device lists that are waiting for a second device's signature.
     Ballots = 1,
-    /// The key of a person's offer.
+    /// The key of a user's pairing offer.
     OfferOf = 2,
-    /// The offer with this key.
+    /// The pairing offer that has this key.
     Offer = 3,
-    /// A device's newest `SetEncryptionKey`.
+    /// A device's newest signed `SetEncryptionKey` operation.
     EncryptionKey = 4,
-    /// The device that made this link. Older links were made by their person's first key.
+    /// The device that created an invitation link. Older links lack this record, and count as
+    /// created by the user's first key.
     LinkMaker = 5,
 }
 
@@ -323,7 +324,7 @@ pub(crate) fn invitation_of(room: &str, invitation: &PublicKey) -> Vec<u8> {
     in_room(INVITATION_OF, room, &invitation.0)
 }
 
-/// What the invitations of a room begin with.
+/// Returns the key prefix of the index of a room's invitation links.
 pub(crate) fn all_invitations(room: &str) -> Vec<u8> {
     in_room(INVITATION_OF, room, &[])
 }
@@ -332,7 +333,7 @@ pub(crate) fn edit(room: &str, message: u64, edit: u64) -> Vec<u8> {
     in_room(EDIT, room, &[message.to_be_bytes(), edit.to_be_bytes()].concat())
 }
 
-/// What the edits of a message begin with.
+/// Returns the key prefix of the index of a message's edits.
 pub(crate) fn all_edits(room: &str, message: u64) -> Vec<u8> {
     in_room(EDIT, room, &message.to_be_bytes())
 }

@@ -1,19 +1,21 @@
-//! The group chat: state machine, HTTP routes and the built page.
+//! The group chat: its replicated state machine, its HTTP routes and the built web app. This crate
+//! is internal to Outvote.
 //!
-//! [`Chat`] is what replicas run. Clients send an encoded [`ChatOperation`], or an encoded
-//! [`ChatQuestion`] as a query, and read the reply with [`ChatAnswer::parse`]. Who may do what is
-//! decided by the agreed order alone: an operation sees exactly the state that all operations
-//! before it left.
+//! [`Chat`] is the application that replicas run. Clients send an encoded [`ChatOperation`] to
+//! write or an encoded [`ChatQuestion`] to read, and decode the response with
+//! [`ChatAnswer::parse`]. Permissions depend only on the order of the log: an operation sees
+//! exactly the state that all earlier operations produced.
 //!
-//! People come in by an invitation link. The page and the terminal make new invite-only and direct
-//! rooms [`sealed`], so that only members read them and no replica does. A machine's owner could
-//! still change the page that it serves.
+//! New users join through an invitation link. The web app and the command-line client create
+//! private rooms and direct messages with end-to-end encryption ([`sealed`]), so members can read
+//! them and replicas cannot. A replica's operator could still tamper with the web app that the
+//! replica serves.
 //!
-//! Reading order: `operation`, `content`, `question`, `answer`, `refusal` are what is said; `keys`
-//! and `records` are what is kept; `rules` has one file for each thing that people do;
-//! `questions` has one file per kind of answer; `chat` ties them together. [`view`] is what people
-//! see of it. [`import`] and [`terminal`] are for programs that talk to a cluster; `http` is what a
-//! replica's page asks.
+//! Suggested reading order: `operation`, `content`, `question`, `answer` and `refusal` define the
+//! wire format. `keys` and `records` define the stored state. `rules` has one file per user action,
+//! `questions` has one file per kind of query, and `chat` connects them to the engine. [`view`]
+//! computes what clients display. [`import`] and [`terminal`] are helpers for client programs, and
+//! `http` is the API that the web app calls.
 
 mod answer;
 mod content;

@@ -1,21 +1,22 @@
-//! Which names people and rooms may have.
+//! Validation and normalisation of user and room names.
 
 use outvote_types::{Digest, PublicKey};
 use unicode_normalization::UnicodeNormalization as _;
 
-/// Bytes of a person's or a room's name at most.
+/// The maximum length of a user or room name in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
-/// Whether this may name a person or a room: 1 to 64 bytes of UTF-8, no control character, not only
-/// white space.
+/// Returns true for a valid user or room name: 1 to 64 bytes of UTF-8, without control characters,
+/// and not only white space.
 #[must_use]
 pub fn is_name(name: &str) -> bool {
     let is_length_fine = (1..=MAX_NAME_BYTES).contains(&name.len());
     is_length_fine && !name.chars().any(is_control) && !name.chars().all(is_white_space)
 }
 
-/// The name in its composed form: `e` with an accent is one character, however it was typed. The
-/// table is that of one release of the crate, so all replicas have the same.
+/// Normalises a name to Unicode NFC, so that an accented `e` is one character however it was typed.
+/// The Unicode table comes from a fixed release of the normalisation crate, so all replicas get the
+/// same result.
 #[must_use]
 pub fn composed(name: &str) -> String {
     if name.is_ascii() {
@@ -24,26 +25,26 @@ pub fn composed(name: &str) -> String {
     name.nfc().collect()
 }
 
-/// What the direct room of these two is asked by: longer than any name, so that people cannot
-/// choose it.
+/// Returns the name of the direct message room of two users. It is longer than any valid name, so
+/// no user can create a room with that name.
 #[must_use]
 pub fn direct_name(one: &PublicKey, other: &PublicKey) -> String {
     let (first, second) = if one <= other { (one, other) } else { (other, one) };
     format!("@{}", Digest::of_parts(&[b"outvote direct", &first.0, &second.0]).to_hex())
 }
 
-/// Whether it is the name of a direct room.
+/// Returns true if `room` has the form of a direct message room's name.
 pub(crate) fn is_direct(room: &str) -> bool {
     room.len() == MAX_NAME_BYTES + 1 && room.starts_with('@')
 }
 
-/// The control characters of Unicode (category Cc), a set that never changes.
+/// Returns true for Unicode control characters (category Cc), a set that never changes.
 fn is_control(character: char) -> bool {
     matches!(character, '\u{0}'..='\u{1f}' | '\u{7f}'..='\u{9f}')
 }
 
-/// Unicode's white space, spelled out: replicas must agree even if they were built with tables of
-/// different Unicode versions.
+/// Returns true for Unicode white space. The characters are listed explicitly, because replicas
+/// must agree even if they were built with different Unicode versions.
 fn is_white_space(character: char) -> bool {
     matches!(
         character,
@@ -61,10 +62,11 @@ fn is_white_space(character: char) -> bool {
     )
 }
 
-/// A name for a sentence: in quotes, as it is, cut where it is longer than any name. The quotes are
-/// not an escape; the program that shows the sentence escapes it like every text of a user.
+/// Quotes a name for an error message, and truncates it if it exceeds the maximum name length. The
+/// name is not escaped, so clients must escape the message like any other user input.
 ///
-/// No formatting of the standard library's that looks characters up, for the same reason as above.
+/// This avoids standard library formatting that consults Unicode tables, such as `{:?}`, because
+/// its output could differ between replicas.
 pub(crate) fn quoted(name: &str) -> String {
     if name.len() <= MAX_NAME_BYTES {
         return format!("\"{name}\"");

@@ -1,4 +1,4 @@
-//! What people can do.
+//! The operations with which users change the chat.
 
 use crate::content::MAX_CONTENT_BYTES;
 use crate::devices::DeviceList;
@@ -10,17 +10,17 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::limits::MAX_REPLICAS;
 use outvote_types::{Blob, BoundedVec, DecodeError, Digest, PublicKey, WallTime, decode, encode};
 
-/// Bytes of one message's text at most, UTF-8.
+/// The maximum length of a message's text in bytes of UTF-8.
 pub const MAX_TEXT_BYTES: usize = 16 * 1024;
 
-/// People whom one message may notify at most.
+/// The maximum number of users that one message can notify.
 pub const MAX_NOTIFIED: usize = 16;
-/// Bytes of one piece of a file; the last piece may be shorter.
+/// The size in bytes of the pieces in which files are uploaded. The last piece may be shorter.
 pub const PIECE_BYTES: usize = 60 * 1024;
-/// Bytes of a file at most.
+/// The maximum size of a file in bytes.
 pub const MAX_FILE_BYTES: u32 = 1024 * 1024;
 
-/// What somebody may do in a room. Each may do what the one before may.
+/// A member's role in a room. Each role includes the permissions of the roles before it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize, serde::Serialize,
 )]
@@ -28,23 +28,23 @@ pub const MAX_FILE_BYTES: u32 = 1024 * 1024;
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Role {
-    /// Reads and writes.
+    /// Can read and write.
     Member = 0,
-    /// Invites, and hides, mutes, removes and bans what and whom members are.
+    /// Can invite users, delete messages, and mute, remove or ban ordinary members.
     Moderator = 1,
-    /// Does that with moderators, too, and says who has which role.
+    /// Can also mute, remove or ban moderators, and assigns roles.
     Owner = 2,
 }
 
-/// What somebody may not do in a room for a time.
+/// A temporary restriction of a user in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Restriction {
-    /// Write.
+    /// The user cannot write.
     Mute = 0,
-    /// Be there.
+    /// The user is removed from the room and cannot rejoin.
     Ban = 1,
 }
 
@@ -54,290 +54,303 @@ pub enum Restriction {
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Access {
-    /// Everybody who is registered.
+    /// A public room, which is open to every registered user.
     Public = 0,
-    /// Its members, whom the owner invites and removes.
+    /// A private room, which is open only to members who were invited.
     InviteOnly = 1,
 }
 
-/// What changes the chat. The author is the operation's author key, otherwise its session's key.
+/// An operation that changes the chat. Its author is the key that signed the operation itself, if
+/// there is one, and otherwise the key of the client session.
 ///
-/// The numbers are the wire format: they are never reused, and what comes later takes the next one.
-/// A ticket, in the names of that format, is the key of an invitation link.
+/// The variant numbers are part of the wire format. They are never reused, and a new operation
+/// takes the next free number. "Ticket" in these names means the key of an invitation link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum ChatOperation {
-    /// Takes a name for the author's key. First come, for ever.
+    /// Registers a name for the author's key. The first key to register a name keeps it
+    /// permanently.
     Register {
-        /// See [`crate::is_name`].
+        /// The new user's name; see [`crate::is_name`].
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
     } = 0,
-    /// Opens a room, owned by the author, who is its first member.
+    /// Creates a room. The author becomes its owner and first member.
     CreateRoom {
-        /// See [`crate::is_name`].
+        /// The new room's name; see [`crate::is_name`].
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// For whom.
+        /// Whether the room is public or private.
         access: Access,
     } = 1,
-    /// Enters a public room's list of members.
+    /// Joins a public room.
     Join {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 2,
-    /// Leaves a room. Its owner stays the owner.
+    /// Leaves a room. If the room's last owner leaves, they remain its owner.
     Leave {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 3,
-    /// The owner lets somebody into an invite-only room.
+    /// Adds a user to a private room. The author must be a moderator or an owner.
     Invite {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Whom.
+        /// The user to add.
         member: PublicKey,
     } = 4,
-    /// The owner puts somebody out of an invite-only room.
+    /// Removes a member from a room. The author must be a moderator or an owner.
     Remove {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Whom.
+        /// The member to remove.
         member: PublicKey,
     } = 5,
-    /// Says something.
+    /// Posts a plain text message.
     Post {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// At most [`MAX_TEXT_BYTES`]; any characters, kept byte for byte.
+        /// The text, of at most [`MAX_TEXT_BYTES`]. Any characters are allowed and stored
+        /// unchanged.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         text: String,
     } = 6,
-    /// Ends the rules that hold and begins newer ones. Replicas do that by themselves, see
-    /// [`crate::NEWEST_RULES`].
+    /// Upgrades the chat to the next rules version. Replicas submit this operation automatically;
+    /// see [`crate::NEWEST_RULES`].
     UseRules {
-        /// Which.
+        /// The rules version to switch to.
         version: u16,
-        /// Who may take a name then.
+        /// Whether registration needs an invitation after the upgrade.
         registration: Registration,
-        /// The members who can follow, by rising number.
+        /// The approvals of the replicas that support the version, in ascending order of replica
+        /// ID.
         approvals: BoundedVec<GivenApproval, MAX_REPLICAS>,
     } = 7,
-    /// A device says with which key things are encrypted for it from now on. It takes the author's
-    /// own signature.
+    /// Publishes a device's new encryption key. The operation must carry the author's own
+    /// signature.
     SetEncryptionKey {
-        /// X25519; zeros put the device to sleep.
+        /// The X25519 public key. All zeros means that the device receives no room keys.
         key: [u8; 32],
-        /// One more than the last time, from 1.
+        /// The key's version, which starts at 1 and increases by one each time.
         version: u32,
     } = 8,
-    // 8, 11 and 13 to 18 are for encrypted rooms.
-    /// Makes an invitation link: who has the secret half of its key may come in.
+    // Variants 8, 11 and 13 to 18 support devices and encrypted rooms.
+    /// Creates an invitation link. Anybody who holds the link's secret key can join.
     CreateTicket {
-        /// The public half.
+        /// The link's public key.
         key: PublicKey,
-        /// For what.
+        /// The access that the link grants.
         opens: Opens,
-        /// Until when.
+        /// When the link expires.
         until: WallTime,
-        /// What its maker calls it, maybe nothing. See [`crate::MAX_LABEL_BYTES`].
+        /// The creator's label for the link, which may be empty; see [`crate::MAX_LABEL_BYTES`].
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         label: String,
     } = 9,
-    /// Comes in by an invitation link. The author is the link's key, and the guest is the session:
-    /// the signature is bound to it, so it lets in nobody else.
+    /// Joins through an invitation link. The link's key is the author, and the guest's key is the
+    /// session. The signature is bound to that session, so a copy of the operation admits nobody
+    /// else.
     RedeemTicket {
-        /// The name that a new person takes; people who have one keep it.
+        /// The name to register for a new user. An existing user keeps their name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
-        /// Random bytes since the fifth rules, or zeros: strangers see the digest of an operation,
-        /// and would find its name by guessing.
+        /// A salt, despite its name: random bytes since rules version 5, or zeros. Outsiders see
+        /// the operation's digest, and could otherwise find `name` by guessing.
         encryption_key: [u8; 32],
-        /// Zeros, unless the room is sealed.
+        /// The guest mark for an encrypted room (see `sealed::guest_mark`), and otherwise zeros.
         previous: Digest,
     } = 10,
-    /// Replaces the list of a person's devices and recovery codes. It takes the author's own
-    /// signature.
+    /// Replaces a user's list of devices and recovery codes. The operation must carry the author's
+    /// own signature.
     SetDevices {
-        /// The next one.
+        /// The new device list.
         list: DeviceList,
     } = 11,
-    /// Ends an invitation link.
+    /// Withdraws an invitation link.
     Revoke {
-        /// The public half of its key.
+        /// The link's public key.
         key: PublicKey,
     } = 12,
-    /// Lets somebody into a sealed room. It carries its author's own signature.
+    /// Adds a user to an encrypted room. The operation must carry the author's own signature.
     Admit {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// The id of its newest rotation.
+        /// The ID of the room's newest key rotation.
         previous: Digest,
-        /// Whom.
+        /// The user to add.
         person: PublicKey,
-        /// The newest of their lists of devices that the author knows.
+        /// The number of that user's newest device list, as far as the author knows.
         list: u32,
-        /// The oldest room key that they may have, or [`crate::sealed::FROM_NOW_ON`].
+        /// The number of the oldest room key that the user may have, or
+        /// [`crate::sealed::FROM_NOW_ON`].
         first_key: u64,
     } = 13,
-    /// Gives a room a new key. The first one seals it.
+    /// Rotates a room's key. The first rotation turns on end-to-end encryption.
     RotateKey {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// The id of its newest rotation; zeros for the first.
+        /// The ID of the room's newest rotation, or zeros for the first rotation.
         previous: Digest,
-        /// See [`crate::sealed::readers_digest`].
+        /// The digest of the recipients' encryption keys; see [`crate::sealed::readers_digest`].
         readers: Digest,
-        /// See [`crate::sealed::Roster::digest`].
+        /// The digest of the room's roster; see [`crate::sealed::Roster::digest`].
         roster: Digest,
-        /// What tells the key from any other.
+        /// A hash of the new room key, with which recipients verify the key.
         commitment: [u8; 32],
-        /// See [`crate::sealed::RotationHeader::signing_bytes`].
+        /// The device's signature over [`crate::sealed::RotationHeader::signing_bytes`].
         signature: outvote_types::Signature,
-        /// The key, wrapped for each reader who is awake.
+        /// The room key, encrypted separately for each device and recovery code that has an
+        /// encryption key.
         wrapped: Blob<{ crate::sealed::MAX_READERS * crate::sealed::WRAPPED_KEY_BYTES }>,
     } = 14,
-    /// Asks the members of a sealed room for keys that this device lacks.
+    /// Asks the members of an encrypted room for a range of room keys that this device lacks.
     RequestKeys {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// The number of the oldest.
+        /// The number of the oldest requested key.
         first: u64,
-        /// That of the newest.
+        /// The number of the newest requested key.
         last: u64,
     } = 15,
-    /// Leaves room keys for a member's device or recovery code.
+    /// Stores a range of room keys for a member's device or recovery code to fetch.
     ShareKeys {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// For whom.
+        /// The device or recovery code that receives the keys.
         device: PublicKey,
-        /// The number of the oldest.
+        /// The number of the oldest shared key.
         first: u64,
-        /// That of the newest.
+        /// The number of the newest shared key.
         last: u64,
-        /// The keys, encrypted.
+        /// The room keys, encrypted for the recipient.
         sealed: Blob<{ crate::sealed::MAX_SHARE_BYTES }>,
     } = 16,
-    /// Lets one new device ask to be listed.
+    /// Opens a pairing offer, which lets one new device ask to be added to the author's device
+    /// list.
     OfferDevice {
-        /// The public half of the key that the offer's code gives.
+        /// The public key that is derived from the pairing code.
         key: PublicKey,
-        /// Until when, ten minutes at most. A time that is over withdraws the offer.
+        /// When the offer expires, at most ten minutes from now. A past time withdraws the offer.
         until: WallTime,
     } = 17,
-    /// Asks to be listed. The author is the offer's key, and the new device is the session.
+    /// Responds to a pairing offer. The offer's key is the author, and the new device's key is the
+    /// session.
     ProposeDevice {
-        /// Its first one.
+        /// The new device's first encryption key.
         encryption_key: [u8; 32],
-        /// See [`crate::devices::Listed::label`].
+        /// The new device's label; see [`crate::devices::Listed::label`].
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         label: String,
     } = 18,
-    /// Opens the one room of two people, or one's own notebook.
+    /// Opens the direct message room with another user. A user's room with themselves is their
+    /// notebook.
     OpenDirect {
-        /// With whom.
+        /// The other user.
         person: PublicKey,
     } = 19,
-    /// Takes a message away for good: its content leaves the state, and so do its edits.
+    /// Deletes a message permanently, by removing its content and its edits from the state.
     HideMessage {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Which.
+        /// The index of the message to delete.
         index: u64,
     } = 20,
-    /// Says something that replicas order and do not read.
+    /// Posts an entry, such as a message, an edit or a reaction, which replicas treat as opaque
+    /// bytes.
     PostContent {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who is to hear of it.
+        /// The mentioned users, who should be notified.
         notify: BoundedVec<PublicKey, MAX_NOTIFIED>,
-        /// See [`crate::Content`].
+        /// An encoded [`crate::Content`], or its ciphertext in an encrypted room.
         content: Blob<MAX_CONTENT_BYTES>,
     } = 21,
-    /// Stores the next piece of a file.
+    /// Uploads the next piece of a file.
     PutPiece {
-        /// Whose members may read it.
+        /// The room whose readers may download the file.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// SHA-256 of the whole file.
+        /// The SHA-256 digest of the whole file.
         file: Digest,
-        /// Bytes of the whole file.
+        /// The size of the whole file in bytes.
         size: u32,
-        /// Which piece, from 0.
+        /// The number of this piece, counting from 0.
         number: u16,
-        /// The piece.
+        /// The piece's bytes.
         data: Blob<PIECE_BYTES>,
     } = 22,
-    /// Takes a file away.
+    /// Deletes a file.
     DropFile {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who stored it.
+        /// The user who uploaded the file.
         author: PublicKey,
-        /// Which.
+        /// The file's digest.
         file: Digest,
     } = 23,
-    /// Says what somebody may do in a room.
+    /// Assigns a role to a member of a room.
     SetRole {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who.
+        /// The member whose role changes.
         person: PublicKey,
-        /// What.
+        /// The new role.
         role: Role,
     } = 24,
-    /// Says what somebody may not do in a room until a time.
+    /// Mutes or bans a user in a room until a given time.
     Restrict {
-        /// Where.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who.
+        /// The user to restrict.
         person: PublicKey,
-        /// What.
+        /// Whether to mute or to ban.
         what: Restriction,
-        /// Until when; 0 lifts it.
+        /// When the restriction ends. A value of 0 lifts the restriction.
         until: WallTime,
     } = 25,
-    /// Asks for a room whose owners are gone.
+    /// Claims ownership of a room whose owners are inactive.
     ClaimRoom {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 26,
-    /// Says how a room is shown. Its name stays.
+    /// Sets a room's display title, symbol and colour. The name that identifies the room does not
+    /// change.
     RenameRoom {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// How, from now on.
+        /// The new title, symbol and colour.
         shown: Title,
     } = 27,
-    /// Makes the link by which a machine's owner comes in. The author is the link's key.
+    /// Registers the invitation link through which a replica's owner joins. The link's key is the
+    /// author.
     OpenSeat {
-        /// The public half.
+        /// The link's public key.
         key: PublicKey,
-        /// The machine's, of [`crate::seat_statement`].
+        /// The replica's signature on [`crate::seat_statement`].
         approval: GivenApproval,
     } = 28,
 }
 
 impl ChatOperation {
-    /// The room in which it says or does something.
+    /// Returns the room that the operation names, if any.
     #[must_use]
     pub fn room(&self) -> Option<&str> {
         match self {
@@ -373,7 +386,8 @@ impl ChatOperation {
         }
     }
 
-    /// Whether it has a part of an invitation link where a room or a person is named.
+    /// Returns true if a user name, room name or title in the operation contains part of an
+    /// invitation link.
     #[must_use]
     pub fn names_invitation(&self) -> bool {
         let name = match self {
@@ -384,7 +398,7 @@ impl ChatOperation {
         name.is_some_and(Invitation::is_part)
     }
 
-    /// The first rules that know it.
+    /// Returns the rules version that introduced this operation.
     #[must_use]
     pub const fn rules(&self) -> u16 {
         match self {
@@ -418,22 +432,22 @@ impl ChatOperation {
         }
     }
 
-    /// Whether the first rules know it.
+    /// Returns true if the operation already existed in rules version 1.
     #[must_use]
     pub const fn is_of_first_rules(&self) -> bool {
         self.rules() == 1
     }
 
-    /// The operation's bytes.
+    /// Returns the canonical encoding of the operation.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// Reads an operation's bytes.
+    /// Decodes an operation.
     ///
     /// # Errors
-    /// When these are not exactly the canonical bytes of one.
+    /// Fails unless the bytes are exactly the canonical encoding of an operation.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         decode(bytes)
     }

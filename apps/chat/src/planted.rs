@@ -1,26 +1,27 @@
-//! Rules that a test can leave out, one at a time, to prove that a search notices it.
+//! Bug injection. A test disables one rule at a time, to prove that the randomised search detects
+//! the missing rule.
 //!
-//! Without the feature `planted-bugs` nothing of this is left in the program. No release is built
-//! with it.
+//! Without the `planted-bugs` feature, which no release enables, the injected bugs are compiled
+//! out.
 
 #[cfg(feature = "planted-bugs")]
 thread_local! {
     static LEFT_OUT: std::cell::Cell<Option<&'static str>> = const { std::cell::Cell::new(None) };
 }
 
-/// Leaves this rule out on this thread, and no other.
+/// Disables the named rule on the current thread. `None` enables all rules again.
 #[cfg(feature = "planted-bugs")]
 pub fn plant(left_out: Option<&'static str>) {
     LEFT_OUT.set(left_out);
 }
 
-/// Whether the rule of this name is left out.
+/// Returns true if the named rule is disabled on the current thread.
 #[cfg(feature = "planted-bugs")]
 pub(crate) fn is_on(rule: &str) -> bool {
     LEFT_OUT.get() == Some(rule)
 }
 
-/// Whether the rule of this name is left out: never.
+/// Always returns false, because this build cannot disable rules.
 #[cfg(not(feature = "planted-bugs"))]
 pub(crate) const fn is_on(_: &str) -> bool {
     false

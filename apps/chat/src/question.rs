@@ -1,4 +1,4 @@
-//! What people can ask.
+//! The read-only queries that clients can send. The code calls a query a "question".
 
 use crate::devices::{ListsAfter, MAX_PEOPLE_ASKED};
 use crate::rules::GivenApproval;
@@ -9,293 +9,305 @@ use outvote_types::{
     encode,
 };
 
-/// Entries of one page at most; `limit`s above it, and 0, mean this many.
+/// The maximum number of items per page. A `limit` of 0 or above this value is treated as this
+/// value.
 pub const MAX_PAGE: u32 = 500;
 
-/// Rooms of which one question may say how far they were read.
+/// The maximum number of read positions in one query.
 pub const MAX_MARKS: usize = 1000;
-/// Bytes of a question that is signed for at most.
+/// The maximum size in bytes of the query inside a signed query.
 pub(crate) const MAX_SIGNED_BYTES: usize = 60 * 1024;
 
-/// How far somebody has read a room.
+/// A user's read position in a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ReadMark {
-    /// Which room.
+    /// The room's name.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub room: String,
-    /// The index behind the last entry that was read.
+    /// The index of the first unread entry.
     pub next: u64,
 }
 
-/// The name of a room in a list.
+/// A room name as an element of a list in a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 
-/// What only reads. People read what is for members with a signature of their own
-/// ([`ChatQuestion::Signed`]). Under the first rules a `reader` or `as_key` was taken at its word,
-/// since then it is ignored.
+/// A read-only query. To read a private room, a member wraps the query in [`ChatQuestion::Signed`].
+/// The `reader` and `as_key` fields were trusted without authentication under rules version 1, and
+/// later versions ignore them.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum ChatQuestion {
-    /// Public rooms, and the invite-only rooms of `as_key`, by name. Answered by
+    /// Lists the public rooms and the private rooms of `as_key`, sorted by name. Returns
     /// [`crate::ChatAnswer::Rooms`].
     Rooms {
-        /// Whose invite-only rooms to list too.
+        /// The user whose private rooms are included.
         as_key: Option<PublicKey>,
-        /// Only rooms behind this name; for the next page, the `next` of the last.
+        /// Lists only rooms after this name. Pass the previous page's `next` to continue.
         #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
         after: Option<String>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 0,
-    /// One room. Answered by [`crate::ChatAnswer::Room`].
+    /// Fetches one room's metadata. Returns [`crate::ChatAnswer::Room`].
     Room {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 1,
-    /// Who is in a room, by key. Answered by [`crate::ChatAnswer::Members`].
+    /// Lists a room's members, sorted by public key. Returns [`crate::ChatAnswer::Members`].
     Members {
-        /// Which.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who asks; a member, if the room is invite-only.
+        /// The caller, who must be a member if the room is private.
         reader: Option<PublicKey>,
-        /// Only members behind this key; for the next page, the `next` of the last.
+        /// Lists only members after this key. Pass the previous page's `next` to continue.
         after: Option<PublicKey>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 2,
-    /// A page of messages, oldest first. Answered by [`crate::ChatAnswer::History`].
+    /// Fetches a page of messages, oldest first. Returns [`crate::ChatAnswer::History`].
     ///
-    /// Without `after`, the latest messages (below `before`); with it, the earliest above `after`
-    /// (and below `before`). A page may hold fewer than `limit` messages when they are long: go on
-    /// from its edge.
+    /// Without `after`, the page has the latest messages below `before`. With `after`, it has the
+    /// earliest messages between `after` and `before`. Long messages can make a page shorter than
+    /// `limit`, so continue from the indices that were actually returned.
     History {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Only messages with a smaller index.
+        /// Returns only messages with an index below this one.
         before: Option<u64>,
-        /// Only messages with a larger index; `u64::MAX`, which no message has, stands for the
-        /// place before the first.
+        /// Returns only messages with an index above this one. Use `u64::MAX` to start from the
+        /// first message.
         after: Option<u64>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
-        /// Who asks; a member, if the room is invite-only.
+        /// The caller, who must be a member if the room is private.
         reader: Option<PublicKey>,
     } = 3,
-    /// The index that the room's next message will get. Answered by [`crate::ChatAnswer::Head`].
-    /// Asked of f+1 replicas, it tells whether a gateway withholds the latest messages.
+    /// Fetches the index that the room's next message will get. Returns
+    /// [`crate::ChatAnswer::Head`]. By asking f+1 replicas, a client can detect that its own
+    /// replica is withholding the latest messages.
     Head {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 4,
-    /// Who has this key. Answered by [`crate::ChatAnswer::Identity`].
+    /// Looks up a user by public key. Returns [`crate::ChatAnswer::Identity`].
     Identity {
-        /// The key.
+        /// The user's public key.
         key: PublicKey,
     } = 5,
-    /// Who has this name. Answered by [`crate::ChatAnswer::Identity`].
+    /// Looks up a user by name. Returns [`crate::ChatAnswer::Identity`].
     IdentityByName {
-        /// The name.
+        /// The user's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         name: String,
     } = 6,
-    /// The index of the room's first message at or behind a place of the agreed order; its next
-    /// index if there is none. Answered by [`crate::ChatAnswer::Head`].
+    /// Finds the index of the room's first message in or after a given block, or the room's next
+    /// index if there is no such message. Returns [`crate::ChatAnswer::Head`].
     IndexAt {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// The place.
+        /// The block's sequence number.
         sequence: Sequence,
     } = 7,
-    /// Which rules hold, and what time it is in the chat. Answered by [`crate::ChatAnswer::Rules`].
+    /// Fetches the chat's rules version and current time. Returns [`crate::ChatAnswer::Rules`].
     Rules {} = 8,
-    /// A question with its asker's signature: what is for members is told to nobody
-    /// else. Answered as the question in it.
+    /// Wraps a query with the caller's signature, which is required to read members-only data.
+    /// Returns the response to the inner query.
     Signed {
-        /// Who asks.
+        /// The key that signed the query.
         reader: PublicKey,
-        /// When it was signed, by the asker's clock. It is good until the chat's own time is ten
-        /// minutes later.
+        /// When the query was signed, by the caller's clock. The signature expires when the chat's
+        /// time is ten minutes later.
         asked: WallTime,
-        /// The question.
+        /// The encoded inner query.
         question: Blob<MAX_SIGNED_BYTES>,
-        /// See [`ChatQuestion::signing_bytes`].
+        /// The signature over [`ChatQuestion::signing_bytes`].
         signature: Signature,
     } = 9,
-    /// The asker's rooms, that with the latest message first. Answered by
+    /// Lists the caller's rooms, most recently active first. Returns
     /// [`crate::ChatAnswer::MyRooms`].
     MyRooms {
-        /// How far they were read, to count what was not.
+        /// The caller's read positions, from which unread messages are counted.
         seen: BoundedVec<ReadMark, MAX_MARKS>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 10,
-    /// A page of entries, with `before` and `after` as in `History`. Answered by
+    /// Fetches a page of entries. `before` and `after` work as in `History`. Returns
     /// [`crate::ChatAnswer::Entries`].
     Entries {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Only entries with a smaller index.
+        /// Returns only entries with an index below this one.
         before: Option<u64>,
-        /// Only entries with a larger index; `u64::MAX` stands for the place before the first.
+        /// Returns only entries with an index above this one. Use `u64::MAX` to start from the
+        /// first entry.
         after: Option<u64>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 11,
-    /// Who is in a room, by key, with roles. Answered by [`crate::ChatAnswer::People`].
+    /// Lists a room's members with their roles, sorted by public key. Returns
+    /// [`crate::ChatAnswer::People`].
     People {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Only people behind this key; for the next page, the `next` of the last.
+        /// Lists only members after this key. Pass the previous page's `next` to continue.
         after: Option<PublicKey>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 12,
-    /// Everybody by name. Answered by [`crate::ChatAnswer::Directory`].
+    /// Lists all registered users, sorted by name. Returns [`crate::ChatAnswer::Directory`].
     Directory {
-        /// Only names that begin like this.
+        /// Lists only names with this prefix.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         starts_with: String,
-        /// Only names behind this one; for the next page, the `next` of the last.
+        /// Lists only names after this one. Pass the previous page's `next` to continue.
         #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
         after: Option<String>,
-        /// See [`MAX_PAGE`].
+        /// The page size; see [`MAX_PAGE`].
         limit: u32,
     } = 13,
-    /// Pieces of a file. Answered by [`crate::ChatAnswer::File`].
+    /// Downloads consecutive pieces of a file. Returns [`crate::ChatAnswer::File`].
     File {
-        /// In which room.
+        /// The room to which the file was uploaded.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Who stored it.
+        /// The user who uploaded the file.
         author: PublicKey,
-        /// Which.
+        /// The file's digest.
         file: Digest,
-        /// From which piece on.
+        /// The number of the first piece to return.
         from: u16,
     } = 14,
-    /// One room as in `MyRooms`. Answered by [`crate::ChatAnswer::Summary`].
+    /// Fetches one room's summary, in the same form as `MyRooms`. Returns
+    /// [`crate::ChatAnswer::Summary`].
     Summary {
-        /// Which room, and how far it was read.
+        /// The room and the caller's read position in it.
         mark: ReadMark,
     } = 15,
-    /// Invitation links to a room: all of them for those who look after it, and one's own for
-    /// others. Answered by [`crate::ChatAnswer::Tickets`].
+    /// Lists a room's invitation links. Moderators and owners see all links, and other users see
+    /// only their own. Returns [`crate::ChatAnswer::Tickets`].
     Tickets {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 16,
-    /// Whether an invitation link still works, and, if the link's own key signed the question, who
-    /// made it and what it opens. Answered by [`crate::ChatAnswer::Ticket`].
+    /// Checks whether an invitation link is still valid. If the query is signed with the link's
+    /// key, the response also names the link's creator and room. Returns
+    /// [`crate::ChatAnswer::Ticket`].
     Ticket {
-        /// The public half of its key.
+        /// The link's public key.
         key: PublicKey,
     } = 17,
-    /// The titles of those of these rooms that have one. Answered by
-    /// [`crate::ChatAnswer::Titles`].
+    /// Fetches the display titles of the given rooms. Returns [`crate::ChatAnswer::Titles`].
     Titles {
-        /// Which rooms.
+        /// The rooms' names.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 18,
-    /// Who came in by which machine's own link. Answered by [`crate::ChatAnswer::Seats`].
+    /// Lists the user who joined through each replica's owner link. Returns
+    /// [`crate::ChatAnswer::Seats`].
     Seats {} = 19,
-    /// People's lists of devices with their signatures. Answered by
-    /// [`crate::ChatAnswer::Devices`].
+    /// Fetches users' signed device lists. Returns [`crate::ChatAnswer::Devices`].
     Devices {
-        /// Whose, and from where on.
+        /// The users, each with the number of the newest list that the caller already has.
         people: BoundedVec<ListsAfter, MAX_PEOPLE_ASKED>,
     } = 20,
-    /// Whose the key is that signed the question. Answered by [`crate::ChatAnswer::MyDevices`].
+    /// Looks up the user to whom the key that signed the query belongs. Returns
+    /// [`crate::ChatAnswer::MyDevices`].
     MyDevices {} = 21,
-    /// An offer to another device, for its own key and its person. Answered by
-    /// [`crate::ChatAnswer::Offer`].
+    /// Fetches a device pairing offer, which is visible only to the offer's key and its user.
+    /// Returns [`crate::ChatAnswer::Offer`].
     Offer {
-        /// The public half of its key.
+        /// The offer's public key.
         key: PublicKey,
     } = 22,
-    /// Whose devices these are or were. Answered by [`crate::ChatAnswer::Whose`].
+    /// Maps current or revoked device keys to their users. Returns [`crate::ChatAnswer::Whose`].
     Whose {
-        /// The keys.
+        /// The device keys to look up.
         keys: BoundedVec<PublicKey, { MAX_PAGE as usize }>,
     } = 23,
-    /// How those of these rooms stand that are sealed. Answered by [`crate::ChatAnswer::Seals`].
+    /// Fetches the encryption status of rooms, skipping unencrypted ones. Returns
+    /// [`crate::ChatAnswer::Seals`].
     Seals {
-        /// Which rooms; none stands for all of the asker's.
+        /// The rooms' names. An empty list means all of the caller's encrypted rooms.
         rooms: BoundedVec<RoomName, { MAX_PAGE as usize }>,
     } = 24,
-    /// What the next rotation of a room has to name. Answered by [`crate::ChatAnswer::Roster`].
+    /// Fetches the roster and keys that a room's next key rotation must refer to. Returns
+    /// [`crate::ChatAnswer::Roster`].
     Roster {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 25,
-    /// A page of a room's rotations, oldest first. Answered by [`crate::ChatAnswer::Rotations`].
+    /// Fetches a page of a room's key rotations, oldest first. Returns
+    /// [`crate::ChatAnswer::Rotations`].
     Rotations {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Only those with a larger number.
+        /// Returns only rotations with a number above this one.
         after: u64,
-        /// Whose wrapped keys: a device or a recovery code of the asker.
+        /// The caller's device or recovery code whose wrapped room keys are included.
         reader: PublicKey,
     } = 26,
-    /// A page of what was shared, oldest first. Answered by [`crate::ChatAnswer::SharedKeys`].
+    /// Fetches a page of the room keys that members shared with the caller, oldest first. Returns
+    /// [`crate::ChatAnswer::SharedKeys`].
     SharedKeys {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Only shares with a larger number.
+        /// Returns only shares with a number above this one.
         after: u64,
-        /// With whom: a device or a recovery code of the asker.
+        /// The caller's device or recovery code with which the keys were shared.
         reader: PublicKey,
     } = 27,
-    /// Which devices wait for room keys. Answered by [`crate::ChatAnswer::KeyRequests`].
+    /// Lists the devices that are waiting for room keys. Returns
+    /// [`crate::ChatAnswer::KeyRequests`].
     KeyRequests {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 28,
-    /// A question that a member's machine asks, for the people who listen there. Answered as the
-    /// question in it, with what is open to everybody in the chat.
+    /// Wraps a query that a replica signs on behalf of its HTTP clients. Returns the response to
+    /// the inner query, limited to data that every user of the chat may read.
     Vouched {
-        /// Of [`ChatQuestion::statement`]. It is good for as long as a person's signature.
+        /// The replica's signature on [`ChatQuestion::statement`]. Like a user's signature, it
+        /// expires after ten minutes.
         approval: GivenApproval,
-        /// The question.
+        /// The encoded inner query.
         question: Blob<MAX_SIGNED_BYTES>,
     } = 30,
 }
 
 impl ChatQuestion {
-    /// What a member signs for [`ChatQuestion::Vouched`].
+    /// Returns the digest that a replica signs for [`ChatQuestion::Vouched`].
     #[must_use]
     pub fn statement(question: &[u8]) -> Digest {
         Digest::of_parts(&[b"outvote chat question", question])
     }
 
-    /// The question, asked by the member that `approve` signs for.
+    /// Wraps this query in `Vouched`, calling `approve` to obtain the replica's signature.
     #[must_use]
     pub fn vouched(&self, approve: impl FnOnce(Digest) -> Option<GivenApproval>) -> Option<Self> {
         let question = Blob::new(self.encode())?;
         Some(Self::Vouched { approval: approve(Self::statement(&question))?, question })
     }
 
-    /// What is signed for [`ChatQuestion::Signed`]: all of the question, who asks it and when, so
-    /// that no other one can be asked with it.
+    /// Returns the bytes to sign for [`ChatQuestion::Signed`]. They cover the whole query, the
+    /// caller and the time, so the signature cannot be reused for another query.
     #[must_use]
     pub fn signing_bytes(clients: &Domain, reader: &PublicKey, asked: WallTime, question: &[u8]) -> [u8; 65] {
         clients.signing_bytes(Kind::Question, &Digest::of_canonical(&(reader, asked, question)))
     }
 
-    /// The question, signed by its asker.
+    /// Wraps this query in `Signed`, with a signature by `signer`.
     #[must_use]
     pub fn signed<S: Sign + ?Sized>(&self, signer: &S, clients: &Domain, asked: WallTime) -> Self {
         let (reader, question) = (signer.public_key(), Blob::new(self.encode()).unwrap_or_default());
@@ -303,16 +315,16 @@ impl ChatQuestion {
         Self::Signed { reader, asked, question, signature }
     }
 
-    /// The question's bytes, for a query, ordered or not.
+    /// Returns the canonical encoding of the query, for both ordered and unordered reads.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// Reads a question's bytes.
+    /// Decodes a query.
     ///
     /// # Errors
-    /// When these are not exactly the canonical bytes of one.
+    /// Fails unless the bytes are exactly the canonical encoding of a query.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         decode(bytes)
     }

@@ -1,4 +1,4 @@
-//! What is kept.
+//! The record types that are stored in the chat's state.
 
 use crate::content::Content;
 use crate::invitation_state::{InvitationState, Opens};
@@ -6,32 +6,33 @@ use crate::operation::{Access, Role};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{PublicKey, Sequence, WallTime, encode};
 
-/// A person: a key with a name.
+/// A registered user, stored under the user's public key.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Identity {
     pub(crate) name: String,
     pub(crate) since: WallTime,
 }
 
-/// A room.
+/// A room's metadata, stored under the room's name.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Room {
     pub(crate) access: Access,
     pub(crate) owner: PublicKey,
     pub(crate) created: WallTime,
-    /// The index of the next message. All smaller ones stand: a gateway cannot withhold one unseen.
+    /// The index of the next message. Indices have no gaps, so clients notice if a replica
+    /// withholds a message.
     pub(crate) next_index: u64,
-    /// How many members there are.
+    /// The number of members.
     pub(crate) members: u64,
 }
 
-/// Somebody is in a room.
+/// A user's membership of a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Member {
     pub(crate) since: WallTime,
 }
 
-/// A message.
+/// A message in the format of rules version 1, which later versions extend with `Said`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Message {
     pub(crate) author: PublicKey,
@@ -43,15 +44,16 @@ pub(crate) struct Message {
     pub(crate) deleted: bool,
 }
 
-/// What the second rules keep with a [`Message`], right behind it. Its own text is empty then.
+/// The mentions and content of an entry, stored directly after its [`Message`] since rules
+/// version 2. The `text` field of that `Message` is then empty.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Said {
     pub(crate) notify: Vec<PublicKey>,
-    /// Of a hidden message its kind alone.
+    /// The encoded content. For a deleted entry, only the kind byte remains.
     pub(crate) content: Vec<u8>,
 }
 
-/// An entry of a room, by whichever rules it was written.
+/// An entry of a room, in a form that is independent of the rules version that wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RoomEntry {
     pub(crate) message: Message,
@@ -59,15 +61,15 @@ pub(crate) struct RoomEntry {
 }
 
 impl RoomEntry {
-    /// What the first rules wrote is a plain text.
+    /// Converts a plain text message that was stored under rules version 1.
     pub(crate) fn of_text(mut message: Message) -> Self {
         let text = std::mem::take(&mut message.text);
         let content = if message.deleted { vec![0] } else { Content::text(text).encode() };
         Self { message, said: Said { notify: Vec::new(), content } }
     }
 
-    /// What deleting leaves. The kind stays, so that readers know whether a message is missing, or
-    /// a sign under one.
+    /// Returns the tombstone of a deleted entry. The kind byte is kept, so that clients can tell a
+    /// deleted message from a deleted reaction.
     pub(crate) fn erased(self) -> Self {
         let kind = self.said.content.first().copied().into_iter().collect();
         Self {
@@ -76,18 +78,18 @@ impl RoomEntry {
         }
     }
 
-    /// Its row: what was said stands right behind the message.
+    /// Returns the stored form of the entry: the `Message` followed by the `Said`.
     pub(crate) fn encode(&self) -> Vec<u8> {
         [encode(&self.message), encode(&self.said)].concat()
     }
 }
 
-/// Who looks after a room. Without this record its opener does, alone.
+/// A room's owners and moderators. If a room has no such record, its creator is the only owner.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Staff {
     pub(crate) owners: Vec<PublicKey>,
     pub(crate) moderators: Vec<PublicKey>,
-    /// The two people of a direct room.
+    /// For a direct message room, its two users.
     pub(crate) direct: Option<(PublicKey, PublicKey)>,
     pub(crate) claim: Option<Claim>,
 }
@@ -103,7 +105,7 @@ impl Staff {
         }
     }
 
-    /// Makes somebody that and nothing else.
+    /// Assigns a role to a user, replacing their previous role.
     pub(crate) fn set(&mut self, person: &PublicKey, role: Role) {
         self.owners.retain(|one| one != person);
         self.moderators.retain(|one| one != person);
@@ -114,68 +116,69 @@ impl Staff {
         }
     }
 
-    /// The other one of a direct room; oneself in a notebook.
+    /// Returns the other user of a direct message room. In a notebook, that is the user themselves.
     pub(crate) fn partner(&self, of: &PublicKey) -> Option<PublicKey> {
         self.direct.map(|(one, other)| if one == *of { other } else { one })
     }
 }
 
-/// Somebody wants a room whose owners are gone.
+/// A pending claim to the ownership of a room whose owners are inactive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Claim {
-    /// Who has the best right of those who asked.
+    /// The best-placed claimant so far.
     pub(crate) by: PublicKey,
-    /// From when on it counts.
+    /// When the waiting period ends and the room can be transferred.
     pub(crate) from: WallTime,
-    /// When an owner was last there: a return ended it.
+    /// The owners' last activity at the time of the claim. Any later activity cancels the claim.
     pub(crate) last_seen: WallTime,
 }
 
-/// What somebody may not do in a room.
+/// A user's mute and ban in a room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Limits {
     pub(crate) muted_until: WallTime,
     pub(crate) banned_until: WallTime,
 }
 
-/// A file whose pieces are stored.
+/// The size and upload progress of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct StoredFile {
     pub(crate) size: u32,
-    /// How many pieces are there, from the first one on.
+    /// How many pieces have been uploaded. Pieces are stored in order, without gaps.
     pub(crate) pieces: u16,
 }
 
-/// How much of something there was on a day.
+/// The usage counter of a daily quota.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Quota {
     pub(crate) day: u64,
     pub(crate) used: u64,
 }
 
-/// The link by which a machine lets its owner in.
+/// The single-use invitation link through which a replica's owner joins the chat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Seat {
-    /// Who came by it.
+    /// The user who joined through the link.
     pub(crate) owner: Option<PublicKey>,
 }
 
-/// An invitation link.
+/// The stored record of an invitation link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct StoredInvitation {
-    /// Who made it.
+    /// The user who created the link.
     pub(crate) by: PublicKey,
     pub(crate) opens: Opens,
     pub(crate) until: WallTime,
     pub(crate) label: String,
     pub(crate) created: WallTime,
     pub(crate) is_revoked: bool,
-    /// Who came in by it, and when.
+    /// The users who joined through the link, each with the time of joining.
     pub(crate) came: Vec<(PublicKey, WallTime)>,
 }
 
 impl StoredInvitation {
-    /// G23: a link also ends by itself, when it is used up or its time is over.
+    /// G23: returns the link's state at time `now`. A link also becomes invalid without being
+    /// withdrawn, when it is used up or expires.
     pub(crate) fn state(&self, now: WallTime) -> InvitationState {
         let Opens::Room { uses, .. } = self.opens;
         if self.is_revoked {

@@ -1,4 +1,4 @@
-//! Why something is refused: all honest replicas give the same reason.
+//! The reasons for rejecting an operation or query. All honest replicas give the same reason.
 
 use crate::devices::DeviceRefusal;
 use crate::invitation_state::InvitationState;
@@ -8,86 +8,88 @@ use crate::sealed::SealRefusal;
 use outvote_types::{Answer, PublicKey, WallTime};
 use std::fmt;
 
-/// A refusal. Its code is stable, its sentence names the thing and the cure.
+/// The reason why an operation or query was rejected. It has a stable error code, and a message
+/// that says what failed and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// There is no such room.
+    /// The room does not exist.
     NoSuchRoom(String),
-    /// The room's name is taken.
+    /// A room with this name already exists.
     RoomExists(String),
-    /// The person's name is taken.
+    /// Another user already has this name.
     NameTaken(String),
-    /// The key has a name already: this one.
+    /// The key is already registered, under the given name.
     AlreadyRegistered(String),
-    /// The author's key has no name.
+    /// The author's key has not registered a name.
     NotRegistered,
-    /// Only the invited get in, and are told anything.
+    /// The chat requires an invitation, both for joining and for reading.
     InvitationNeeded,
-    /// There is no person with this key.
+    /// No user has this key.
     NoSuchKey(PublicKey),
-    /// There is no person with this name.
+    /// No user has this name.
     NoSuchName(String),
-    /// The asker or author is no member of this invite-only room.
+    /// The caller is not a member of this private room.
     NotAMember(String),
-    /// The person is no member of this room.
+    /// The targeted user is not a member of this room.
     NoSuchMember(String, PublicKey),
-    /// Only the owner may do that in this room.
+    /// Only the room's owner may perform this operation.
     NotTheOwner(String),
-    /// This room takes no invitation.
+    /// The operation applies only to private rooms, and this room is public.
     RoomIsPublic(String),
-    /// So many bytes are too many.
+    /// The text is too long. The value is its length in bytes.
     TextTooLong(usize),
-    /// Nothing was said.
+    /// The message is empty.
     TextEmpty,
-    /// See [`crate::is_name`].
+    /// The name is invalid; see [`crate::is_name`].
     BadName(String),
-    /// This takes a larger role in this room: at least that one.
+    /// The operation requires at least the given role in this room.
     NotAllowed(String, Role),
-    /// The author may not write there until then.
+    /// The author is muted in this room until the given time.
     Muted(String, WallTime),
-    /// The person may not be there until then.
+    /// The user is banned from this room until the given time.
     Banned(String, WallTime),
-    /// The room would have no owner.
+    /// The operation would leave the room without an owner.
     LastOwner(String),
-    /// An owner of this room is not gone.
+    /// The room cannot be claimed, because one of its owners is still active.
     OwnerIsThere(String),
-    /// A direct room has its two people, and nobody else.
+    /// The operation is not allowed in a direct message room, whose two members are fixed.
     RoomIsDirect,
-    /// The room has no such message.
+    /// The room has no message with this index.
     NoSuchMessage(String, u64),
-    /// This entry is no message of the author's, or is deleted.
+    /// The entry cannot be edited, because it is not one of the author's messages or was deleted.
     NotEditable(String, u64),
-    /// There is no such file.
+    /// The file does not exist or is not completely uploaded.
     NoSuchFile,
-    /// So many bytes are too many for a file, or too few.
+    /// The file is too large or empty. The value is its size in bytes.
     FileTooLong(u32),
-    /// Enough for today.
+    /// A daily quota is exhausted.
     QuotaUsedUp,
-    /// There are too many of these.
+    /// A limit was reached. The text names the items that are limited.
     TooMany(&'static str),
-    /// The invitation link lets nobody in.
+    /// The invitation link is not valid, for the given reason.
     TicketOver(InvitationState),
-    /// There is no such room, or it is not for who asks: strangers do not learn which.
+    /// The room does not exist, or the caller may not read it. The error does not reveal which.
     NotShown(String),
-    /// This is told to one person alone, and nothing proves who asks.
+    /// The query asks for one user's private data, but is not signed.
     SignatureMissing,
-    /// The question is older than the chat answers; its own time is this.
+    /// The query's signature has expired. The value is the chat's current time.
     QuestionOutdated(WallTime),
-    /// Replicas did not agree in time on an answer that is for its asker alone.
+    /// The replicas did not return matching responses in time, and a private query cannot fall back
+    /// to consensus. The client should retry.
     AskAgain,
-    /// Something about devices.
+    /// A rule about devices was violated.
     Device(DeviceRefusal),
-    /// Something about a sealed room.
+    /// A rule about encrypted rooms was violated.
     Seal(SealRefusal),
-    /// The bytes are no operation, or no question.
+    /// The bytes are not a valid operation or query.
     BadOperation(&'static str),
-    /// A record that this replica wrote cannot be read: its state is damaged. Others outvote it,
-    /// and it repairs itself.
+    /// This replica cannot read one of its own records, so its state is corrupt. The other replicas
+    /// outvote it, and it repairs its state automatically.
     StateDamaged,
 }
 
 impl Refusal {
-    /// The stable word for programs.
+    /// Returns the stable, machine-readable error code.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -124,7 +126,7 @@ impl Refusal {
 }
 
 impl Refusal {
-    /// The sentences that came after the first rules.
+    /// Formats the error messages that were added after rules version 1.
     fn tell_newer(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotAllowed(room, Role::Owner) => {
@@ -247,14 +249,15 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// A time as people read it, in UTC. No library: all replicas must say the same.
+/// Formats a time as a UTC date. It uses no library, because all replicas must produce identical
+/// text.
 struct Date(WallTime);
 
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let minutes = self.0.0 / 60_000_000;
         let (days, of_day) = (minutes / 1440, minutes % 1440);
-        // The civil calendar, with March as the first month (Hinnant).
+        // Howard Hinnant's `civil_from_days` algorithm, in which the year starts in March.
         let days = days + 719_468;
         let (era, of_era) = (days / 146_097, days % 146_097);
         let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;

@@ -1,7 +1,7 @@
-//! An operation with its author's own signature, as the state keeps it for clients.
+//! An operation together with its author's signature, which the state stores for clients to verify.
 //!
-//! Clients check lists of devices and rosters of rooms by these, so that all replicas together
-//! cannot add a key to either.
+//! Clients verify device lists and room rosters against these signatures, so even all replicas
+//! together cannot add a key to either.
 
 use crate::operation::ChatOperation;
 use crate::rules::upgrade::VERIFIER;
@@ -11,12 +11,13 @@ use outvote_ledger::{Context, StateWriter};
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Blob, Digest, Domain, Nonce, Operation, PublicKey, Signature};
 
-/// All that an author signed (M10), and the signature.
+/// An author's signature on an operation, with all the fields that it covers (M10).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedOperation {
-    /// The cluster for which it was signed. A chat that moved keeps those of earlier ones.
+    /// The ID of the cluster for which the operation was signed. After a chat moves to a new
+    /// cluster, older operations keep the old ID.
     pub cluster: Digest,
-    /// The session that carried it.
+    /// The key of the client session that submitted the operation.
     pub session: PublicKey,
     /// The request's nonce.
     pub nonce: Nonce,
@@ -26,13 +27,14 @@ pub struct SignedOperation {
     pub author: PublicKey,
     /// An encoded [`ChatOperation`].
     pub payload: Blob<MAX_OPERATION_BYTES>,
-    /// The author's.
+    /// The author's signature.
     pub signature: Signature,
 }
 
 impl SignedOperation {
-    /// The operation that is being applied, if it carries its author's own signature. The context
-    /// is the engine's, in which the author is the key that signed.
+    /// Captures the operation that is being applied, or returns `None` if it lacks its author's own
+    /// signature. `context` must be the engine's original context, whose author is the signing key
+    /// rather than the user.
     #[must_use]
     pub fn of(context: &Context, operation: &ChatOperation, state: &StateWriter<'_>) -> Option<Self> {
         let authorship = state.authorship()?;
@@ -47,7 +49,7 @@ impl SignedOperation {
         })
     }
 
-    /// What the author said, if the signature holds.
+    /// Verifies the signature, and returns the decoded operation if it is valid.
     #[must_use]
     pub fn verify(&self) -> Option<ChatOperation> {
         let operation = Operation { author: None, query: false, payload: self.payload.clone() };

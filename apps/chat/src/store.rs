@@ -1,4 +1,4 @@
-//! Reading and writing records, for operations and questions alike.
+//! Typed access to the chat's state, for both operations and queries.
 
 use crate::content::Content;
 use crate::invitation_state::MAX_INVITATIONS;
@@ -11,16 +11,16 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::{StateReader, StateWriter};
 use outvote_types::{PublicKey, decode, encode};
 
-/// The records, read.
+/// Read-only access to the chat's records.
 #[derive(Clone, Copy)]
 pub(crate) struct Records<'a>(pub(crate) StateReader<'a>);
 
-/// Reads a value that this application wrote.
+/// Decodes a stored record. A failure means that the state is corrupt.
 pub(crate) fn record<T: BorshDeserialize>(bytes: &[u8]) -> Result<T, Refusal> {
     decode(bytes).map_err(|_| Refusal::StateDamaged)
 }
 
-/// Reads the row of an entry, by whichever rules it was written.
+/// Decodes a stored entry, whichever rules version wrote it.
 pub(crate) fn entry(row: &[u8]) -> Result<RoomEntry, Refusal> {
     Ok(match parts(row)? {
         (message, Some(said)) => RoomEntry { message, said },
@@ -28,7 +28,7 @@ pub(crate) fn entry(row: &[u8]) -> Result<RoomEntry, Refusal> {
     })
 }
 
-/// Behind a message that the first rules wrote stands nothing.
+/// Splits a stored entry into its two parts. Entries from rules version 1 have no `Said` part.
 fn parts(mut row: &[u8]) -> Result<(Message, Option<Said>), Refusal> {
     let message = Message::deserialize(&mut row).map_err(|_| Refusal::StateDamaged)?;
     let said = if row.is_empty() { None } else { Some(record(row)?) };
@@ -44,7 +44,7 @@ impl Records<'_> {
         self.load(&keys::identity(key))
     }
 
-    /// The name of somebody who has written or done something, and so is registered.
+    /// Returns the name of a user who is known to be registered, such as a message's author.
     pub(crate) fn name_of(&self, key: &PublicKey) -> Result<String, Refusal> {
         Ok(self.identity(key)?.ok_or(Refusal::StateDamaged)?.name)
     }
@@ -57,7 +57,7 @@ impl Records<'_> {
     }
 
     pub(crate) fn find_room(&self, room: &str) -> Result<Option<Room>, Refusal> {
-        // The first rules know no direct rooms, and read nothing for such a name.
+        // Rules version 1 has no direct message rooms, and must not read the state for such a name.
         let is_known = is_name(room) || is_direct(room) && !self.rules()?.are_first();
         if !is_known {
             return Ok(None);
@@ -96,7 +96,7 @@ impl Records<'_> {
         Ok(invitation)
     }
 
-    /// The invitations of a room, with those that are over and not forgotten yet.
+    /// Returns a room's invitation links, including invalid ones that have not been pruned yet.
     pub(crate) fn invitations(&self, room: &str) -> Result<Vec<(PublicKey, StoredInvitation)>, Refusal> {
         let prefix = keys::all_invitations(room);
         let rows = self.0.prefix(&prefix, MAX_INVITATIONS).into_iter();
@@ -107,7 +107,8 @@ impl Records<'_> {
         .collect()
     }
 
-    /// G12: a person who may not post in a room may not read it. One check serves both.
+    /// G12: checks that the room is public or that `key` is a member. The same check guards reading
+    /// and posting.
     pub(crate) fn check_access(
         &self,
         name: &str,
@@ -123,7 +124,7 @@ impl Records<'_> {
     }
 }
 
-/// The records, read and written, by one operation.
+/// Read and write access to the chat's records, for the duration of one operation.
 pub(crate) struct Writer<'a, 'b>(pub(crate) &'a mut StateWriter<'b>);
 
 impl Writer<'_, '_> {
@@ -148,14 +149,14 @@ impl Writer<'_, '_> {
         self.save(&keys::message(room, index), message);
     }
 
-    /// Puts somebody in who is not in yet, and counts.
+    /// Adds a user who is not yet a member, and updates the room's member count.
     pub(crate) fn add_member(&mut self, name: &str, room: &mut Room, key: &PublicKey, member: &Member) {
         room.members = room.members.saturating_add(1);
         self.save(&keys::member(name, key), member);
         self.save_room(name, room);
     }
 
-    /// Puts somebody out who is in, and counts.
+    /// Removes an existing member, and updates the room's member count.
     pub(crate) fn drop_member(&mut self, name: &str, room: &mut Room, key: &PublicKey) {
         room.members = room.members.saturating_sub(1);
         self.0.delete(&keys::member(name, key));

@@ -11,9 +11,10 @@ use unicode_normalization::is_nfc;
 /// The flags of England, Scotland and Wales are this emoji followed by invisible tags.
 const BLACK_FLAG: char = '\u{1f3f4}';
 
-/// The text on one line, with control characters and direction overrides written as `\u{..}`, and
-/// line feeds and tabs as `\n` and `\t`. Invisible characters that ordinary writing needs are kept,
-/// such as the tags of Scotland's flag and the direction marks of Hebrew and Arabic.
+/// Escapes text for display on one line. Control characters and direction overrides become
+/// `\u{..}`, and line feeds and tabs become `\n` and `\t`. Invisible characters that ordinary
+/// writing needs are kept, such as the tags of Scotland's flag and the direction marks of Hebrew
+/// and Arabic.
 #[must_use]
 pub fn escape(text: &str) -> Cow<'_, str> {
     if !text.contains(is_hidden) {
@@ -94,28 +95,29 @@ pub(crate) fn restore_escaped(text: &str) -> Cow<'_, str> {
     if escape_lines(&restored, 0) == restored { Cow::Owned(restored) } else { Cow::Borrowed(text) }
 }
 
-/// The text with its tabs and line feeds, each line after the first indented by `indent` blanks, so
-/// that no line of a message can pass for the beginning of another one. A carriage return at the
-/// end of a line is left out: there it does nothing.
+/// Escapes multi-line text, keeping its tabs and line feeds. Every line after the first is indented
+/// by `indent` spaces, so that it cannot be mistaken for the start of another message. A carriage
+/// return before a line feed is dropped, since it has no effect.
 #[must_use]
 pub fn escape_lines(text: &str, indent: usize) -> String {
     let between = format!("\n{}", " ".repeat(indent));
-    // A tab leads to the right and no further than the line's end: it writes over nothing.
+    // Tabs are safe: they only move the cursor right within the line, and overwrite nothing.
     let escape_line = |line: &str| line.split('\t').map(escape).collect::<Vec<_>>().join("\t");
     text.replace("\r\n", "\n").split('\n').map(escape_line).collect::<Vec<_>>().join(&between)
 }
 
-/// A name on one line, with everything that is not seen written out as `\u{..}`, and every blank
-/// but a single one between words: two names that differ never look alike because of it. Joiners
-/// that change how their neighbours look stay. Of a name that is not in its composed form (NFC),
-/// what would be composed is written out. The page shows names alike (`web/src/lib/escape.ts`).
+/// Escapes a name for display on one line, so that invisible differences cannot make two names look
+/// identical. Invisible characters become `\u{..}`, as does all white space except a single space
+/// between words. Joiners that visibly affect their neighbours are kept. In a name that is not in
+/// NFC, the characters that normalisation would change are escaped too. The web app does the same
+/// in `web/src/lib/escape.ts`.
 #[must_use]
 pub fn escape_name(name: &str) -> Cow<'_, str> {
     if is_nfc(name) { escape_unseen(name) } else { escape_unseen(&take_apart(name)).into_owned().into() }
 }
 
-/// The name with each character written out that would melt into the one before it, or is another
-/// one's double.
+/// Escapes each character that NFC normalisation would merge with the previous character or replace
+/// with an equivalent.
 fn take_apart(name: &str) -> String {
     let (mut shown, mut whole) = (String::with_capacity(name.len() + 16), String::new());
     for character in name.chars() {
@@ -128,7 +130,7 @@ fn take_apart(name: &str) -> String {
         }
         shown.push(character);
         if canonical_combining_class(character) == 0 {
-            // Nothing that follows melts into what is before it.
+            // Later characters cannot combine with anything before this base character.
             whole.drain(..length);
         }
     }
@@ -164,9 +166,9 @@ fn write_out(character: char, shown: &mut String) {
     let _ = write!(shown, "\\u{{{:x}}}", u32::from(character));
 }
 
-/// Control characters (escape sequences begin with one), separators of lines, everything that turns
-/// the direction of text, and what takes no place at all. Joiners, variation selectors and fillers
-/// are not among them: words of some scripts and pictures need them.
+/// Returns true for characters that are unsafe in a terminal: control characters (which start
+/// escape sequences), line separators, bidirectional controls and zero-width characters. Joiners,
+/// variation selectors and fillers are excluded, because some scripts and emoji need them.
 fn is_hidden(character: char) -> bool {
     matches!(
         character,
@@ -186,9 +188,9 @@ fn is_hidden(character: char) -> bool {
     )
 }
 
-/// What shows nothing or turns the text around, and every kind of blank: Unicode's control
-/// characters, white space and default ignorable code points, the empty braille cell, and the marks
-/// of annotations. Most of it has a use in texts, and none in names.
+/// Returns true for characters that are invisible, blank or change the text direction: Unicode's
+/// control characters, white space and default ignorable code points, the empty braille cell, and
+/// annotation marks. Most of them are legitimate in messages, but not in names.
 pub(crate) fn is_unseen(character: char) -> bool {
     character.is_control()
         || character.is_whitespace()

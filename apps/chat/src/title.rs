@@ -1,30 +1,32 @@
-//! How a room is shown. Its name stays what programs ask for it by.
+//! A room's display title. Programs still identify the room by its name, which never changes.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
-/// Bytes of a room's sign at most.
+/// The maximum length of a room's symbol in bytes.
 pub const MAX_SIGN_BYTES: usize = 32;
 
-/// A room's title and picture. Each part may be left empty, and clients then choose.
+/// A room's display title and icon. Clients choose a default for each part that is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct Title {
-    /// Shown in place of the name, and not unique. See [`crate::is_name`].
+    /// The text shown instead of the room's name. It need not be unique, but must satisfy
+    /// [`crate::is_name`].
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub title: String,
-    /// A letter or an emoji. Replicas cannot tell, since Unicode grows, and check its length alone.
+    /// The icon's symbol: one letter or emoji. Replicas limit its length but cannot check that it
+    /// is a single symbol, because Unicode keeps adding new ones.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub sign: String,
-    /// The colour behind the sign, in degrees below 360.
+    /// The hue of the icon's background, from 0 to 359 degrees.
     pub hue: Option<u16>,
 }
 
-/// The title of one room.
+/// A room's name together with its display title.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct RoomTitle {
-    /// The room's name, as it was asked for.
+    /// The room's name, as spelled in the query.
     pub room: String,
-    /// How it is shown.
+    /// The room's title and icon.
     #[serde(flatten)]
     pub shown: Title,
 }

@@ -1,4 +1,4 @@
-//! What clients are shown since the second rules.
+//! The types in query responses, most of which were added in rules version 2.
 
 use crate::answer::RoomView;
 use crate::content::Content;
@@ -22,7 +22,8 @@ pub(crate) fn hex_bytes<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S:
     serializer.serialize_str(&pairs.map(char::from).collect::<String>())
 }
 
-/// What only a client's checks read: in JSON it is its canonical bytes.
+/// Serialises a value as the hexadecimal form of its canonical encoding. Used for data that only a
+/// client's verification code reads.
 pub(crate) fn hex_encoded<S: Serializer>(
     value: &impl BorshSerialize,
     serializer: S,
@@ -30,68 +31,70 @@ pub(crate) fn hex_encoded<S: Serializer>(
     hex_bytes(&outvote_types::encode(value), serializer)
 }
 
-/// A message as it is shown. Its JSON is the one of `chat history`.
+/// A message as plain text. `chat history` prints this type as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct MessageView {
-    /// Its place in the room, from 0 without gaps.
+    /// The message's index in the room. Indices count from 0 without gaps.
     pub index: u64,
-    /// The block that holds it.
+    /// The sequence number of the block that contains the message.
     pub sequence: u64,
-    /// Its place among that block's results: with `sequence`, what its receipt is asked by.
+    /// The position among that block's results. `sequence` and `position` identify the message's
+    /// receipt.
     pub position: u32,
-    /// The room.
+    /// The room's name.
     pub room: String,
     /// The author's name.
     pub author: String,
     /// The author's key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The agreed time, microseconds since the Unix epoch.
+    /// The block's timestamp, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// What was said, byte for byte.
+    /// The message's text, exactly as it was posted.
     pub text: String,
-    /// Whether the text is not the first one.
+    /// True if the message was edited.
     pub edited: bool,
-    /// Whether the text was taken away.
+    /// True if the message was deleted.
     pub deleted: bool,
 }
 
-/// An entry of a room: what somebody said, or a replica's note of what somebody did.
+/// An entry of a room: either content that a user posted, or a system notice about a user's action.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct EntryView {
-    /// Its place in the room, from 0 without gaps.
+    /// The entry's index in the room. Indices count from 0 without gaps.
     pub index: u64,
-    /// The block that holds it.
+    /// The sequence number of the block that contains the entry.
     pub sequence: u64,
-    /// Its place among that block's results: with `sequence`, what its receipt is asked by.
+    /// The position among that block's results. `sequence` and `position` identify the entry's
+    /// receipt.
     pub position: u32,
     /// The author's name.
     pub author: String,
     /// The author's key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The agreed time, microseconds since the Unix epoch.
+    /// The block's timestamp, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// Who was to hear of it.
+    /// The users whom the entry mentions.
     #[serde(serialize_with = "hex_keys")]
     pub notify: Vec<PublicKey>,
-    /// See [`crate::Content`]. Of what was hidden its kind alone.
+    /// An encoded [`crate::Content`]. For a deleted entry, only the kind byte remains.
     #[serde(serialize_with = "hex_bytes")]
     pub content: Vec<u8>,
-    /// Whether it was taken away.
+    /// True if the entry was deleted.
     pub hidden: bool,
 }
 
 impl EntryView {
-    /// Whether it is a message of its own, or something that takes a newer program: not an edit, a
-    /// reaction or a replica's note.
+    /// Returns true if the entry is a standalone message or has an unknown kind. Returns false for
+    /// edits, reactions and system notices.
     #[must_use]
     pub fn is_message(&self) -> bool {
         Content::is_said(&self.content)
     }
 
-    /// What the operation may say that posted it in this room: programs of two ages may have done
-    /// so. A reader who was shown the entry may have its receipt by it.
+    /// Reconstructs the possible encodings of the operation that posted this entry: `PostContent`,
+    /// and for a text also the older `Post`. A reader presents them to obtain the entry's receipt.
     #[must_use]
     pub fn payloads(&self, room: &str) -> Vec<Vec<u8>> {
         let text = match Content::read(&self.content) {
@@ -105,51 +108,52 @@ impl EntryView {
     }
 }
 
-/// Somebody's key and name.
+/// A user's public key and name.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct PersonName {
-    /// The key.
+    /// The user's public key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The name.
+    /// The user's name.
     pub name: String,
 }
 
-/// A room as its reader finds it in a list.
+/// The summary of a room in a user's room list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct RoomSummary {
-    /// Its name; of a direct room, what it is asked by.
+    /// The room's name. For a direct message room, this is the generated name.
     pub room: String,
-    /// For whom it is.
+    /// Whether the room is public or private.
     pub access: Access,
-    /// The other one of a direct room; oneself for the notebook.
+    /// The other user of a direct message room. For the notebook, it is the caller.
     pub direct: Option<PersonName>,
-    /// When it was opened, microseconds since the Unix epoch.
+    /// When the room was created, in microseconds since the Unix epoch.
     pub created_us: u64,
-    /// The index that its next entry will get.
+    /// The index that the room's next entry will get.
     pub next_index: u64,
     /// The number of members.
     pub members: u64,
-    /// What the reader may do there; nothing if they are not in it.
+    /// The caller's role, or `None` if the caller is not a member.
     pub role: Option<Role>,
-    /// Until when the reader may not write, if that lies ahead.
+    /// When the caller's mute ends, or 0 if the caller is not muted.
     pub muted_until_us: u64,
-    /// Until when the reader may not be there, if that lies ahead.
+    /// When the caller's ban ends, or 0 if the caller is not banned.
     pub banned_until_us: u64,
-    /// Who has the last word.
+    /// The room's owners.
     pub owners: Vec<PersonName>,
-    /// Who helps them.
+    /// The room's moderators.
     pub moderators: Vec<PersonName>,
-    /// The latest message, shortened.
+    /// A truncated preview of the latest message.
     pub latest: Option<EntryView>,
-    /// Messages by others that were not read: a hundred stand for more.
+    /// The number of unread messages from other users, capped at 100.
     pub unread: u32,
-    /// How many of them name the reader.
+    /// How many of the unread messages mention the caller.
     pub mentions: u32,
 }
 
 impl From<RoomView> for RoomSummary {
-    /// A room that its reader is not in, or of which the first rules told.
+    /// Builds a summary from basic metadata, for a room that the caller has not joined or for a
+    /// chat with rules version 1.
     fn from(view: RoomView) -> Self {
         let owner = PersonName { key: view.owner, name: view.owner_name };
         Self {
@@ -162,7 +166,7 @@ impl From<RoomView> for RoomSummary {
             role: None,
             muted_until_us: 0,
             banned_until_us: 0,
-            // No person was there yet.
+            // The lobby has no owner until the first user registers.
             owners: Some(owner).filter(|owner| !owner.name.is_empty()).into_iter().collect(),
             moderators: Vec::new(),
             latest: None,
@@ -172,30 +176,30 @@ impl From<RoomView> for RoomSummary {
     }
 }
 
-/// Somebody in a room.
+/// A member of a room, with their role.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct PersonInRoom {
-    /// The key.
+    /// The member's public key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The name.
+    /// The member's name.
     pub name: String,
-    /// What they may do.
+    /// The member's role in the room.
     pub role: Role,
-    /// Since when, microseconds since the Unix epoch.
+    /// When the member joined, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// Until when they may not write; 0 if they may.
+    /// When the member's mute ends, or 0 if the member is not muted.
     pub muted_until_us: u64,
 }
 
-/// Somebody who may not be in a room for a time.
+/// A user who is temporarily banned from a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct BannedPerson {
-    /// The key.
+    /// The user's public key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The name.
+    /// The user's name.
     pub name: String,
-    /// Until when, microseconds since the Unix epoch.
+    /// When the ban ends, in microseconds since the Unix epoch.
     pub until_us: u64,
 }

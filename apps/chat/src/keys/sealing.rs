@@ -1,16 +1,16 @@
-//! Where the records of sealed rooms stand. `room` carries its length where more follows.
+//! The key layout for encrypted rooms. `room` is prefixed with its length if further parts follow.
 //!
 //! | key | value |
 //! | --- | --- |
-//! | `j` `h` room | how the room stands: its head |
+//! | `j` `h` room | the room's current encryption status (`Head`) |
 //! | `j` `r` room | the newest [`crate::sealed::Roster`] |
 //! | `j` `p` person(32) room | this member's `first_key` |
 //! | `j` `a` room number(4) | a [`crate::sealed::Admission`] since the newest rotation |
-//! | `j` `l` room key(32) | the newest rotation's number when this link was made |
+//! | `j` `l` room key(32) | the number of the newest rotation when this link was created |
 //! | `j` `q` room person(32) device(32) | [`crate::sealed::KeyRequest`] |
 //! | `w` room number(8) | [`crate::sealed::Rotation`] |
-//! | `z` `w` room key(32) number(8) | that rotation's key, wrapped for this one |
-//! | `z` `s` room key(32) number(8) | room keys that were shared with this one |
+//! | `z` `w` room key(32) number(8) | that rotation's room key, wrapped for this device or code |
+//! | `z` `s` room key(32) number(8) | room keys that were shared with this device or code |
 
 use super::{in_room, key};
 use outvote_types::PublicKey;

@@ -1,4 +1,4 @@
-//! Who asks, and what is shown to them: what is for members takes a member's signature.
+//! Authenticates and authorises queries. Members-only data requires a member's signature.
 
 use super::{
     Result, devices, door, entries, files, first, invitations, page, people, sealing, summary, titles,
@@ -13,18 +13,19 @@ use crate::store::Records;
 use outvote_crypto::{Check, Verify as _};
 use outvote_types::{PublicKey, Signature, WallTime};
 
-/// A signed question is answered until the chat's own time is so much later. While nothing happens
-/// in the chat that stands still, and there is nothing new to be had with an old question.
+/// How long a signed query stays valid, measured in chat time. Chat time stops while the chat is
+/// idle, but then replaying an old query reveals nothing new.
 const GOOD_FOR_US: u64 = 10 * 60 * 1_000_000;
 
-/// The asker, as far as that is proven: the person, and the key that signed.
+/// The authenticated caller of a query: the user, and the key that signed. Both are `None` for an
+/// unsigned query.
 #[derive(Clone, Copy)]
 pub(super) struct Asker(pub(super) Option<PublicKey>, pub(super) Option<PublicKey>);
 
 pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         ChatQuestion::Signed { reader, asked, question, signature } => {
-            // The answer would stand in a block, where it is for all.
+            // Reject ordered queries, because their response would be published in a block.
             if state.0.is_ordered() {
                 return Err(Refusal::AskAgain);
             }
@@ -44,8 +45,8 @@ fn at_the_door(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Resu
     answer_to(asker, question, state)
 }
 
-/// G34: a member's machine is told what is open to everybody in the chat, where a link leads, and
-/// whose a device is.
+/// G34: answers a query signed by a replica. A replica may read data that is open to all users, and
+/// may also look up a link's room and a device's user.
 fn for_machine(approval: &GivenApproval, question: &[u8], state: Records<'_>) -> Result {
     if state.0.is_ordered() {
         return Err(Refusal::AskAgain);
@@ -84,7 +85,8 @@ fn check(
 }
 
 impl Asker {
-    /// G12: the room, if it is open to this asker. Any other reads like one that is not there.
+    /// G12: loads a room if the caller may read it. Otherwise the error is the same as for a room
+    /// that does not exist.
     pub(super) fn load_room(
         self,
         typed: &str,
@@ -103,7 +105,7 @@ impl Asker {
 
 fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
-        // As a program that knows nothing of them.
+        // Under older rules, reject newer queries exactly as an older program would.
         ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
             Err(Refusal::BadOperation("question"))
         }
@@ -152,7 +154,8 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
     }
 }
 
-/// A question of the first rules, with the room's name as it stands, and with who really asks.
+/// Rewrites a query from rules version 1 to use the stored room name, and the authenticated caller
+/// in place of the claimed one.
 fn proven(
     asker: Asker,
     question: ChatQuestion,

@@ -1,4 +1,4 @@
-//! People's lists of devices, offers, and whose a key is.
+//! Queries about device lists, pairing offers and the user to whom a key belongs.
 
 use super::Result;
 use super::asker::Asker;
@@ -11,11 +11,11 @@ use crate::refusal::Refusal;
 use crate::store::{Records, record};
 use outvote_types::PublicKey;
 
-/// An answer with lists ends behind so many bytes.
+/// A response with device lists is cut off once it reaches this many bytes.
 const LISTS_BYTES: usize = 512 * 1024;
 
-/// G36: the person in the place of the key that signed. G45: a code, and a key that was struck off,
-/// learn their person's lists and nothing else.
+/// G36: maps the key that signed a query to its user. G45: a recovery code or a revoked key may
+/// query only its own user's device lists.
 pub(super) fn asker(
     key: PublicKey,
     question: &ChatQuestion,
@@ -35,7 +35,8 @@ pub(super) fn asker(
     }
 }
 
-/// Lists and their labels are for people, also in a demonstration.
+/// Checks that the caller is a registered user. Device lists and their labels are never public,
+/// even in the demo.
 fn check_is_person(asker: Asker, state: Records<'_>) -> std::result::Result<(), Refusal> {
     let person = asker.0.ok_or(Refusal::SignatureMissing)?;
     state.identity(&person)?.map(drop).ok_or(Refusal::NotRegistered)
@@ -77,7 +78,8 @@ pub(super) fn mine(asker: Asker, state: Records<'_>) -> Result {
     let device = state.device(&key)?.ok_or(Refusal::NotRegistered)?;
     let (person, standing) = (device.person, device.standing());
     let listing = state.devices_of(&person)?;
-    // Who did nothing since devices are known was last seen before that.
+    // A key with no recorded use is reported as last used at the user's registration or the last
+    // rules upgrade, whichever is later.
     let identity = state.identity(&person)?.ok_or(Refusal::StateDamaged)?;
     let earliest = identity.since.max(state.rules()?.since);
     let used =
@@ -88,7 +90,7 @@ pub(super) fn mine(asker: Asker, state: Records<'_>) -> Result {
     })
 }
 
-/// G42: an offer is told to whoever has its code, and to its person.
+/// G42: returns a pairing offer only to the holder of its pairing code and to the user who made it.
 pub(super) fn offer(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
     let now = state.time()?;
     let offer = state.offer(key)?.filter(|offer| {

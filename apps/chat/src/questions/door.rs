@@ -1,4 +1,4 @@
-//! What is told to those who are not in the chat, where only the invited get in.
+//! Access control for queries from outsiders, in a chat that requires an invitation.
 
 use crate::invitation_state::{InvitationState, Opens};
 use crate::question::{ChatQuestion, RoomName};
@@ -7,7 +7,8 @@ use crate::rules::LOBBY;
 use crate::store::Records;
 use outvote_types::PublicKey;
 
-/// G33: questions are answered to people. `asker` has signed this one.
+/// G33: rejects a query unless a registered user signed it, with the exceptions below. `asker` is
+/// the verified signer.
 pub(super) fn check(
     asker: Option<PublicKey>,
     question: &ChatQuestion,
@@ -21,9 +22,9 @@ pub(super) fn check(
         (_, None) => false,
         (_, Some(asker)) if state.identity(&asker)?.is_some() => true,
         (ChatQuestion::Identity { key }, Some(asker)) => *key == asker,
-        // A new device hears of itself, and of the offer whose code it has.
+        // A new device may query its own status, and the pairing offer whose code it holds.
         (ChatQuestion::MyDevices {} | ChatQuestion::Offer { .. }, _) => true,
-        // A guest sees where the link leads, and whether a name is free.
+        // The holder of a valid link may query the link's room, and whether a name is available.
         (ChatQuestion::IdentityByName { .. } | ChatQuestion::Seals { .. }, Some(asker)) => {
             opened_by(&asker, state)?.is_some()
         }
@@ -35,7 +36,7 @@ pub(super) fn check(
     if is_answered { Ok(()) } else { Err(Refusal::InvitationNeeded) }
 }
 
-/// The room that this key opens, if it is the key of a link that works.
+/// If `key` belongs to a valid invitation link, returns the link's room.
 pub(super) fn opened_by(key: &PublicKey, state: Records<'_>) -> Result<Option<String>, Refusal> {
     if let Some(seat) = state.seat(key)? {
         return Ok(seat.owner.is_none().then(|| LOBBY.into()));

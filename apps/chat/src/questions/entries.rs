@@ -1,4 +1,4 @@
-//! What stands in a room, by pages from any point, as it was posted.
+//! Paginated queries for a room's raw entries, starting from any index.
 
 use super::Result;
 use super::history::{PAGE_BYTES_MAX, Window};
@@ -17,7 +17,7 @@ pub(super) fn page(room: &LoadedRoom, window: &Window, state: Records<'_>) -> Re
     for index in window.indices(next_index) {
         let entry = reader.read(&room.name, index)?;
         bytes += entry.content.len();
-        // A first entry always fits.
+        // The first entry is always included, whatever its size.
         if bytes > PAGE_BYTES_MAX && !entries.is_empty() {
             break;
         }
@@ -29,7 +29,7 @@ pub(super) fn page(room: &LoadedRoom, window: &Window, state: Records<'_>) -> Re
     Ok(ChatAnswer::Entries { entries, next_index })
 }
 
-/// Reads entries with their authors' names, each name once.
+/// Reads entries together with their authors' names, and caches the names.
 pub(super) struct EntryReader<'a> {
     state: Records<'a>,
     names: BTreeMap<PublicKey, String>,

@@ -1,4 +1,4 @@
-//! Files, some pieces at a time.
+//! The query that downloads a file, several pieces at a time.
 
 use super::Result;
 use super::history::PAGE_BYTES_MAX;
@@ -19,7 +19,7 @@ pub(super) fn pieces(
     state: Records<'_>,
 ) -> Result {
     let stored: Option<StoredFile> = state.load(&keys::file(&room.name, author, file))?;
-    // What is not whole yet is not there.
+    // A partly uploaded file is reported as missing.
     let stored =
         stored.filter(|stored| stored.pieces == stored.pieces_in_all()).ok_or(Refusal::NoSuchFile)?;
     let (mut data, mut next) = (Vec::new(), from);

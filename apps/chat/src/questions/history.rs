@@ -1,4 +1,4 @@
-//! What was said in a room, by pages from any point.
+//! Paginated queries for a room's messages as plain text, starting from any index.
 
 use super::Result;
 use crate::answer::ChatAnswer;
@@ -8,10 +8,11 @@ use crate::views::MessageView;
 use outvote_types::{PublicKey, Sequence};
 use std::collections::BTreeMap;
 
-/// Bytes of the texts of one page at most, so that an answer stays far below the protocol's bound.
+/// The maximum bytes of message text per page, which keeps a response far below the protocol's size
+/// limit.
 pub(super) const PAGE_BYTES_MAX: usize = 512 * 1024;
 
-/// Which messages are wanted.
+/// The range of message indices that a query requests.
 pub(super) struct Window {
     pub(super) before: Option<u64>,
     pub(super) after: Option<u64>,
@@ -19,11 +20,12 @@ pub(super) struct Window {
 }
 
 impl Window {
-    /// The wanted indices of a room, from the edge that was named on.
+    /// Returns the requested indices, ascending from `after` if it is given, and otherwise
+    /// descending from `before`.
     pub(super) fn indices(&self, next_index: u64) -> Box<dyn Iterator<Item = u64>> {
         let (end, limit) = (self.before.unwrap_or(u64::MAX).min(next_index), self.limit as usize);
         match self.after {
-            // u64::MAX, the place before the first one, wraps to 0.
+            // `u64::MAX` means "before the first message", and wraps around to 0.
             Some(after) => Box::new((after.wrapping_add(1)..end).take(limit)),
             None => Box::new((0..end).rev().take(limit)),
         }
@@ -48,8 +50,8 @@ pub(super) fn head(name: String, state: Records<'_>) -> Result {
 
 pub(super) fn index_at(name: String, sequence: Sequence, state: Records<'_>) -> Result {
     let room = state.room(&name)?;
-    // Later messages stand in the same or a later block: a binary search finds the first that is
-    // late enough.
+    // Block numbers never decrease within a room, so a binary search finds the first message in or
+    // after the given block.
     let (mut low, mut high) = (0, room.next_index);
     while low < high {
         let middle = low + (high - low) / 2;
@@ -71,7 +73,7 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Takes messages until the page is full. A first message always fits.
+    /// Adds messages until the page is full. The first message is always included.
     fn take(&mut self, indices: impl Iterator<Item = u64>) -> std::result::Result<(), Refusal> {
         for index in indices {
             let message = self.state.message(&self.name, index)?;

@@ -1,4 +1,4 @@
-//! Who has a key, and who has a name.
+//! Queries that look up a user by key or by name.
 
 use super::Result;
 use crate::answer::{ChatAnswer, IdentityView};

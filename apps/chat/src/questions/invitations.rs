@@ -1,4 +1,4 @@
-//! Invitation links, and what became of them.
+//! Queries about invitation links and their status.
 
 use super::Result;
 use super::asker::Asker;
@@ -13,10 +13,11 @@ use crate::views::PersonName;
 use outvote_types::{PublicKey, WallTime};
 use std::cmp::Reverse;
 
-/// The end of a link that has none: the largest whole number that JSON carries exactly.
+/// The expiry time of a link that never expires: the largest integer that JSON numbers represent
+/// exactly.
 const NEVER_US: u64 = (1 << 53) - 1;
 
-/// G24: moderators and owners see all links of a room, and others their own.
+/// G24: lists a room's links. Moderators and owners see all links, and other users see their own.
 pub(super) fn of_room(asker: Asker, room: &LoadedRoom, state: Records<'_>) -> Result {
     let sees_all = asker.0.is_some_and(|asker| room.staff.role(&asker) >= Role::Moderator);
     let mut invitations = state.invitations(&room.name)?;
@@ -47,8 +48,8 @@ fn view(
     })
 }
 
-/// What it opens, and who made it, is told to whoever holds the link: others saw its key when
-/// somebody came in by it.
+/// Returns a link's status. Only the holder of the link's secret key sees its room and creator,
+/// because others can learn the public key when somebody uses the link.
 pub(super) fn one(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
     let mut ticket = status(key, state)?;
     if ticket.state != InvitationState::Open || asker.0 != Some(*key) {
@@ -57,12 +58,13 @@ pub(super) fn one(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
     Ok(ChatAnswer::Ticket { ticket })
 }
 
-/// A machine tells its listeners which room somebody came into, and blocks do not say.
+/// Returns a link's full status to a replica. The replica needs it to notify its HTTP clients of
+/// the room that a guest joined, because the result in the block omits the room.
 pub(super) fn for_machine(key: &PublicKey, state: Records<'_>) -> Result {
     Ok(ChatAnswer::Ticket { ticket: status(key, state)? })
 }
 
-/// All that there is to say of a link.
+/// Returns a link's full status, without any access check.
 fn status(key: &PublicKey, state: Records<'_>) -> std::result::Result<InvitationStatus, Refusal> {
     if let Some(seat) = state.seat(key)? {
         let came = u16::from(seat.owner.is_some());
@@ -81,7 +83,7 @@ fn status(key: &PublicKey, state: Records<'_>) -> std::result::Result<Invitation
     Ok(InvitationStatus { state: now, uses, came, until_us: invitation.until.0, room: Some(room), by })
 }
 
-/// G32: who came in by which member's link.
+/// G32: lists the user who joined through each replica's owner link.
 pub(super) fn seats(state: Records<'_>) -> Result {
     let members = state.0.members().into_iter().flat_map(|members| members.committee.members.iter());
     let mut seats = Vec::new();

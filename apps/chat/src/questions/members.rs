@@ -1,4 +1,4 @@
-//! Who is in a room.
+//! The query that lists a room's members.
 
 use super::Result;
 use crate::answer::{ChatAnswer, MemberView};

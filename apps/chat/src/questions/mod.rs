@@ -1,5 +1,5 @@
-//! The answers, one file per kind of question. `asker` says what is shown to whom since the second
-//! rules.
+//! The query handlers, with one file per kind of query. From rules version 2 on, `asker` decides
+//! which caller may see which data.
 
 mod asker;
 mod devices;
@@ -21,15 +21,16 @@ use crate::question::{ChatQuestion, MAX_PAGE};
 use crate::refusal::Refusal;
 use crate::store::Records;
 
-/// What a question comes to.
+/// The response to a query, or the reason for rejecting it.
 type Result = std::result::Result<ChatAnswer, Refusal>;
 
-/// Answers one question by the rules that hold.
+/// Answers a query under the chat's current rules version.
 pub(crate) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
     if state.rules()?.are_first() { first(question, state) } else { asker::answer(question, state) }
 }
 
-/// What the first rules do not know is refused as by a program that knows nothing else.
+/// Answers the queries of rules version 1, and rejects newer queries exactly as an older program
+/// would.
 fn first(question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         ChatQuestion::Rooms { as_key, after, limit } => rooms::list(as_key, after, page(limit), state),
@@ -49,7 +50,7 @@ fn first(question: ChatQuestion, state: Records<'_>) -> Result {
     }
 }
 
-/// The entries of a page.
+/// Returns the effective page size for a requested limit.
 fn page(limit: u32) -> u32 {
     if limit == 0 { MAX_PAGE } else { limit.min(MAX_PAGE) }
 }

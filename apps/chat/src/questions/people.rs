@@ -1,4 +1,4 @@
-//! Who is in a room and what they may do there, and who there is at all.
+//! Queries for a room's members with their roles, and for the directory of all users.
 
 use super::Result;
 use crate::answer::{ChatAnswer, IdentityView};
@@ -11,7 +11,7 @@ use crate::store::{Records, record};
 use crate::views::{BannedPerson, PersonInRoom};
 use outvote_types::PublicKey;
 
-/// People with a restriction that are looked at at most.
+/// The maximum number of mute and ban records that one query scans.
 const RESTRICTED_MAX: usize = 500;
 
 pub(super) fn of_room(room: &LoadedRoom, after: Option<PublicKey>, limit: u32, state: Records<'_>) -> Result {

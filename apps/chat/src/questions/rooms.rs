@@ -1,4 +1,4 @@
-//! Which rooms there are.
+//! Queries that list rooms or return one room's metadata.
 
 use super::Result;
 use crate::answer::{ChatAnswer, RoomView};
@@ -10,8 +10,8 @@ use crate::refusal::Refusal;
 use crate::store::{Records, record};
 use outvote_types::PublicKey;
 
-/// Rooms looked at for one page at most: many that the asker may not see must not make a question
-/// expensive.
+/// The maximum number of rooms scanned per page. It bounds the cost of a query when many rooms are
+/// hidden from the caller.
 const ROOMS_SCANNED_MAX: usize = 1000;
 
 pub(super) fn list(
@@ -37,7 +37,7 @@ pub(super) fn list(
             seen = Some(name);
             continue;
         }
-        // An invite-only room is listed for its members.
+        // A private room is listed only for its members and its owner.
         let is_listed = match (room.access, &as_key) {
             (Access::Public, _) => true,
             (Access::InviteOnly, Some(key)) => room.owner == *key || state.member(&name, key)?.is_some(),
@@ -61,7 +61,7 @@ fn view(name: String, room: Room, state: Records<'_>) -> std::result::Result<Roo
         room: name,
         access: room.access,
         owner: room.owner,
-        // Only the lobby may wait for its first owner.
+        // Only the lobby can lack an owner, until the first user registers.
         owner_name: match state.identity(&room.owner)? {
             Some(owner) => owner.name,
             None if room.owner == PublicKey::default() => String::new(),

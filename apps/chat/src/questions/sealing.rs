@@ -1,4 +1,4 @@
-//! Rosters, rotations and shared keys of sealed rooms.
+//! Queries about the rosters, key rotations and shared keys of encrypted rooms.
 
 use super::Result;
 use super::asker::Asker;
@@ -13,10 +13,11 @@ use crate::sealed::{MAX_READERS, MAX_SHARE_BYTES, NextRoster, Rotation, Seal, Sh
 use crate::store::{Records, record};
 use outvote_types::PublicKey;
 
-/// Requests of one room at most: one for each device.
+/// The maximum number of key requests in a room. Each device has at most one.
 const REQUESTS_MAX: usize = 8 * MAX_READERS;
 
-/// G55: all this is for members. Wrapped and shared keys are for their person's listed devices.
+/// G55: answers these queries only for the room's members. Wrapped and shared keys are returned
+/// only to the current devices of the user for whom they were encrypted.
 pub(super) fn answer(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
     if !state.rules()?.seals_rooms() {
         return Err(Refusal::BadOperation("question"));
@@ -53,7 +54,8 @@ pub(super) fn answer(asker: Asker, question: ChatQuestion, state: Records<'_>) -
     }
 }
 
-/// The holder of a link that works needs the newest id to come in, and learns no roster.
+/// Returns the encryption status of rooms. The holder of a valid link may query it too, because
+/// joining requires the newest rotation's ID. The status does not reveal the roster.
 fn seals(asker: Asker, rooms: Vec<String>, state: Records<'_>) -> Result {
     let (invited_to, now) = (asker.0.map_or(Ok(None), |key| opened_by(&key, state))?, state.time()?);
     let mut seals = Vec::new();
@@ -94,7 +96,7 @@ fn rotations(room: &str, after: u64, reader: &PublicKey, state: Records<'_>) -> 
     for number in (after.saturating_add(1)..=newest).take(MAX_PAGE as usize) {
         let row = state.0.get(&rows::rotation(room, number)).ok_or(Refusal::StateDamaged)?;
         bytes += row.len();
-        // A first one always fits.
+        // The first rotation is always included, whatever its size.
         if bytes > PAGE_BYTES_MAX && !rotations.is_empty() {
             break;
         }

@@ -1,4 +1,4 @@
-//! Rooms as their reader finds them in a list: the latest message, and what was not read.
+//! Queries for the room list, which shows each room's latest message and unread count.
 
 use super::Result;
 use super::asker::Asker;
@@ -20,18 +20,20 @@ use std::collections::BTreeMap;
 
 type Outcome<T> = std::result::Result<T, Refusal>;
 
-/// Rooms of one person that are looked at, in the order of their names.
+/// The maximum number of a user's rooms that one query scans, in order of name.
 const ROOMS_MAX: usize = 4096;
-/// Entries among which the latest message is looked for: the others are reactions, edits and notes.
+/// How many of a room's last entries are searched for the latest message. Reactions, edits and
+/// notices are skipped.
 const LATEST_AMONG: u64 = 50;
-/// Entries that are read for one answer to find the latest messages: no block is executed
-/// meanwhile. The rooms behind them are shown without.
+/// The total number of entries that one query may read to find latest messages. It is bounded
+/// because a query delays block execution. Any remaining rooms get no preview.
 const LOOKED_AT_MAX: u32 = 5000;
-/// So many unread messages of a room are counted, and this stands for more.
+/// The cap on a room's unread count. This value means "this many or more".
 const UNREAD_MAX: u32 = 100;
-/// Entries that are read for one answer to count what is unread.
+/// The total number of entries that one query may read to count unread messages.
 const COUNTED_MAX: u32 = 5000;
-/// A sealed line cannot be shortened: up to so many bytes it stays whole in a list.
+/// An encrypted message cannot be truncated, so a preview includes all of it, up to this many
+/// bytes.
 const SEALED_PREVIEW_BYTES: usize = 1024;
 
 pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
@@ -74,9 +76,9 @@ struct Summaries<'a> {
     reader: Option<PublicKey>,
     entries: EntryReader<'a>,
     state: Records<'a>,
-    /// Entries that may still be read to count them.
+    /// The remaining budget of entry reads for counting unread messages.
     left: u32,
-    /// Entries that may still be read to find the latest messages.
+    /// The remaining budget of entry reads for finding latest messages.
     looks: u32,
 }
 
@@ -122,7 +124,8 @@ impl<'a> Summaries<'a> {
         keys.iter().map(|key| self.person(key)).collect()
     }
 
-    /// G50: whether it is a sealed edit, reaction or title. Earlier rules count it as a message.
+    /// G50: returns true for an encrypted edit, reaction or title. Earlier rules versions count
+    /// such an entry as a message.
     fn is_sealed_about(&self, content: &[u8]) -> Outcome<bool> {
         Ok(Sealed::is_about(content) && self.state.rules()?.seals_rooms())
     }
@@ -145,8 +148,8 @@ impl<'a> Summaries<'a> {
         Ok(None)
     }
 
-    /// How many messages by others stand there, and how many of them name the reader. Where too
-    /// many entries were read for this answer, what is left counts as it is.
+    /// Counts the messages by other users in `range`, and how many of them mention the caller. Once
+    /// the read budget is exhausted, every remaining entry counts as unread.
     fn unread(&mut self, room: &str, range: std::ops::Range<u64>) -> Outcome<(u32, u32)> {
         let (mut unread, mut mentions) = (0, 0);
         for index in range.clone() {

@@ -1,4 +1,4 @@
-//! How rooms are shown.
+//! The query for rooms' display titles.
 
 use super::Result;
 use super::asker::Asker;
@@ -10,8 +10,8 @@ use crate::refusal::Refusal;
 use crate::store::Records;
 use crate::title::RoomTitle;
 
-/// G11: a title is told to the room's readers, and to the holder of a link that still opens it. Any
-/// other room is left out, like one without a title.
+/// G11: returns a room's title to its readers and to the holder of a valid link to it. For any
+/// other caller the room is omitted, as if it had no title.
 pub(super) fn of_rooms(asker: Asker, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
     let invited_to = asker.0.map(|key| opened_by(&key, state)).transpose()?.flatten();
     let mut titles = Vec::new();

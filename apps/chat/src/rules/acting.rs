@@ -1,4 +1,4 @@
-//! Who acts: a device signs, and its person stands in its place.
+//! Resolves the device that signed an operation to the user on whose behalf it acts.
 
 use super::{Outcome, Rules};
 use crate::device_store::Device;
@@ -12,23 +12,24 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-/// When a device was last used is written down when it is older than this.
+/// A device's last-used time is updated at most once per this interval.
 const USE_STEP_US: u64 = 60 * 1_000_000;
 
-/// The key behind an operation.
+/// The device that submitted an operation, and its signature if it signed the operation itself.
 pub(super) struct Acting {
-    /// The author's; the guest's where somebody comes in by a link.
+    /// The author's key, or the guest's key if the operation redeems an invitation link.
     pub(super) device: PublicKey,
     signed: Option<SignedOperation>,
 }
 
 impl Acting {
-    /// G37: the operation with its author's own signature, for rules that keep it for clients.
+    /// G37: returns the operation with its author's own signature, which some rules store for
+    /// clients to verify. Fails if there is no such signature.
     pub(super) fn signed(&self) -> Outcome<&SignedOperation> {
         self.signed.as_ref().ok_or(Refusal::Device(DeviceRefusal::Unsigned))
     }
 
-    /// G41: notes which device makes a link, so that it ends with that one.
+    /// G41: records which device creates a link, so that revoking the device invalidates the link.
     pub(super) fn makes_link(&self, link: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         if !state.read().rules()?.has_devices() {
             return Ok(());
@@ -41,8 +42,8 @@ impl Acting {
     }
 }
 
-/// G36: the context with the person in the device's place. Codes, and keys that were struck off,
-/// only sign lists. A key that is nobody's stands for itself.
+/// G36: returns the context with the device's key replaced by its user's key. Recovery codes and
+/// revoked keys may only sign device lists. A key that belongs to no user is left unchanged.
 pub(super) fn resolve(
     context: &Context,
     rules: Rules,

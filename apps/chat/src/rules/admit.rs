@@ -1,5 +1,5 @@
-//! Coming into a sealed room, by name or by link. Replicas keep the signed operation, since
-//! members believe nothing else.
+//! Admits users to an encrypted room, directly or through a link. Replicas store each signed
+//! admission, because members accept a newcomer only after verifying that signature.
 
 use super::sealing::{self, Head, MAX_ADMISSIONS, TOO_MANY_KEYS};
 use super::{Acting, LoadedRoom, Outcome, Result};
@@ -15,7 +15,7 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::{Digest, PublicKey, WallTime};
 
-/// What an inviter signs of a room.
+/// The room, key rotation and amount of history that an inviter signs in an admission.
 #[derive(Clone, Copy)]
 pub(super) struct Offer<'a> {
     pub(super) room: &'a str,
@@ -23,7 +23,8 @@ pub(super) struct Offer<'a> {
     pub(super) first_key: u64,
 }
 
-/// G51: as `Invite`, with a signature for the newest rotation.
+/// G51: adds a user to an encrypted room. It works like `Invite`, but needs a signature that refers
+/// to the newest rotation.
 pub(super) fn apply(
     context: &Context,
     acting: &Acting,
@@ -50,7 +51,7 @@ pub(super) fn apply(
     Ok(ChatAnswer::Admitted {})
 }
 
-/// G51: what making a link takes where the room is sealed.
+/// G51: performs the additional checks and writes for creating a link to an encrypted room.
 pub(super) fn link(
     context: &Context,
     acting: &Acting,
@@ -66,7 +67,7 @@ pub(super) fn link(
         return Err(Refusal::Seal(SealRefusal::TextNotSealed));
     }
     check_offer(context, room, &head, offer, state.read())?;
-    // Replicas forget a link that is over, and clients do not.
+    // Reject a reused link key: replicas prune expired links, but clients remember them.
     if state.0.get(&rows::link(&room.name, key)).is_some() {
         return Err(Refusal::BadOperation("invitation"));
     }
@@ -76,7 +77,8 @@ pub(super) fn link(
     Ok(())
 }
 
-/// G51: what coming in by a link takes where the room is sealed. The context's author is the guest.
+/// G51: performs the additional checks and writes for joining an encrypted room through a link. The
+/// context's author is the guest.
 pub(super) fn guest(
     context: &Context,
     acting: &Acting,
@@ -91,7 +93,8 @@ pub(super) fn guest(
     if previous == Digest::ZERO {
         return Err(Refusal::Seal(SealRefusal::TextNotSealed));
     }
-    // Of a person who has a name it is not read, but it is kept.
+    // An existing user's `name` field is ignored, but it is stored with the admission and must be
+    // bounded.
     if name.len() > MAX_NAME_BYTES {
         return Err(Refusal::BadName(name.into()));
     }
@@ -106,7 +109,8 @@ pub(super) fn guest(
     come(room, head, &person, *first_key, state)
 }
 
-/// G52: nobody gives more history than they may read.
+/// G52: checks that the invitation refers to the newest rotation, and grants no more history than
+/// its author may read.
 fn check_offer(
     context: &Context,
     room: &LoadedRoom,
@@ -115,7 +119,7 @@ fn check_offer(
     state: Records<'_>,
 ) -> Outcome<()> {
     let own = state.first_key(&room.name, &context.author)?;
-    // Clients compare the name byte for byte.
+    // Require the stored spelling of the room name, because clients compare it byte for byte.
     if offer.room != room.name {
         return Err(Refusal::BadOperation("invitation"));
     }
@@ -130,7 +134,7 @@ fn check_offer(
     }
 }
 
-/// G48: keeps the operation for the next rotation.
+/// G48: stores the signed admission, to be included in the next key rotation.
 fn keep(
     acting: &Acting,
     room: &str,
@@ -142,7 +146,7 @@ fn keep(
         return Err(Refusal::Seal(SealRefusal::KeyOutdated));
     }
     let (signed, list) = (acting.signed()?.clone(), state.read().devices_of(&person)?.number);
-    // One that clients do not take would stop the room for good.
+    // An admission that clients cannot verify would block the room permanently.
     signed.verify().ok_or(Refusal::BadOperation("signed invitation"))?;
     if !planted::is_on("kept-admissions") {
         state.save(&rows::admission(room, head.admissions), &Admission { signed, person, list });
@@ -150,7 +154,8 @@ fn keep(
     Ok(Head { admissions: head.admissions + 1, ..head })
 }
 
-/// G49, G54: a newcomer outdates the key, so that they get none of what was written before.
+/// G49, G54: records a new member and marks the room key as outdated, so that the next key does not
+/// give the newcomer access to earlier messages.
 fn come(
     room: &str,
     head: Head,

@@ -1,7 +1,7 @@
-//! How a new chat begins: with the rules that its committee names, and with a lobby.
+//! Initialises a new chat with the rules version from its committee file, and with a lobby.
 //!
-//! Only operations write the state. So the first one writes down rules and lobby, and until then
-//! questions are answered as if the lobby stood there.
+//! Only operations can write the state, so the chat's first operation stores the rules version and
+//! the lobby. Until then, queries are answered as if the lobby already existed.
 
 use super::{LOBBY, Outcome, Rules, migration};
 use crate::keys;
@@ -11,11 +11,11 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime, encode};
 
-/// A key and its value.
+/// A key-value pair of the state.
 type Row = (Vec<u8>, Vec<u8>);
 
-/// G1: the rules that hold. The chat's first operation writes them down, so that a snapshot takes
-/// them along.
+/// G1: returns the current rules version. The chat's first operation stores the version in the
+/// state, so that snapshots include it.
 pub(super) fn begin(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<Rules> {
     if let Some(rules) = state.read().stored_rules()? {
         return Ok(rules);
@@ -28,7 +28,7 @@ pub(super) fn begin(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<Ru
     Ok(rules)
 }
 
-/// G6: the rows of a lobby that nobody is in yet.
+/// G6: returns the state rows of an empty lobby.
 pub(super) fn lobby_rows(owner: Option<PublicKey>, created: WallTime) -> Vec<Row> {
     let room =
         Room { access: Access::Public, owner: owner.unwrap_or_default(), created, next_index: 0, members: 0 };
@@ -41,13 +41,14 @@ impl Records<'_> {
         self.0.members().map_or(1, |members| members.committee.initial_rules())
     }
 
-    /// The lobby's rows, as long as the chat's first operation has not written them.
+    /// Returns the lobby's virtual rows until the chat's first operation stores them, and no rows
+    /// afterwards.
     pub(crate) fn unwritten_rows(&self) -> Vec<Row> {
         let is_unwritten = self.initial_rules() > 1 && self.stored_rules() == Ok(None);
         if is_unwritten { lobby_rows(None, WallTime(0)) } else { Vec::new() }
     }
 
-    /// The value under a key, also of an unwritten row.
+    /// Returns the value for a key, falling back to the lobby's virtual rows.
     pub(crate) fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         match self.0.get(key) {
             None if key.ends_with(LOBBY.as_bytes()) => {

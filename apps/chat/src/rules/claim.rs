@@ -1,4 +1,4 @@
-//! Claiming a room whose owners are gone.
+//! Lets members claim ownership of a room whose owners are inactive.
 
 use super::roles::{as_change, end_links_of_members};
 use super::{DAY_US, LoadedRoom, Outcome, Result, Rules};
@@ -11,12 +11,13 @@ use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 use std::cmp::Reverse;
 
-/// An owner who did nothing in the whole chat for so long is gone.
+/// An owner counts as inactive after doing nothing anywhere in the chat for this long.
 const GONE_US: u64 = 30 * DAY_US;
-/// For so long members may ask, from the first one on.
+/// The waiting period after the first claim, during which other members can claim the room too.
 const ASKING_US: u64 = 7 * DAY_US;
 
-/// G30: of the members who ask within a week, the one with the best right gets the room.
+/// G30: records a claim. After a week, a further claim transfers the room to the best-placed
+/// claimant.
 pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
     if room.is_direct() {
@@ -30,7 +31,8 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     }
     let mine =
         right(&room, &context.author, state.read())?.ok_or_else(|| Refusal::NotAMember(room.name.clone()))?;
-    // An owner who came back meanwhile ended it, and so did an owner who left the room.
+    // An earlier claim lapses if an owner has been active since, or if the claimant has left the
+    // room.
     let standing = match room.staff.claim.filter(|claim| claim.last_seen == last_seen) {
         Some(claim) => right(&room, &claim.by, state.read())?.map(|theirs| (claim, theirs)),
         None => None,
@@ -49,7 +51,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     Ok(ChatAnswer::RoomClaimed { room: room.name, owner: claim.by, from_us: claim.from.0 })
 }
 
-/// Those who are gone are members like others when they come back.
+/// Transfers the room to the claimant. The former owners become ordinary members.
 fn hand_over(
     context: &Context,
     rules: Rules,
@@ -66,16 +68,16 @@ fn hand_over(
     Ok(ChatAnswer::RoomClaimed { room: room.name, owner: claim.by, from_us: claim.from.0 })
 }
 
-/// When an owner was last there.
+/// Returns the time of the most recent activity by any of the room's owners.
 fn last_seen(room: &LoadedRoom, state: Records<'_>) -> Outcome<WallTime> {
     let mut seen = room.staff.owners.iter().map(|owner| state.last_seen(owner));
     seen.try_fold(room.record.created, |last, seen| Ok(last.max(seen?)))
 }
 
-/// The larger right is the better one: moderators first, then who has been here for longest.
+/// A claimant's priority, where greater is better: moderators first, then the longest membership.
 type Right = (Role, Reverse<WallTime>, Reverse<PublicKey>);
 
-/// `None` for a person who is no member.
+/// Returns a user's priority as a claimant, or `None` if the user is not a member.
 fn right(room: &LoadedRoom, person: &PublicKey, state: Records<'_>) -> Outcome<Option<Right>> {
     let member = state.member(&room.name, person)?;
     Ok(member.map(|member| (room.staff.role(person), Reverse(member.since), Reverse(*person))))

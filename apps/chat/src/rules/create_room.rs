@@ -1,4 +1,4 @@
-//! Opening a room.
+//! Creates a room.
 
 use super::{LOBBY, LoadedRoom, Result};
 use crate::answer::ChatAnswer;
@@ -10,7 +10,7 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// G7: the name is free, and the author owns the room.
+/// G7: creates a room with an unused name, and makes the author its owner.
 pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut Writer<'_, '_>) -> Result {
     let name = composed(typed);
     if !is_name(typed) || !is_name(&name) {
@@ -18,7 +18,8 @@ pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut 
     }
     if state.read().stored_name(Named::Room, &name)?.is_some() {
         let mut room = state.read().load_room(&name)?;
-        // G6: an untouched lobby goes to the person who opens it, as in a chat that had none.
+        // G6: creating "lobby" while the lobby is unused makes the author its owner, as it would in
+        // a chat without a built-in lobby.
         let is_untouched = room.name == LOBBY && room.record.next_index == 0 && room.record.members == 0;
         if !is_untouched || access != Access::Public {
             return Err(Refusal::RoomExists(name));

@@ -1,4 +1,4 @@
-//! Deleting a message.
+//! Deletes a message.
 
 use super::{Outcome, Result, Rules, edit};
 use crate::answer::ChatAnswer;
@@ -9,7 +9,8 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// G17: its author or a moderator deletes an entry, and a note says who did.
+/// G17: deletes an entry at the request of its author or a moderator, and adds a notice that
+/// records who deleted it.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -39,7 +40,7 @@ pub(super) fn apply(
     Ok(ChatAnswer::MessageHidden { room: room.name, index })
 }
 
-/// G18: the edits go with their message. Its note speaks for them, too.
+/// G18: deletes all edits of a message. The edits get no deletion notices of their own.
 fn erase_edits(room: &str, message: u64, state: &mut Writer<'_, '_>) -> Outcome<()> {
     for index in edit::listed(room, message, state.read())? {
         let erased = state.read().entry(room, index)?.erased();

@@ -1,4 +1,4 @@
-//! Opening the one room of two people.
+//! Opens the direct message room of two users.
 
 use super::{LoadedRoom, Result, quota};
 use crate::answer::ChatAnswer;
@@ -11,10 +11,10 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-/// Direct rooms that one person may open in a day.
+/// The maximum number of direct message rooms that a user can create per day.
 const NEW_DIRECTS_A_DAY: u64 = 100;
 
-/// G10: the room has these two members for ever, and no owner.
+/// G10: creates the room if it does not exist. Its two members are permanent, and it has no owner.
 pub(super) fn apply(context: &Context, person: PublicKey, state: &mut Writer<'_, '_>) -> Result {
     state.read().identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
     let me = context.author;

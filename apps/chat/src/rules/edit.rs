@@ -1,5 +1,5 @@
-//! Editing a message. An edit is an entry of its own, and replicas list it under its message, so
-//! that deleting the message finds it.
+//! Edits a message. An edit is a separate entry, which replicas index under the edited message so
+//! that deleting the message can delete its edits too.
 
 use super::{LoadedRoom, Outcome};
 use crate::content::{Content, MAX_EDITS};
@@ -8,7 +8,8 @@ use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 
-/// G16: lists the room's next entry as an edit of `message`, which must be the author's and stand.
+/// G16: indexes the room's next entry as an edit of `message`, which must be the author's own
+/// message and must not be deleted.
 pub(super) fn list(
     context: &Context,
     room: &LoadedRoom,
@@ -17,7 +18,7 @@ pub(super) fn list(
 ) -> Outcome<()> {
     let next = room.record.next_index;
     let edited = (message < next).then(|| state.read().entry(&room.name, message)).transpose()?;
-    // G18: an edit that comes after the deletion would stay for ever.
+    // G18: reject an edit of a deleted message, because nothing would ever delete that edit.
     let is_editable = edited.is_some_and(|edited| {
         edited.message.author == context.author
             && !edited.message.deleted
@@ -34,7 +35,7 @@ pub(super) fn list(
     Ok(())
 }
 
-/// The indices of a message's edits.
+/// Returns the indices of a message's edits.
 pub(super) fn listed(room: &str, message: u64, state: Records<'_>) -> Outcome<Vec<u64>> {
     let prefix = keys::all_edits(room, message);
     let index = |key: &[u8]| key[prefix.len()..].try_into().map(u64::from_be_bytes);

@@ -1,4 +1,4 @@
-//! A device says with which key things are encrypted for it.
+//! Publishes a device's encryption key.
 
 use super::{Acting, Result, quota};
 use crate::answer::ChatAnswer;
@@ -8,11 +8,11 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// Encryption keys that one device may set in a day.
+/// The maximum number of encryption keys that a device can publish per day.
 const KEYS_A_DAY: u64 = 4;
 
-/// G43: the version is the next one, so that no older key can be shown again, and nobody with a
-/// copy of the device can use up the versions.
+/// G43: stores a device's new encryption key. Its version must be exactly the next one, so that an
+/// old key cannot be replayed, and a copy of the device cannot exhaust the version numbers.
 pub(super) fn apply(
     context: &Context,
     acting: &Acting,

@@ -1,5 +1,5 @@
-//! Storing and dropping files. They lie in pieces beside the room's entries, so that scrolling does
-//! not read them.
+//! Uploads and deletes files. A file's pieces are stored apart from the room's entries, so that
+//! reading the history does not load them.
 
 use super::{Result, quota};
 use crate::answer::ChatAnswer;
@@ -11,12 +11,12 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{Digest, PublicKey};
 
-/// Bytes of files that a person may begin to store in a day.
+/// The total size of the uploads that one user can start per day, in bytes.
 const PERSON_BYTES_A_DAY: u64 = 32 << 20;
-/// The same for a room.
+/// The total size of the uploads that can be started in one room per day, in bytes.
 const ROOM_BYTES_A_DAY: u64 = 256 << 20;
 
-/// A piece as it comes.
+/// One piece of a file, as received in a `PutPiece` operation.
 pub(super) struct Piece<'a> {
     pub(super) file: Digest,
     pub(super) size: u32,
@@ -25,13 +25,14 @@ pub(super) struct Piece<'a> {
 }
 
 impl StoredFile {
-    /// So many pieces are the whole file.
+    /// Returns the number of pieces in the complete file.
     pub(crate) fn pieces_in_all(&self) -> u16 {
         u16::try_from((self.size as usize).div_ceil(PIECE_BYTES)).unwrap_or(u16::MAX)
     }
 }
 
-/// G19: a person who may write stores the pieces in order, within the quotas of a day.
+/// G19: stores the next piece of a file. The author must be allowed to write, must send the pieces
+/// in order, and must stay within the daily quotas.
 pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut Writer<'_, '_>) -> Result {
     if piece.size == 0 || piece.size > MAX_FILE_BYTES {
         return Err(Refusal::FileTooLong(piece.size));
@@ -42,7 +43,8 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
     let known: Option<StoredFile> = state.read().load(&key)?;
     let mut stored = match known.filter(|known| known.size == piece.size) {
         Some(known) => known,
-        // Refused before the first piece is there, not after the last.
+        // Charge the whole file to the quotas up front, so that an upload fails at the first piece
+        // rather than the last.
         None => {
             let bytes = u64::from(piece.size);
             quota::count(
@@ -57,15 +59,15 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
                 (bytes, ROOM_BYTES_A_DAY),
                 state,
             )?;
-            // Of another size it is another file: nobody could take the pieces of the one before
-            // away any more.
+            // A different size means a different file. Delete the old pieces now, because nothing
+            // would refer to them afterwards.
             for number in 0..known.map_or(0, |known| known.pieces) {
                 state.0.delete(&keys::piece(&room.name, &context.author, &piece.file, number));
             }
             StoredFile { size: piece.size, pieces: 0 }
         }
     };
-    // The sender of another one is told which is wanted.
+    // An out-of-order piece is ignored, and the result says which piece is expected.
     if piece.number == stored.pieces && stored.pieces < stored.pieces_in_all() {
         let before = usize::from(piece.number) * PIECE_BYTES;
         let wanted = (piece.size as usize - before).min(PIECE_BYTES);

@@ -1,7 +1,8 @@
-//! Which generation of the rules holds, and what differs between generations.
+//! The chat's rules version ("generation"), and the features that each version enables.
 //!
-//! Replicas of several versions run side by side during an upgrade, and execute old blocks again.
-//! So a released generation never changes, and each difference is a question with a name here.
+//! Replicas with different program versions run side by side during an upgrade, and replicas replay
+//! old blocks. A released rules version therefore never changes, and each difference between
+//! versions is a named predicate in this file.
 
 use crate::keys;
 use crate::refusal::Refusal;
@@ -9,10 +10,10 @@ use crate::store::{Records, record};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
-/// The newest rules that this program knows.
+/// The newest rules version that this program supports.
 pub const NEWEST_RULES: u16 = 5;
 
-/// The rules that hold.
+/// The rules version that is in effect, and the time at which it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Rules {
     pub(crate) version: u16,
@@ -20,64 +21,69 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    /// Those of 0.1.0: plain texts, one owner a room, and readers who are taken at their word.
+    /// Returns true for the rules of release 0.1.0: plain text only, one owner per room, and
+    /// unauthenticated readers.
     pub(crate) const fn are_first(self) -> bool {
         self.version == 1
     }
 
-    /// Invitation links.
+    /// Returns true if invitation links are supported.
     pub(crate) const fn has_links(self) -> bool {
         self.version >= 3
     }
 
-    /// Replicas know which message an edit belongs to, and delete it with that message.
+    /// Returns true if replicas index edits by message, and delete them together with the message.
     pub(crate) const fn deletes_edits(self) -> bool {
         self.version >= 4
     }
 
-    /// An edit that names a reader counts as unread for them.
+    /// Returns true if an edit that mentions a user counts as unread for that user.
     pub(crate) const fn counts_mentions_in_edits(self) -> bool {
         self.version >= 4
     }
 
-    /// Links into open rooms, machines that let their owners in, and answers that name nobody.
+    /// Returns true if access control is supported: links to public rooms, links for replicas'
+    /// owners, and redacted results.
     pub(crate) const fn has_door(self) -> bool {
         self.version >= 5
     }
 
-    /// A person has a list of devices.
+    /// Returns true if a user can have several devices.
     pub(crate) const fn has_devices(self) -> bool {
         self.version >= 5
     }
 
-    /// Rooms can be sealed, and replicas tell the two kinds of sealed lines apart.
+    /// Returns true if rooms can be encrypted. Replicas then also distinguish encrypted messages
+    /// from encrypted edits and reactions.
     pub(crate) const fn seals_rooms(self) -> bool {
         self.version >= 5
     }
 
-    /// Rooms can be renamed.
+    /// Returns true if rooms can have display titles.
     pub(crate) const fn has_titles(self) -> bool {
         self.version >= 4
     }
 }
 
 impl Records<'_> {
-    /// Those that the state names, otherwise those with which the chat began.
+    /// Returns the rules version stored in the state, or the chat's initial version if none is
+    /// stored.
     pub(crate) fn rules(&self) -> Result<Rules, Refusal> {
         Ok(self
             .stored_rules()?
             .unwrap_or_else(|| Rules { version: self.initial_rules(), since: WallTime(0) }))
     }
 
-    /// Whether only the invited get in. A demonstration is for everybody.
+    /// Returns true if joining the chat requires an invitation. The demo never requires one.
     pub(crate) fn is_by_invitation(&self) -> Result<bool, Refusal> {
         Ok(self.rules()?.has_door() && !self.0.members().is_some_and(|members| members.committee.demo))
     }
 
-    /// The state says nothing of the first rules, and nothing before the chat's first operation.
+    /// Returns the stored rules version. It is `None` under version 1, and before the chat's first
+    /// operation.
     pub(super) fn stored_rules(&self) -> Result<Option<Rules>, Refusal> {
-        // Uncounted: a program that knows no other rules does not read this, and must come to the
-        // same answers.
+        // This read is exempt from the read budget, because older programs do not perform it and
+        // must produce the same results.
         self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()
     }
 }

@@ -1,7 +1,7 @@
-//! Invitation links: making one, coming in by it, and withdrawing it.
+//! Creates, redeems and withdraws invitation links.
 //!
-//! An invitation lets so many people into a room until a time. The log knows the public half
-//! of its key, which the wire format calls a ticket. The secret half stands in the link.
+//! A link admits a limited number of people to a room until it expires. The log contains only the
+//! link's public key, which the wire format calls a ticket. The secret key is in the link's URL.
 
 use super::{Acting, Outcome, Result, admit, presence, register, seats};
 use crate::answer::ChatAnswer;
@@ -15,7 +15,7 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{Digest, PublicKey, WallTime};
 
-/// G21: a person who may invite makes a link.
+/// G21: creates a link, if the author is allowed to invite users to the room.
 pub(super) fn create(
     context: &Context,
     acting: &Acting,
@@ -56,7 +56,8 @@ pub(super) fn create(
     Ok(ChatAnswer::TicketCreated { room: room.name, key })
 }
 
-/// Forgets the oldest invitation that is over where there are too many.
+/// Prunes the oldest invalid link if the room has reached its limit of links. Fails if all of them
+/// are still valid.
 fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let known = state.read().invitations(room)?;
     if known.len() < MAX_INVITATIONS {
@@ -74,7 +75,8 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
     Ok(())
 }
 
-/// G22: the link's key is the author. Its signature is bound to the session of the guest.
+/// G22: admits a guest through a link. The link's key is the operation's author, and its signature
+/// is bound to the guest's session.
 pub(super) fn redeem(
     context: &Context,
     acting: &Acting,
@@ -83,7 +85,7 @@ pub(super) fn redeem(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let rules = state.read().rules()?;
-    // G35: random bytes keep a name from being guessed by the operation's digest.
+    // G35: the random salt prevents outsiders from guessing the name from the operation's digest.
     if (salt != [0; 32] && !rules.has_door()) || (previous != Digest::ZERO && !rules.seals_rooms()) {
         return Err(Refusal::BadOperation("operation"));
     }
@@ -96,7 +98,8 @@ pub(super) fn redeem(
         state.read().invitation(&key)?.ok_or(Refusal::TicketOver(InvitationState::Unknown))?;
     let Opens::Room { room: opened, .. } = &invitation.opens;
     let mut room = state.read().load_room(opened)?;
-    // Who is in already has nothing left to do, also with a link that is over.
+    // For an existing member the operation succeeds without effect, even if the link is no longer
+    // valid.
     if state.read().member(&room.name, &person)?.is_none() {
         let now = invitation.state(context.time);
         if now != InvitationState::Open {
@@ -109,11 +112,11 @@ pub(super) fn redeem(
         presence::check_in(context, state)?;
         admit::guest(context, acting, &invitation.opens, (name, previous), state)?;
         room.let_in(context, &person, state);
-        // Who comes and goes in a public room is no news.
+        // Public rooms get no notices about users who join or leave.
         if room.record.access == Access::InviteOnly {
             room.note(context, person, (Change::Joined, WallTime(0)), state)?;
         }
-        // It is for so many people: who left and comes back takes nobody's place.
+        // The limit counts distinct users, so a user who leaves and rejoins is not counted twice.
         if invitation.came.iter().all(|(guest, _)| *guest != person) {
             invitation.came.push((person, context.time));
             state.save(&keys::invitation(&key), &invitation);
@@ -123,14 +126,14 @@ pub(super) fn redeem(
     Ok(ChatAnswer::TicketRedeemed { room: room.name, person, name })
 }
 
-/// G23: its maker or a moderator withdraws a link.
+/// G23: withdraws a link at the request of its creator or a moderator.
 pub(super) fn revoke(context: &Context, key: PublicKey, state: &mut Writer<'_, '_>) -> Result {
     let unknown = Refusal::TicketOver(InvitationState::Unknown);
     let Some(invitation) = state.read().invitation(&key)? else { return Err(unknown) };
     let Opens::Room { room: opened, .. } = &invitation.opens;
     let room = state.read().load_room(opened)?;
     if invitation.by != context.author {
-        // Strangers do not learn which room it opens.
+        // Report an unknown link to non-members, so that they do not learn the link's room.
         state.read().member(&room.name, &context.author)?.ok_or(unknown)?;
         room.check_role(context, Role::Moderator)?;
     }
@@ -138,8 +141,8 @@ pub(super) fn revoke(context: &Context, key: PublicKey, state: &mut Writer<'_, '
     Ok(ChatAnswer::TicketRevoked { room: room.name, key })
 }
 
-/// G23: ends the invitations of a room that such people made. Leaving, removing, banning and
-/// losing a role call this.
+/// G23: invalidates the room's links whose creator matches `is_maker`. Called when a user leaves,
+/// is removed or banned, or loses a role.
 pub(super) fn end(
     room: &str,
     is_maker: impl Fn(&PublicKey) -> bool,

@@ -1,4 +1,4 @@
-//! Joining a room.
+//! Joins a room.
 
 use super::Result;
 use crate::answer::ChatAnswer;
@@ -9,22 +9,23 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::WallTime;
 
-/// G8: a public room takes everybody who is not banned, a closed one its owners.
+/// G8: any user who is not banned can join a public room. Only an owner can join a private room
+/// uninvited.
 pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
     let who = context.author;
     if state.read().member(&room.name, &who)?.is_some() {
-        // Joining twice is no error: the second time there is nothing to do.
+        // Joining a second time succeeds and changes nothing.
         return Ok(ChatAnswer::Joined { room: room.name });
     }
     room.check_not_banned(context, &who, state.read())?;
-    // G50: into a sealed room even its owner comes by a member's signature alone.
+    // G50: in an encrypted room, even an owner needs an admission signed by a member.
     let is_owner = room.staff.role(&who) == Role::Owner && state.read().head(&room.name)?.is_none();
     if room.record.access == Access::InviteOnly && !is_owner {
         return Err(Refusal::NotAMember(room.name));
     }
     room.let_in(context, &who, state);
-    // Who comes and goes in a public room is no news.
+    // Public rooms get no notices about users who join or leave.
     if room.record.access == Access::InviteOnly {
         room.note(context, who, (Change::Joined, WallTime(0)), state)?;
     }

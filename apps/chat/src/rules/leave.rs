@@ -1,4 +1,4 @@
-//! Leaving a room.
+//! Leaves a room.
 
 use super::{Result, Rules, invitations};
 use crate::answer::ChatAnswer;
@@ -9,7 +9,7 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::WallTime;
 
-/// G9: everybody may leave, except the last owner of a room with other members.
+/// G9: any member can leave, except the last owner of a room that has other members.
 pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
     let who = context.author;
@@ -28,7 +28,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
         room.note(context, who, (Change::Left, WallTime(0)), state)?;
     }
     if rules.has_links() {
-        // G23: people who leave take their links along.
+        // G23: leaving invalidates the links that the user created.
         invitations::end(&room.name, |maker| *maker == who, state)?;
     }
     Ok(ChatAnswer::Left { room: room.name })

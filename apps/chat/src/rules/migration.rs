@@ -1,4 +1,4 @@
-//! What the state must hold before a generation of the rules begins.
+//! The state migrations that run when a new rules version takes effect.
 
 use super::beginning::lobby_rows;
 use super::{LOBBY, Outcome};
@@ -11,21 +11,23 @@ use crate::store::{Writer, entry, record};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime, encode};
 
-/// How many rows an upgrade reads in one go, and at most.
+/// The bounds of a migration's scan: the rows per range read, and the rows in total.
 struct Scan {
     at_once: usize,
     most: usize,
 }
 
-/// Memberships and names. A member beyond the bound is listed again after writing.
+/// The scan bounds for memberships and names. A membership beyond the limit is indexed when that
+/// member next writes in the room.
 const NAMES: Scan = Scan { at_once: 4096, most: 100_000 };
-/// Entries, of which one range holds fewer. Edits beyond the bound are not listed.
+/// The scan bounds for entries, which are larger and so are read in smaller batches. Edits beyond
+/// the limit are not indexed.
 const ENTRIES: Scan = Scan { at_once: 500, most: 1_000_000 };
-/// Bytes that putting them in order writes at most. One operation may write 16 MiB: whoever takes
-/// many names before must not be able to keep newer rules away.
+/// The maximum number of bytes that a migration writes. It is below the limit of 16 MiB per
+/// operation, so that an attacker cannot block an upgrade by registering many names first.
 const BYTES_MAX: usize = 15 << 20;
 
-/// Brings the state of the generation before up to this one.
+/// Migrates the state from the previous rules version to `version`.
 pub(super) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let mut left = BYTES_MAX;
     match version {
@@ -40,7 +42,7 @@ pub(super) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_
     }
 }
 
-/// Gives `each` the rows of this range, up to the bound.
+/// Calls `each` for the rows in a key range, up to the scan's limit.
 fn for_rows(
     state: &mut Writer<'_, '_>,
     (mut from, to): (Vec<u8>, Vec<u8>),
@@ -60,7 +62,7 @@ fn for_rows(
     Ok(())
 }
 
-/// Writes a row, if so much is left for it.
+/// Writes a row if it fits in the remaining byte budget, and otherwise skips it.
 fn put(key: &[u8], value: &[u8], left: &mut usize, state: &mut Writer<'_, '_>) {
     if let Some(rest) = left.checked_sub(key.len() + value.len()) {
         *left = rest;
@@ -68,7 +70,7 @@ fn put(key: &[u8], value: &[u8], left: &mut usize, state: &mut Writer<'_, '_>) {
     }
 }
 
-/// From now on a person's rooms are found without looking at all rooms.
+/// Builds the index from users to their rooms, so that listing a user's rooms needs no full scan.
 fn list_memberships(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let tag = keys::memberships();
     let behind = vec![tag[0] + 1];
@@ -79,7 +81,8 @@ fn list_memberships(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()>
     })
 }
 
-/// Names that were taken before stay, and the same one cannot be taken in its composed form.
+/// Adds an NFC alias for each existing name that is not in NFC. The name keeps working, and nobody
+/// else can register its normalised form.
 fn name_alike(named: Named, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     for_rows(state, named.behind(None), NAMES, |state, key, _| {
         let name = std::str::from_utf8(&key[1..]).map_err(|_| Refusal::StateDamaged)?;
@@ -91,8 +94,8 @@ fn name_alike(named: Named, left: &mut usize, state: &mut Writer<'_, '_>) -> Out
     })
 }
 
-/// Opens the lobby, unless somebody did. It belongs to who came first; where nobody has come yet,
-/// to whoever comes first.
+/// Creates the lobby, unless a user already has. The earliest registered user owns it or, if there
+/// are no users yet, the first user to register.
 fn open_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     if state.read().find_room(LOBBY)?.is_some() {
         return Ok(());
@@ -117,7 +120,8 @@ fn first_person(state: &mut Writer<'_, '_>) -> Outcome<Option<PublicKey>> {
     Ok(first.map(|(_, person)| person))
 }
 
-/// G18: lists the edits that earlier rules stored, and erases those whose message is deleted.
+/// G18: indexes the edits that were stored under earlier rules, and erases the edits of deleted
+/// messages.
 fn list_edits(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let tag = keys::messages();
     let behind = vec![tag[0] + 1];
@@ -125,7 +129,8 @@ fn list_edits(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
         let edit = entry(value)?;
         let Some(message) = Content::edited_index(&edit.said.content) else { return Ok(()) };
         let (room, index) = keys::message_index(key).ok_or(Refusal::StateDamaged)?;
-        // Earlier rules took edits of any index, by anybody. Readers pass over those.
+        // Earlier rules accepted edits of any index from any user. Skip invalid edits, as clients
+        // do.
         let Some(row) = state.0.get(&keys::message(&room, message)) else { return Ok(()) };
         let edited = entry(&row)?.message;
         if edited.author != edit.message.author {

@@ -1,10 +1,10 @@
-//! The chat's rules, one file for each thing that people do. `docs/reference/chat.md` states them,
+//! The chat's rules, with one file per user action. `docs/reference/chat.md` specifies the rules,
 //! and comments cite them by number.
 //!
-//! What differs between generations is a named condition in the rule that changed, such as
-//! [`Rules::has_links`]. Only the rules of 0.1.0 stand apart, frozen, in `first`.
+//! A rule that differs between rules versions tests a named predicate, such as
+//! [`Rules::has_links`]. Only version 1 (release 0.1.0) has separate, frozen code, in `first`.
 
-// What the rules share.
+// Helpers that several rules use.
 mod acting;
 mod presence;
 mod quota;
@@ -12,7 +12,7 @@ mod rights;
 mod room;
 mod sealing;
 
-// What people do.
+// One module per user action.
 mod admit;
 mod claim;
 mod create_room;
@@ -37,7 +37,7 @@ mod seats;
 mod set_devices;
 mod share;
 
-// Which rules hold.
+// Rules versions and upgrades.
 mod beginning;
 mod first;
 mod generation;
@@ -58,23 +58,24 @@ use crate::store::Writer;
 use acting::Acting;
 use outvote_ledger::Context;
 
-/// The room that always exists.
+/// The name of the public room that every chat has.
 pub const LOBBY: &str = "lobby";
-/// Microseconds of a day.
+/// The length of a day in microseconds.
 const DAY_US: u64 = 24 * 3600 * 1_000_000;
 
-/// A value, or why the operation is refused. The executor undoes what a refused one wrote.
+/// A value, or the reason for rejecting the operation. The executor rolls back the writes of a
+/// rejected operation.
 type Outcome<T> = std::result::Result<T, Refusal>;
-/// What an operation comes to.
+/// The result of an operation, or the reason for rejecting it.
 type Result = Outcome<ChatAnswer>;
 
-/// Applies one operation by the rules that hold.
+/// Applies an operation under the chat's current rules version.
 pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
     let rules = beginning::begin(context, state)?;
     if let ChatOperation::UseRules { version, registration, approvals } = operation {
         return upgrade::apply(context, rules, (version, registration), &approvals, state);
     }
-    // G3: what these rules do not know is refused as by a program that knows nothing else.
+    // G3: reject an operation from a newer rules version exactly as an older program would.
     if operation.rules() > rules.version {
         return Err(Refusal::BadOperation("operation"));
     }
@@ -158,7 +159,7 @@ fn dispatch(
         ChatOperation::ProposeDevice { encryption_key, label } => {
             offers::propose(context, encryption_key, label, state)
         }
-        // Members submit these, not people.
+        // Replicas submit these operations, and `apply` has already handled them.
         ChatOperation::UseRules { .. } | ChatOperation::OpenSeat { .. } => {
             Err(Refusal::BadOperation("operation"))
         }

@@ -1,4 +1,5 @@
-//! Muting and banning a person for a time. `rights` says who may, and carries both out.
+//! Mutes or bans a user temporarily. The `rights` module decides who may do so, and enforces both
+//! restrictions.
 
 use super::{Result, Rules, invitations};
 use crate::answer::ChatAnswer;
@@ -10,7 +11,8 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// G27, G29: each holds until its time. A ban also removes.
+/// G27, G29: sets a mute or a ban that lasts until `until`. A ban also removes the user from the
+/// room.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -22,7 +24,7 @@ pub(super) fn apply(
     let mut room = state.read().load_room(typed)?;
     room.check_outranks(context, &person)?;
     state.read().identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
-    // What is over already lifts it.
+    // A time in the past lifts the restriction.
     let until = if until > context.time { until } else { WallTime(0) };
     let mut limits = state.read().limits(&room.name, &person)?;
     let change = match what {
@@ -41,7 +43,8 @@ pub(super) fn apply(
         room.put_out(&person, state)?;
     }
     if is_banned && rules.has_links() {
-        // G23: as after a removal. Under a new name the person would come back by a link.
+        // G23: invalidate all links, as after a removal. Otherwise the banned user could rejoin
+        // through a link under a new name.
         invitations::end(&room.name, |_| true, state)?;
     }
     room.note(context, person, (change, until), state)?;

@@ -1,4 +1,5 @@
-//! Another device: a listed one offers, and the new one answers. Listing it is `set_devices`.
+//! Device pairing: an existing device opens an offer, and the new device responds. `set_devices`
+//! then adds the new device to the user's list.
 
 use super::{Acting, Outcome, Result};
 use crate::answer::ChatAnswer;
@@ -10,10 +11,11 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// An offer takes an answer for so long at most.
+/// The maximum time for which a pairing offer stays open.
 const OFFER_US: u64 = 10 * 60 * 1_000_000;
 
-/// G42: a person has one offer at a time. One whose time is over already only ends the last one.
+/// G42: opens a pairing offer, replacing the user's previous one. An expiry time in the past only
+/// withdraws the previous offer.
 pub(super) fn offer(
     context: &Context,
     acting: &Acting,
@@ -23,7 +25,8 @@ pub(super) fn offer(
     let person = context.author;
     let until = until.min(WallTime(context.time.0.saturating_add(OFFER_US)));
     let is_open = until > context.time;
-    // Before the last one ends: made again, it would take a second answer.
+    // Check this before deleting the previous offer. Otherwise the same offer could be reopened and
+    // accept a second response.
     if is_open && state.read().is_key_taken(&key)? {
         return Err(Refusal::Device(DeviceRefusal::KeyTaken));
     }
@@ -36,8 +39,9 @@ pub(super) fn offer(
     Ok(ChatAnswer::DeviceOffered { until_us: until.0 })
 }
 
-/// G42: the offer's key is the author, and the new device is the session. An offer takes only
-/// one answer. Clients authenticate it themselves; see [`crate::devices::Link`].
+/// G42: records a new device's response to an offer. The offer's key is the author, and the new
+/// device is the session. An offer accepts only one response, which clients authenticate
+/// themselves; see [`crate::devices::Link`].
 pub(super) fn propose(
     context: &Context,
     encryption_key: [u8; 32],
@@ -61,7 +65,7 @@ pub(super) fn propose(
     Ok(ChatAnswer::DeviceProposed {})
 }
 
-/// Ends a person's offer, if it is such a one.
+/// Deletes the user's pairing offer if `is_over` returns true for it.
 pub(super) fn end(
     person: &PublicKey,
     is_over: impl Fn(&Offer) -> bool,

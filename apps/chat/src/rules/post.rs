@@ -1,7 +1,7 @@
-//! Writing in a room: messages, replies, reactions and edits alike.
+//! Posts entries to a room. Messages, replies, reactions and edits are all handled the same way.
 //!
-//! Replicas give each content its index. What a reaction or an edit does to a message is decided by
-//! readers, in [`crate::view::Timeline`].
+//! Replicas only assign each entry its index. Clients decide how a reaction or an edit affects a
+//! message, in [`crate::view::Timeline`].
 
 use super::{Result, Rules, edit, sealing};
 use crate::answer::ChatAnswer;
@@ -12,7 +12,7 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-/// The operation of older programs.
+/// Applies `Post`, the plain text operation that older clients send.
 pub(super) fn text(
     context: &Context,
     rules: Rules,
@@ -29,7 +29,7 @@ pub(super) fn text(
     content(context, rules, typed, Vec::new(), Content::text(text).encode(), state)
 }
 
-/// G14: any content but a note becomes the next entry, byte for byte.
+/// G14: appends the content unchanged as the room's next entry, unless it is a system notice.
 pub(super) fn content(
     context: &Context,
     rules: Rules,
@@ -40,7 +40,7 @@ pub(super) fn content(
 ) -> Result {
     match content.first() {
         None => return Err(Refusal::TextEmpty),
-        // Only replicas write notes.
+        // Only replicas may write system notices.
         Some(kind) if *kind >= FIRST_NOTE => {
             return Err(Refusal::BadOperation("content"));
         }

@@ -1,4 +1,4 @@
-//! Who acts in the chat, and when each person last did.
+//! Tracks the chat's current time and each user's last day of activity.
 
 use super::{DAY_US, Outcome};
 use crate::keys;
@@ -7,16 +7,16 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// The chat's own time is written down when it is older than this.
+/// The chat's stored time is updated at most once per this interval.
 const TIME_STEP_US: u64 = 60 * 1_000_000;
 
-/// G5: the author has a name, and was here today.
+/// G5: checks that the author is registered, and records that they were active today.
 pub(super) fn check_in(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     state.read().identity(&context.author)?.ok_or(Refusal::NotRegistered)?;
     note(context, state)
 }
 
-/// Notes that time has passed, and that the author is here.
+/// Updates the chat's stored time and the author's last day of activity.
 pub(super) fn note(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     if context.time.0 >= state.read().time()?.0.saturating_add(TIME_STEP_US) {
         state.save(&keys::time(), &context.time);
@@ -30,13 +30,13 @@ pub(super) fn note(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()>
 }
 
 impl Records<'_> {
-    /// The chat's own time: that of the last operation, up to a minute old.
+    /// Returns the chat's time, which is the time of the last operation, or up to a minute earlier.
     pub(crate) fn time(&self) -> Outcome<WallTime> {
         Ok(self.load(&keys::time())?.unwrap_or_default())
     }
 
-    /// When somebody last did something, by the day. Of those who did nothing since that is noted,
-    /// it is when that began.
+    /// Returns the end of the day on which a user was last active. For a user without recorded
+    /// activity, returns the time at which the current rules took effect.
     pub(super) fn last_seen(&self, person: &PublicKey) -> Outcome<WallTime> {
         match self.load::<u64>(&keys::seen(person))? {
             Some(day) => Ok(WallTime(day.saturating_add(1).saturating_mul(DAY_US))),

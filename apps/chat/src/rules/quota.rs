@@ -1,4 +1,4 @@
-//! What one person, or one room, may take in a day.
+//! Daily quotas for users and rooms.
 
 use super::{DAY_US, Outcome};
 use crate::keys::{self, Counted};
@@ -7,7 +7,7 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// Counts so many more of something for today, if that stays within what a day has.
+/// Adds `more` to today's usage of a quota, and fails if the total would exceed `most`.
 pub(super) fn count(
     context: &Context,
     (what, whose): (Counted, &[u8]),

@@ -1,4 +1,4 @@
-//! Taking a name.
+//! Registers a user's name.
 
 use super::{LOBBY, Outcome, Result, presence};
 use crate::answer::ChatAnswer;
@@ -10,7 +10,8 @@ use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
 
-/// G31: outside demonstrations it takes a link.
+/// G31: registers a name without an invitation link, which is allowed only in a chat that needs no
+/// invitations, such as the demo.
 pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     if state.read().is_by_invitation()? {
         return Err(Refusal::InvitationNeeded);
@@ -18,7 +19,8 @@ pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) 
     take_name(context, typed, state)
 }
 
-/// G4: a name is unique, first come, and for ever. Its composed and decomposed forms are one.
+/// G4: registers a unique name permanently for the first key that requests it. Composed and
+/// decomposed Unicode forms count as the same name.
 pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let name = composed(typed);
     if !is_name(typed) || !is_name(&name) {
@@ -36,7 +38,7 @@ pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '
     Ok(ChatAnswer::Registered { name })
 }
 
-/// G6: the first person of a chat owns its lobby.
+/// G6: makes the chat's first user the owner of the lobby.
 fn found_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let mut lobby = state.read().load_room(LOBBY)?;
     if lobby.staff.owners.is_empty() {

@@ -1,4 +1,4 @@
-//! Removing a member from a room.
+//! Removes a member from a room.
 
 use super::{Result, Rules, invitations};
 use crate::answer::ChatAnswer;
@@ -8,7 +8,7 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// G28: membership and role end, and so do all links to the room.
+/// G28: ends the user's membership and role, and invalidates all links to the room.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -24,7 +24,7 @@ pub(super) fn apply(
     room.put_out(&member, state)?;
     room.note(context, member, (Change::Removed, WallTime(0)), state)?;
     if rules.has_links() {
-        // G23: the removed person may know others' links, and would come back by them.
+        // G23: the removed user may know other members' links, and could use them to rejoin.
         invitations::end(&room.name, |_| true, state)?;
     }
     Ok(ChatAnswer::Removed { room: room.name, member })

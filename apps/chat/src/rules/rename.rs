@@ -1,4 +1,4 @@
-//! Renaming a room: its title, sign and colour.
+//! Sets a room's display title, symbol and colour.
 
 use super::{Result, sealing};
 use crate::answer::ChatAnswer;
@@ -11,7 +11,8 @@ use crate::store::Writer;
 use crate::title::{MAX_SIGN_BYTES, Title};
 use outvote_ledger::Context;
 
-/// G11: a moderator or an owner who may write there replaces all three, and a note says so.
+/// G11: replaces the title, symbol and colour, and adds a notice. The author must be a moderator or
+/// an owner who is allowed to write.
 pub(super) fn apply(context: &Context, typed: &str, new: Title, state: &mut Writer<'_, '_>) -> Result {
     if !new.title.is_empty() && !is_name(&new.title) {
         return Err(Refusal::BadName(new.title));

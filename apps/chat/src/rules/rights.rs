@@ -1,4 +1,4 @@
-//! Who may do what in a room.
+//! Permission checks for actions in a room.
 
 use super::{LoadedRoom, Outcome};
 use crate::keys;
@@ -26,7 +26,8 @@ impl LoadedRoom {
         if until > context.time { Err(Refusal::Banned(self.name.clone(), until)) } else { Ok(()) }
     }
 
-    /// G13: lets the author write. An author in a public room is in it from then on.
+    /// G13: checks that the author may write in the room. Writing in a public room makes the author
+    /// a member.
     pub(super) fn admit_writer(&mut self, context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
         let author = &context.author;
         self.check_not_banned(context, author, state.read())?;
@@ -35,14 +36,15 @@ impl LoadedRoom {
             return Err(Refusal::Muted(self.name.clone(), muted_until));
         }
         if state.read().member(&self.name, author)?.is_some() {
-            // The upgrade to the second rules may have had no room for this one.
+            // Repair the user-to-room index, since the migration to rules version 2 may have hit
+            // its limit before this membership.
             let listed = keys::room_of(author, &self.name);
             if state.0.get(&listed).is_none() {
                 state.0.put(&listed, &[]);
             }
             return Ok(());
         }
-        // G12: a person who may not read a room may not write there, and the other way around.
+        // G12: as with reading, only members may write in a private room.
         if self.record.access == Access::InviteOnly {
             return Err(Refusal::NotAMember(self.name.clone()));
         }
@@ -50,7 +52,8 @@ impl LoadedRoom {
         Ok(())
     }
 
-    /// G20, G21: whether the author may let others in, by name or by link.
+    /// G20, G21: checks that the author may invite users to this private room, directly or with a
+    /// link.
     pub(crate) fn check_inviter(&self, context: &Context) -> Outcome<()> {
         if self.is_direct() {
             return Err(Refusal::RoomIsDirect);
@@ -61,7 +64,7 @@ impl LoadedRoom {
         self.check_role(context, Role::Moderator)
     }
 
-    /// Whether the author has at least this role.
+    /// Checks that the author has at least the role `needed`.
     pub(crate) fn check_role(&self, context: &Context, needed: Role) -> Outcome<()> {
         if self.staff.role(&context.author) >= needed {
             return Ok(());
@@ -69,7 +72,7 @@ impl LoadedRoom {
         Err(Refusal::NotAllowed(self.name.clone(), needed))
     }
 
-    /// G26: whether the author may mute, remove or ban this person, who must have a smaller role.
+    /// G26: checks that the author may mute, remove or ban `person`, who must have a lower role.
     pub(super) fn check_outranks(&self, context: &Context, person: &PublicKey) -> Outcome<()> {
         self.check_role(context, Role::Moderator)?;
         if self.staff.role(&context.author) > self.staff.role(person) {

@@ -1,4 +1,4 @@
-//! Giving somebody a role, and stepping down.
+//! Assigns roles, and lets members step down from a role.
 
 use super::{LoadedRoom, Outcome, Result, Rules, invitations};
 use crate::answer::ChatAnswer;
@@ -9,10 +9,10 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// People with a role in one room at most.
+/// The maximum number of owners and moderators per room, in total.
 const STAFF_MAX: usize = 128;
 
-/// G25: owners give roles, and no owner demotes another.
+/// G25: sets a member's role. Only owners assign roles, and an owner cannot demote another owner.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -27,7 +27,7 @@ pub(super) fn apply(
     }
     let before = room.staff.role(&person);
     if person == context.author {
-        // Everybody may step down, but somebody has to stay.
+        // Any member may step down, except the last owner.
         if role > before {
             return Err(Refusal::NotAllowed(room.name, Role::Owner));
         }
@@ -55,7 +55,7 @@ pub(super) fn apply(
     Ok(ChatAnswer::RoleSet { room: room.name, person, role })
 }
 
-/// G23: a link ends with its maker's right to invite.
+/// G23: invalidates the links whose creators are no longer allowed to invite.
 pub(super) fn end_links_of_members(
     rules: Rules,
     room: &LoadedRoom,

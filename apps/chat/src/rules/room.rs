@@ -1,4 +1,4 @@
-//! A room that an operation or a question works on, with its owners and moderators.
+//! Loads and updates the room that an operation or query refers to.
 
 use super::{Outcome, sealing};
 use crate::content::{Change, Content};
@@ -11,17 +11,17 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// A room, read. What changes is written back by [`LoadedRoom::save`], and by what adds people and
-/// entries.
+/// An in-memory copy of a room's records. [`LoadedRoom::save`] writes changes back, as do the
+/// methods that add members and entries.
 pub(crate) struct LoadedRoom {
-    /// Its name as it stands in the state.
+    /// The room's name as stored in the state, which may differ from the name as typed.
     pub(crate) name: String,
     pub(crate) record: Room,
     pub(crate) staff: Staff,
 }
 
 impl Records<'_> {
-    /// The room of this name, however it was typed.
+    /// Loads a room by name, accepting any Unicode normalisation of the name.
     pub(crate) fn load_room(&self, typed: &str) -> Outcome<LoadedRoom> {
         let name = self.stored_name(Named::Room, typed)?.ok_or_else(|| Refusal::NoSuchRoom(typed.into()))?;
         let record = self.room(&name)?;
@@ -34,8 +34,8 @@ impl Records<'_> {
         Ok(self.load(&keys::staff(name))?.unwrap_or_else(opener))
     }
 
-    /// The name under which something stands that was typed like this: as it is, composed, or as
-    /// somebody took it long ago.
+    /// Resolves a typed name to its stored spelling. Tries the exact text, then its NFC form, and
+    /// then the aliases of names that were registered before normalisation existed.
     pub(crate) fn stored_name(&self, named: Named, typed: &str) -> Outcome<Option<String>> {
         if self.get(&named.key(typed)).is_some() {
             return Ok(Some(typed.into()));
@@ -57,20 +57,21 @@ impl LoadedRoom {
         state.save_room(&self.name, &self.record);
     }
 
-    /// Writes who looks after it, too. The first owner is the one whom older programs name.
+    /// Saves the room together with its owners and moderators. The first owner is also copied to
+    /// the `owner` field, which older clients display.
     pub(super) fn save_staff(&mut self, state: &mut Writer<'_, '_>) {
         self.record.owner = self.staff.owners.first().copied().unwrap_or(self.record.owner);
         state.save(&keys::staff(&self.name), &self.staff);
         self.save(state);
     }
 
-    /// Lets somebody in who is not in.
+    /// Adds a user to the room. The user must not already be a member.
     pub(super) fn let_in(&mut self, context: &Context, person: &PublicKey, state: &mut Writer<'_, '_>) {
         state.add_member(&self.name, &mut self.record, person, &Member { since: context.time });
         state.0.put(&keys::room_of(person, &self.name), &[]);
     }
 
-    /// Puts somebody out who is in. A role ends with it, but for the last owner's.
+    /// Removes a member from the room. The member loses their role, unless they are the last owner.
     pub(super) fn put_out(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         state.drop_member(&self.name, &mut self.record, person);
         state.0.delete(&keys::room_of(person, &self.name));
@@ -81,7 +82,7 @@ impl LoadedRoom {
         sealing::went(&self.name, person, state)
     }
 
-    /// Adds an entry by the author and gives its index.
+    /// Appends an entry by the operation's author, and returns its index.
     pub(super) fn append(
         &mut self,
         context: &Context,
@@ -90,7 +91,7 @@ impl LoadedRoom {
         state: &mut Writer<'_, '_>,
     ) -> Outcome<u64> {
         let index = self.record.next_index;
-        // 2^64 entries never come; a room that claims to have them is damaged.
+        // The index cannot really reach 2^64, so an overflow means that the state is corrupt.
         self.record.next_index = index.checked_add(1).ok_or(Refusal::StateDamaged)?;
         let Context { time, sequence, position, author, .. } = *context;
         let text = String::new();
@@ -101,7 +102,7 @@ impl LoadedRoom {
         Ok(index)
     }
 
-    /// Notes for all who read the room what the author did to somebody.
+    /// Appends a system notice that the author changed `person`'s membership, role or restrictions.
     pub(super) fn note(
         &mut self,
         context: &Context,

@@ -1,4 +1,4 @@
-//! Giving a room a new key. The first one seals it.
+//! Rotates a room's key. The first rotation turns on end-to-end encryption.
 
 use super::sealing::{self, Head, Next, TOO_MANY_KEYS};
 use super::{LoadedRoom, Outcome, Result, invitations, quota};
@@ -14,11 +14,11 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::{Digest, Signature};
 
-/// Keys that are not outdated which one person replaces in one room in a day. Counted for the
-/// room, one member could use them up, and leave a key that opens for nobody.
+/// How many times per day a user can replace a room key that is not yet outdated. The quota is per
+/// user: with a shared quota, one member could exhaust it and leave a key that nobody can decrypt.
 const NEEDLESS_A_DAY: u64 = 60;
 
-/// A rotation as it comes.
+/// The fields of a `RotateKey` operation.
 pub(super) struct Offered<'a> {
     pub(super) header: RotationHeader<'a>,
     pub(super) readers: Digest,
@@ -26,8 +26,8 @@ pub(super) struct Offered<'a> {
     pub(super) wrapped: &'a [u8],
 }
 
-/// G47: a member who may write names the newest rotation and today's roster. Of two at once the
-/// second is refused.
+/// G47: applies a key rotation by a member who may write. It must refer to the newest rotation and
+/// the current roster, so the second of two concurrent rotations is rejected.
 pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer<'_, '_>) -> Result {
     let Offered { header, signature, .. } = *offered;
     let mut room = state.read().load_room(header.room)?;
@@ -57,7 +57,8 @@ pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer
     };
     let (number, id, keys) = (last.number + 1, header.id(), next.readers.len() as u64);
     keep_wrapped(&room.name, number, &next, offered.wrapped, state)?;
-    // G48: clients check the roster by the admissions, also by those of people who left again.
+    // G48: store all admissions, including those of users who have left again, because clients need
+    // them to verify the roster.
     let admissions = state.read().admissions(&room.name)?;
     (0..last.admissions).for_each(|at| state.0.delete(&rows::admission(&room.name, at)));
     let rotation = Rotation {
@@ -77,7 +78,8 @@ pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer
     Ok(ChatAnswer::KeyRotated { number })
 }
 
-/// G46: an owner seals a closed room, and either of its people a direct one.
+/// G46: turns on encryption. In a private room the author must be an owner, while in a direct
+/// message either user can do it.
 fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Writer<'_, '_>) -> Outcome<Head> {
     if !room.is_direct() {
         room.check_role(context, Role::Owner)?;
@@ -88,13 +90,14 @@ fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Write
     for seat in &next.roster.seats {
         sealing::seat(&room.name, (&seat.person, seat.person != context.author), seat.first_key, state)?;
     }
-    // Nobody signed these for a roster.
+    // Invalidate the existing links, because they lack the signed admissions that clients require.
     invitations::end(&room.name, |_| true, state)?;
     let since = room.append(context, Vec::new(), vec![SEALED_NOTE], state)?;
     Ok(Head { since, ..Head::default() })
 }
 
-/// One wrapped key for each reader who is awake, in the roster's order.
+/// Stores the wrapped room keys. There must be one for each recipient that has an encryption key,
+/// in roster order.
 fn keep_wrapped(
     room: &str,
     number: u64,

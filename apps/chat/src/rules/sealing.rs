@@ -1,4 +1,5 @@
-//! What replicas keep of a sealed room, and when its key is outdated. They read no line and no key.
+//! The replicas' state for an encrypted room, and the rules for when its key becomes outdated.
+//! Replicas cannot read the messages or the room keys.
 
 use super::{DAY_US, LoadedRoom, Outcome};
 use crate::invitation_state::InvitationState;
@@ -12,31 +13,35 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::Context;
 use outvote_types::{Digest, PublicKey, WallTime};
 
-/// A key is outdated after so long.
+/// A room key becomes outdated at this age.
 const KEY_LIFE_US: u64 = 7 * DAY_US;
-/// Sealed closed rooms of one person at most: striking a device off visits them all.
+/// The maximum number of encrypted private rooms per user. It is bounded because revoking a device
+/// updates all of them.
 const MAX_CLOSED_ROOMS: usize = 256;
-/// The same for direct rooms. They count apart, since nobody can leave one that another has opened.
+/// The maximum number of encrypted direct message rooms per user. They have a separate limit,
+/// because other users can open them and they cannot be left.
 const MAX_DIRECT_ROOMS: usize = 2000;
-/// Admissions between two rotations at most: they have to fit into one answer.
+/// The maximum number of admissions between two rotations. All of them must fit into one response.
 pub(super) const MAX_ADMISSIONS: u32 = 500;
 
-/// How a sealed room stands. Every line reads this, so the roster has a row of its own.
+/// The current status of an encrypted room. Every post reads this record, so the large roster is
+/// stored separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Head {
-    /// The number, the id and the time of the newest rotation.
+    /// The number of the newest rotation. The next two fields are its ID and its time.
     pub(crate) number: u64,
     pub(crate) id: Digest,
     pub(crate) time: WallTime,
-    /// Whether a person came or went since then, or a device was struck off.
+    /// True if, since the newest rotation, a user has joined or left or a device has been revoked.
     pub(crate) has_changed: bool,
-    /// How many admissions there were since then.
+    /// The number of admissions since the newest rotation.
     pub(crate) admissions: u32,
-    /// The keys of its roster, and of all who came since.
+    /// The number of devices and recovery codes on the newest roster, plus those of users admitted
+    /// since.
     pub(crate) keys: u64,
-    /// The index of the note that the room is sealed.
+    /// The index of the notice that marks where the room became encrypted.
     pub(crate) since: u64,
-    /// How many requests and shares there ever were.
+    /// The total number of key requests so far. The next field counts key shares in the same way.
     pub(crate) requests: u64,
     pub(crate) shares: u64,
 }
@@ -46,21 +51,23 @@ impl Head {
         WallTime(self.time.0.saturating_add(KEY_LIFE_US))
     }
 
-    /// G49: a further device of a member outdates nothing, and neither does a new link.
+    /// G49: returns true if the room key must be rotated before the next message. Adding a device
+    /// or creating a link does not make the key outdated.
     pub(crate) fn is_outdated(&self, now: WallTime) -> bool {
         self.has_changed || (self.until() <= now && !planted::is_on("seven-days"))
     }
 }
 
-/// The roster that the next rotation has to name.
+/// The roster and encryption keys that the next rotation must refer to.
 pub(crate) struct Next {
     pub(crate) roster: Roster,
-    /// The encryption key of each key of each seat; zeros where nothing is wrapped.
+    /// The encryption key of each device and recovery code, in roster order. All zeros for those
+    /// that get no wrapped key.
     pub(crate) readers: Vec<[u8; 32]>,
 }
 
 impl Records<'_> {
-    /// `None` for a room that is not sealed.
+    /// Returns the room's encryption status, or `None` if the room is not encrypted.
     pub(crate) fn head(&self, room: &str) -> Outcome<Option<Head>> {
         self.load(&rows::head(room))
     }
@@ -69,12 +76,12 @@ impl Records<'_> {
         self.head(room)?.ok_or(Refusal::Seal(SealRefusal::NotSealed))
     }
 
-    /// That of the newest rotation.
+    /// Returns the roster of the room's newest rotation.
     pub(crate) fn roster(&self, room: &str) -> Outcome<Roster> {
         Ok(self.load(&rows::roster(room))?.unwrap_or_default())
     }
 
-    /// The oldest key that a member of a sealed room may have.
+    /// Returns the number of the oldest room key that a member is allowed to have.
     pub(crate) fn first_key(&self, room: &str, person: &PublicKey) -> Outcome<u64> {
         self.load(&rows::seat(person, room))?.ok_or_else(|| Refusal::NotAMember(room.into()))
     }
@@ -86,15 +93,16 @@ impl Records<'_> {
         found.iter().map(|(key, _)| name(key).map_err(|_| Refusal::StateDamaged)).collect()
     }
 
-    /// Those since the newest rotation, in order.
+    /// Returns the admissions since the room's newest rotation, in order.
     pub(crate) fn admissions(&self, room: &str) -> Outcome<Vec<Admission>> {
         let found = self.0.prefix(&rows::all_admissions(room), MAX_ADMISSIONS as usize);
         found.iter().map(|(_, value)| record(value)).collect()
     }
 
-    /// The links that clients know as open: on the newest roster, or made since. One that ran out
-    /// stays until a rotation is later than its end. By the present time a question and the
-    /// rotation that follows it would never agree in a quiet chat.
+    /// Returns the links that clients regard as valid: those on the newest roster, and those
+    /// created since. Expiry is judged at the time of the newest rotation. Judging it at the
+    /// current time would make the roster query and the following rotation disagree in an idle
+    /// chat, whose stored time is stale.
     pub(super) fn open_links(&self, room: &str, head: &Head) -> Outcome<Vec<PublicKey>> {
         let (known, mut links) = (self.roster(room)?.links, Vec::new());
         for (key, invitation) in self.invitations(room)? {
@@ -106,14 +114,16 @@ impl Records<'_> {
         Ok(links)
     }
 
-    /// G47: members who list more devices can take a room beyond 800 keys. Those behind the 800th
-    /// ask for the key then, so that the room goes on.
+    /// G47: computes the roster for the next rotation. Members who add devices can push a room
+    /// beyond 800 keys. To keep the room usable, the devices beyond that limit get no wrapped key
+    /// and must request it.
     pub(crate) fn next_roster(&self, room: &str, head: Option<&Head>) -> Outcome<Next> {
         let found = self.0.prefix(&keys::behind_member(room, None), MAX_READERS + 1);
         if found.len() > MAX_READERS {
             return Err(TOO_MANY_KEYS);
         }
-        // G46: clients would take a second founder of such a room for a lie.
+        // G46: clients expect a room with a random ID as its name to start with one member, and
+        // would treat a second as an attack.
         if head.is_none() && is_drawn_name(room) && found.len() > 1 {
             return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
         }
@@ -139,13 +149,15 @@ impl Records<'_> {
 pub(super) const TOO_MANY_KEYS: Refusal =
     Refusal::TooMany("devices for a sealed room, which has 800 at most: open another room");
 
-/// G50: what would show a text to replicas, or let somebody in without a signature.
+/// G50: fails if the room is encrypted. Guards operations that would reveal plain text to replicas,
+/// or add a member without a signed admission.
 pub(super) fn check_not_sealed(room: &LoadedRoom, state: Records<'_>) -> Outcome<()> {
     let is_sealed = state.head(&room.name)?.is_some() && !planted::is_on("nothing-plain");
     if is_sealed { Err(Refusal::Seal(SealRefusal::TextNotSealed)) } else { Ok(()) }
 }
 
-/// G50: a sealed room takes sealed content alone, under its newest key, unless that is outdated.
+/// G50: checks that content for an encrypted room is encrypted under the newest room key, and that
+/// this key is not outdated.
 pub(super) fn check_content(
     context: &Context,
     room: &LoadedRoom,
@@ -162,8 +174,8 @@ pub(super) fn check_content(
     }
 }
 
-/// G54: notes what a member of a sealed room may read. Others can fill only half of a person's
-/// places for direct rooms.
+/// G54: records the oldest room key that a new member may have, and enforces the per-user limit of
+/// encrypted rooms. Direct messages that other users start can fill only half of that limit.
 pub(super) fn seat(
     room: &str,
     (person, is_by_another): (&PublicKey, bool),
@@ -183,7 +195,7 @@ pub(super) fn seat(
     Ok(())
 }
 
-/// G49: somebody left, or was removed or banned.
+/// G49: marks the room key as outdated after a member left, or was removed or banned.
 pub(super) fn went(room: &str, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let Some(head) = state.read().head(room)? else { return Ok(()) };
     state.0.delete(&rows::seat(person, room));
@@ -194,7 +206,8 @@ pub(super) fn went(room: &str, person: &PublicKey, state: &mut Writer<'_, '_>) -
     Ok(())
 }
 
-/// G49: a key left this person's list.
+/// G49: marks the keys of all of a user's encrypted rooms as outdated after one of the user's
+/// devices or recovery codes was revoked.
 pub(super) fn struck_off(person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let listed: Vec<_> = state.read().devices_of(person)?.keys.iter().map(|listed| listed.key).collect();
     for room in state.read().sealed_rooms(person)? {

@@ -1,8 +1,8 @@
-//! Each machine lets its owner in. Without that nobody could come into a new chat, or the first
-//! stranger at an open port would own its lobby.
+//! Owner links: each replica can admit its own owner to the chat. Without them, either nobody could
+//! join a new chat, or the first stranger to find an open port would own the lobby.
 //!
-//! A seat is a link for one person that a member signed. It belongs to no room and no person, so
-//! nobody can end it.
+//! The code calls an owner link a "seat". It is a single-use link signed by a replica. It belongs
+//! to no room and no user, so nobody can withdraw it.
 
 use super::{GivenApproval, LOBBY, Outcome, Result, presence, register};
 use crate::answer::ChatAnswer;
@@ -17,14 +17,14 @@ use outvote_crypto::KeyPair;
 use outvote_ledger::Context;
 use outvote_types::{Committee, Digest, PublicKey, WallTime};
 
-/// What a member signs: that the holder of this key owns its machine.
+/// Returns the digest that a replica signs to declare that the holder of `key` is its owner.
 #[must_use]
 pub fn seat_statement(key: &PublicKey) -> Digest {
     Digest::of_parts(&[b"outvote chat seat", &key.0])
 }
 
-/// The operation by which the member with this key makes [its link](Invitation::of_machine) known.
-/// `None` if it is no member.
+/// Builds the operation with which a replica registers [its owner link](Invitation::of_machine).
+/// Returns `None` if the key `member` is not in the committee.
 #[must_use]
 pub fn seat_opening(committee: &Committee, member: &KeyPair, time: WallTime) -> Option<ChatOperation> {
     let key = Invitation::of_machine(committee.cluster_id(), member).ticket.public_key();
@@ -32,7 +32,8 @@ pub fn seat_opening(committee: &Committee, member: &KeyPair, time: WallTime) -> 
     Some(ChatOperation::OpenSeat { key, approval })
 }
 
-/// G32: once for each member key. The link's key is the author, so no member takes another's.
+/// G32: registers an owner link, at most one per replica key. The link's key must be the author, so
+/// that a replica cannot claim another replica's link.
 pub(super) fn open(
     context: &Context,
     key: PublicKey,
@@ -54,8 +55,8 @@ pub(super) fn open(
     Ok(ChatAnswer::SeatOpened {})
 }
 
-/// G32: the first who comes by it owns the machine, and takes a name if they have none. The author
-/// is that person.
+/// G32: redeems an owner link. The first user to do so becomes the replica's owner, and registers a
+/// name if they have none. The context's author is that user.
 pub(super) fn take(
     context: &Context,
     (key, seat): (PublicKey, Seat),
@@ -75,12 +76,12 @@ pub(super) fn take(
 }
 
 impl Records<'_> {
-    /// The seat that the link with this key leads to.
+    /// Returns the record of the owner link with this key.
     pub(crate) fn seat(&self, key: &PublicKey) -> Outcome<Option<Seat>> {
         if self.rules()?.has_door() { self.load(&keys::seat(key)) } else { Ok(None) }
     }
 
-    /// Who came in by the link of the member with this consensus key.
+    /// Returns the user who redeemed the owner link of the replica with this consensus key.
     pub(crate) fn owner_of(&self, member: &PublicKey) -> Outcome<Option<PublicKey>> {
         let Some(key) = self.load(&keys::seat_of(member))? else { return Ok(None) };
         Ok(self.seat(&key)?.and_then(|seat| seat.owner))

@@ -1,5 +1,5 @@
-//! Replacing a person's list of devices. Who may is judged in `devices/lists.rs`, as clients do it,
-//! too; here is what only replicas can know.
+//! Replaces a user's device list. The authorisation rules, which clients also check, are in
+//! `devices/lists.rs`. This file adds the checks that need the replicas' state.
 
 use super::{Acting, DAY_US, Outcome, Result, offers, quota, sealing};
 use crate::answer::ChatAnswer;
@@ -14,10 +14,11 @@ use outvote_ledger::Context;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 
-/// Lists of one person in a day, before each key has one left.
+/// The number of device list changes per user and day. Beyond it, each older key gets one more
+/// change.
 const LISTS_A_DAY: u64 = 20;
 
-/// G37: the list takes effect, or waits for a second device (G39).
+/// G37: applies a new device list, or stores it until a second device signs it (G39).
 pub(super) fn apply(
     context: &Context,
     acting: &Acting,
@@ -37,7 +38,7 @@ pub(super) fn apply(
     let step = Step { list, signer: acting.device, second: None, time: context.time };
     let mut second = None;
     if lists.take(step).map_err(Refusal::Device)? == Verdict::Waits {
-        // The oldest makes the strongest vote.
+        // Try the oldest co-signer first, because older keys make a stronger recovery override.
         same.sort_by_key(|ballot| before.get(&ballot.author).map(|device| device.known.age));
         let stands =
             |ballot: &&SignedOperation| lists.take(Step { second: Some(ballot.author), ..step }).is_ok();
@@ -62,7 +63,7 @@ pub(super) fn apply(
     Ok(ChatAnswer::DevicesSet { number: list.number, waits: false })
 }
 
-/// Those of these keys that are or were this person's.
+/// Loads the records of those `keys` that belong, or once belonged, to this user.
 fn load(
     person: &PublicKey,
     keys: impl Iterator<Item = PublicKey>,
@@ -77,8 +78,8 @@ fn load(
     Ok(devices)
 }
 
-/// G38: a new key is nobody's, and a new device asked for it: it answered the offer, or sends the
-/// list itself.
+/// G38: checks that each new key is unused, and that each new device consented, either by
+/// responding to the pairing offer or by submitting the list itself.
 fn check_new_keys(
     context: &Context,
     list: &DeviceList,
@@ -99,8 +100,9 @@ fn check_new_keys(
     Ok(())
 }
 
-/// G44: when the day's lists are used up, each key from before that day may sign one more.
-/// Otherwise a thief could use up every day.
+/// G44: enforces the daily quota of list changes. Once it is exhausted, each key that was listed
+/// before today may sign one more list, so that a thief cannot lock out the owner by using up the
+/// quota every day.
 fn count(
     context: &Context,
     signer: &PublicKey,

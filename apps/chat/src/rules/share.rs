@@ -1,5 +1,4 @@
-//! Asking for older room keys, and leaving them for a device. Replicas see which numbers, and for
-//! whom.
+//! Requests and shares older room keys. Replicas see only the key numbers and the recipient.
 
 use super::sealing::Head;
 use super::{Outcome, Result, quota};
@@ -11,12 +10,15 @@ use crate::store::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-/// Requests of one device in one room in a day: each costs the members who answer.
+/// The maximum number of key requests per device, room and day. Each request creates work for other
+/// members.
 const REQUESTS_A_DAY: u64 = 100;
-/// Bytes that a person shares in a day. A share counts as a KiB at least.
+/// The maximum bytes of room keys that a user can share per day. Each share counts as at least 1
+/// KiB.
 const SHARED_BYTES_A_DAY: u64 = 16 << 20;
 
-/// The room's name and head, if the author is in it and may have the keys of these numbers.
+/// Checks that the author is a member who may have this range of room keys, and returns the room's
+/// name and status.
 fn check(context: &Context, typed: &str, keys: (u64, u64), state: Records<'_>) -> Outcome<(String, Head)> {
     let room = state.load_room(typed)?;
     state.check_access(&room.name, &room.record, Some(&context.author))?;
@@ -30,7 +32,7 @@ fn check(context: &Context, typed: &str, keys: (u64, u64), state: Records<'_>) -
     Ok((room.name, head))
 }
 
-/// G53: a device has one request in a room.
+/// G53: stores a device's request for room keys, replacing its previous request in this room.
 pub(super) fn request(
     context: &Context,
     device: PublicKey,
@@ -47,7 +49,8 @@ pub(super) fn request(
     Ok(ChatAnswer::KeysRequested {})
 }
 
-/// G53: no share replaces another, or a thief could spoil what waits for the recovery code.
+/// G53: stores room keys for a member's device or recovery code. A share never overwrites an
+/// earlier one, so a thief cannot destroy the keys stored for a recovery code.
 pub(super) fn share(
     context: &Context,
     typed: &str,
@@ -68,7 +71,8 @@ pub(super) fn share(
     state.0.put(&rows::share(&room, &reader, head.shares + 1), sealed);
     state.save(&rows::head(&room), &Head { shares: head.shares + 1, ..head });
     let row = rows::request(&room, &person, &reader);
-    // What is left of a request is for members who have other keys.
+    // Shrink the request to the keys that are still missing, which other members may be able to
+    // supply.
     match state.read().load::<KeyRequest>(&row)? {
         Some(asked) if first <= asked.first && asked.last <= last => state.0.delete(&row),
         Some(asked) if (first..=last).contains(&asked.first) => {

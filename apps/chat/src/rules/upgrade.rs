@@ -1,7 +1,7 @@
-//! Newer rules begin with one operation that carries the members' approvals.
+//! Upgrades the rules version through a single operation that carries the replicas' approvals.
 //!
-//! A program that does not know those rules refuses the operation. One that knows them does exactly
-//! the same until the approvals suffice.
+//! A program that does not know the new version rejects the operation. A program that knows it
+//! rejects the operation in exactly the same way, unless the approvals are sufficient.
 
 use super::{NEWEST_RULES, Result, Rules, migration};
 use crate::answer::ChatAnswer;
@@ -14,26 +14,26 @@ use outvote_ledger::{Context, Members};
 use outvote_types::{Approval, Committee, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
 use std::sync::LazyLock;
 
-/// After so long the members who cannot follow are not waited for any more.
+/// How long an upgrade waits for replicas that do not support the new version.
 pub(crate) const PATIENCE_US: u64 = 7 * 24 * 3600 * 1_000_000;
 
-/// Judges what people and members signed for the chat. It remembers keys, and no verdict depends on
-/// that.
+/// Verifies the signatures of users and replicas. It caches keys, but the cache never affects a
+/// result.
 pub(crate) static VERIFIER: LazyLock<Verifier> = LazyLock::new(Verifier::default);
 
-/// Who may take a name.
+/// The policy for registering new users.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Registration {
-    /// Everybody.
+    /// Anybody can register.
     Open = 0,
-    /// People with an invitation.
+    /// Registration requires an invitation link.
     ByTicket = 1,
 }
 
 impl Registration {
-    /// G31: who may under these rules, in a chat of this committee.
+    /// G31: returns the registration policy for a rules version and a committee.
     #[must_use]
     pub const fn of(version: u16, committee: &Committee) -> Self {
         let rules = Rules { version, since: WallTime(0) };
@@ -41,14 +41,15 @@ impl Registration {
     }
 }
 
-/// A member's approval of rules, as an operation carries it.
+/// A replica's signed approval of a statement, such as a rules upgrade, in the form that operations
+/// carry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct GivenApproval {
-    /// Whose.
+    /// The replica that signed.
     pub replica: ReplicaId,
-    /// When it was signed, by that replica's clock.
+    /// When the approval was signed, by that replica's clock.
     pub time: WallTime,
-    /// Under an [`Approval`] of [`rules_statement`].
+    /// The signature over an [`Approval`] of a statement such as [`rules_statement`].
     pub signature: Signature,
 }
 
@@ -58,14 +59,15 @@ impl From<Signed<Approval>> for GivenApproval {
     }
 }
 
-/// What members sign: that their replica can follow these rules.
+/// Returns the digest that a replica signs to declare that it supports this rules version.
 #[must_use]
 pub fn rules_statement(version: u16, registration: Registration) -> Digest {
     Digest::of_parts(&[b"outvote chat rules", &version.to_le_bytes(), &[registration as u8]])
 }
 
 impl GivenApproval {
-    /// That of the member with this consensus key. `None` if it is no member.
+    /// Signs `statement` with a replica's consensus key. Returns `None` if the key is not in the
+    /// committee.
     #[must_use]
     pub fn by(committee: &Committee, member: &KeyPair, time: WallTime, statement: Digest) -> Option<Self> {
         let mut members = committee.members.iter().zip(0..);
@@ -74,7 +76,7 @@ impl GivenApproval {
         Some(sign_body(member, &committee.domain(), approval).into())
     }
 
-    /// Whether a member signed it for this statement.
+    /// Returns true if this is a committee member's valid signature on `statement`.
     pub(crate) fn is_good(&self, members: &Members, statement: Digest) -> bool {
         let Some(member) = members.committee.member(self.replica) else { return false };
         let approval = Approval { replica: self.replica, time: self.time, statement };
@@ -84,13 +86,13 @@ impl GivenApproval {
     }
 }
 
-/// G2: whether these approvals begin the rules. All members can follow, or a quorum has waited for
-/// the others long enough.
+/// G2: returns true if the approvals are sufficient for an upgrade. Either all replicas have
+/// approved, or a quorum's approvals are at least a week old.
 pub(crate) fn suffice(members: &Members, now: WallTime, statement: Digest, given: &[GivenApproval]) -> bool {
     let Ok(quorum) = members.committee.quorum() else { return false };
     let is_old = |one: &GivenApproval| one.time.0.saturating_add(PATIENCE_US) <= now.0;
     let are_all = given.len() == members.committee.members.len();
-    // Each member once.
+    // Strictly ascending IDs ensure that no replica is counted twice.
     given.is_sorted_by(|one, next| one.replica < next.replica)
         && (are_all || given.iter().all(is_old))
         && given.len() >= quorum.quorum()
@@ -104,17 +106,17 @@ pub(super) fn apply(
     approvals: &[GivenApproval],
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    // One after the other: whoever knows fewer follows as far as it can.
+    // Versions cannot be skipped, so that an older program keeps working for as long as possible.
     let is_next = rules.version.checked_add(1) == Some(version) && version <= NEWEST_RULES;
     let statement = rules_statement(version, registration);
-    // Old approvals may be repeated for ever: they are looked at only where they can still do
-    // something.
+    // Old approvals can be replayed indefinitely, so verify their signatures only if they are for
+    // the next version.
     let is_due = is_next
         && state.0.reader().members().is_some_and(|members| {
             registration == Registration::of(version, &members.committee)
                 && suffice(members, context.time, statement, approvals)
         });
-    // Until then it is what it is to a program that does not know it.
+    // Return the same error as a program that does not know this version.
     if !is_due {
         return Err(Refusal::BadOperation("operation"));
     }

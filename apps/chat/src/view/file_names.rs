@@ -1,10 +1,11 @@
-//! What a file is called in a message. The page has the same rules (`web/src/lib/files.ts`).
+//! Chooses the file name that an attachment shows. The web app has the same rules in
+//! `web/src/lib/files.ts`.
 
-/// Characters of a file's name at most.
+/// The maximum length of a file name in characters.
 const NAME_CHARACTERS: usize = 80;
-/// Characters of an ending at most.
+/// The maximum length of a file extension in characters.
 const ENDING_MAX: usize = 10;
-/// The endings that fit a kind of picture, the usual one first.
+/// The file extensions for each image media type, with the most common one first.
 const ENDINGS: [(&str, &[&str]); 6] = [
     ("image/jpeg", &["jpg", "jpeg", "jfif"]),
     ("image/png", &["png", "apng"]),
@@ -13,10 +14,11 @@ const ENDINGS: [(&str, &[&str]); 6] = [
     ("image/avif", &["avif"]),
     ("image/heic", &["heic", "heif", "hif"]),
 ];
-/// The endings of other pictures.
+/// The file extensions of other image formats.
 const OTHER_PICTURES: [&str; 6] = ["tif", "tiff", "bmp", "ico", "jxl", "dng"];
 
-/// The name with the ending that fits this media type. A long one is cut before its ending.
+/// Returns the file name with an extension that matches the media type. A long name is truncated,
+/// but keeps its extension.
 #[must_use]
 pub fn file_name(given: &str, media: &str) -> String {
     let name = fitting(given, media);
@@ -38,7 +40,8 @@ fn fitting(given: &str, media: &str) -> String {
     }
 }
 
-/// Where a name's ending begins, with the `.tar` of an archive.
+/// Returns the byte offset at which the extension starts. A double extension such as `.tar.gz`
+/// counts as one.
 fn ending_at(name: &str) -> usize {
     let is_ending = |ending: &str| {
         (1..=ENDING_MAX).contains(&ending.len()) && ending.bytes().all(|byte| byte.is_ascii_alphanumeric())

@@ -1,12 +1,13 @@
-//! Whom a text names behind an `@`. The page has the same rules (`web/src/lib/chat/mentions.ts`).
+//! Finds `@name` mentions in a text. The web app has the same rules in
+//! `web/src/lib/chat/mentions.ts`.
 
 use super::people::split_tag;
 use std::ops::RangeInclusive;
 use unicode_normalization::char::is_combining_mark;
 
-/// Keyboards for Chinese and Japanese write the wide one.
+/// The characters that start a mention. Chinese and Japanese keyboards type the full-width `@`.
 const MARKS: [char; 2] = ['@', '\u{ff20}'];
-/// Scripts that put no blank around a name: Thai and Lao, Myanmar, Hangul, Khmer, Kana and Han.
+/// Scripts that put no spaces around a name: Thai, Lao, Myanmar, Hangul, Khmer, Kana and Han.
 const UNSPACED: [RangeInclusive<char>; 11] = [
     '\u{e00}'..='\u{eff}',
     '\u{1000}'..='\u{109f}',
@@ -25,19 +26,20 @@ fn is_unspaced(letter: char) -> bool {
     UNSPACED.iter().any(|script| script.contains(&letter))
 }
 
-/// Whether a word goes on with this character.
+/// Returns true if this character continues a word, rather than forming a word boundary.
 fn is_in_word(letter: char) -> bool {
     (letter.is_alphanumeric() || is_combining_mark(letter)) && !is_unspaced(letter)
 }
 
-/// What follows each `@` that does not stand within a word, as it does in a mail address.
+/// Returns the text after each `@`, skipping any `@` inside a word, as in an email address.
 pub fn after_mention_marks(text: &str) -> impl Iterator<Item = &str> {
     let marks = text.match_indices(MARKS).filter(|(at, _)| !text[..*at].ends_with(is_in_word));
     marks.map(|(at, mark)| &text[at + mark.len()..])
 }
 
-/// The longest of these names with which `rest` begins. Capitals matter only where they tell two
-/// names apart. `Ben · 7f3a` is Ben, whoever is registered so.
+/// Returns the longest of `names` with which `rest` starts. Case is ignored unless it is needed to
+/// distinguish two names. `Ben · 7f3a` always means Ben with a key tag, even if another user
+/// registered that whole text as a name.
 pub fn name_at<'n>(rest: &str, names: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {
     let length = |name: &str| name.chars().count();
     let fits = |name: &&str| {

@@ -1,5 +1,5 @@
-//! What people see of a chat, computed from what replicas ordered. Every client does it by these
-//! rules; the page has the same ones under the same names, and `vectors/` holds both to them.
+//! Computes what a client displays from the entries that replicas return. The web app implements
+//! the same logic under the same names, and both are tested against `vectors/`.
 
 mod file_names;
 mod mentions;

@@ -1,46 +1,46 @@
-//! Own messages until they stand in their room. Each has one signed request, which is sent again
-//! and never made anew, so nothing is said twice.
+//! Tracks the user's outgoing messages until they appear in their room. A retry resends the same
+//! signed request, so a message is never posted twice.
 
 use serde::Serialize;
 
-/// What became of an own message.
+/// The delivery status of an outgoing message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "state", rename_all = "kebab-case")]
 pub enum Sending {
-    /// On its way.
+    /// The message is being sent.
     Sending,
-    /// There is no answer yet; it is asked for again, and may still be agreed.
+    /// No response has arrived yet. The client is retrying, and the message may still be committed.
     Waiting,
-    /// It stands in its room.
+    /// The message was committed.
     Agreed {
-        /// Where.
+        /// The message's index in its room.
         index: u64,
     },
-    /// The cluster refused it.
+    /// The cluster rejected the message.
     Refused {
-        /// Why.
+        /// The reason for the rejection.
         reason: String,
     },
 }
 
-/// An own message that its room does not show yet.
+/// An outgoing message that is not yet shown in its room's timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Outgoing {
-    /// Tells it from the others here.
+    /// An ID that is unique within this outbox.
     pub id: u64,
-    /// Where it goes.
+    /// The destination room.
     pub room: String,
-    /// What it says.
+    /// The message's text.
     pub text: String,
-    /// What became of it.
+    /// The message's delivery status.
     #[serde(flatten)]
     pub sending: Sending,
 }
 
-/// Own messages that are shown at most; the first that is decided gives way.
+/// The outbox's capacity. When it is full, the oldest committed or rejected message is dropped.
 const MESSAGES_MAX: usize = 100;
 
-/// Own messages in the order in which they were written.
+/// The user's outgoing messages, in the order in which they were written.
 #[derive(Clone, Debug, Default)]
 pub struct Outbox {
     messages: Vec<Outgoing>,
@@ -48,7 +48,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Takes a message that is on its way now, and gives its number.
+    /// Adds a message that is being sent, and returns its ID.
     pub fn add(&mut self, room: &str, text: &str) -> u64 {
         self.last += 1;
         let (id, room, text) = (self.last, room.into(), text.into());
@@ -61,7 +61,7 @@ impl Outbox {
         id
     }
 
-    /// Learns what became of one. What stands or was refused stays so.
+    /// Updates a message's delivery status. The status of a committed or rejected message is final.
     pub fn learn(&mut self, id: u64, sending: Sending) {
         let message = self.messages.iter_mut().find(|message| message.id == id);
         if let Some(message) = message.filter(|message| message.is_open()) {
@@ -69,7 +69,8 @@ impl Outbox {
         }
     }
 
-    /// Lets go of what the room shows up to this index, and not a moment earlier.
+    /// Removes the committed messages with an index below `next`, which the room's timeline now
+    /// shows. Removing them earlier would make them disappear briefly.
     pub fn settle(&mut self, room: &str, next: u64) {
         self.messages.retain(|message| {
             let is_shown = matches!(message.sending, Sending::Agreed { index } if index < next);
@@ -77,17 +78,17 @@ impl Outbox {
         });
     }
 
-    /// Forgets one that was refused.
+    /// Removes a rejected message. A pending message is kept.
     pub fn dismiss(&mut self, id: u64) {
         self.messages.retain(|message| message.id != id || message.is_open());
     }
 
-    /// What is shown below the messages of a room.
+    /// Returns a room's outgoing messages, which clients show below its timeline.
     pub fn of_room<'a>(&'a self, room: &'a str) -> impl DoubleEndedIterator<Item = &'a Outgoing> {
         self.messages.iter().filter(move |message| message.room == room)
     }
 
-    /// All of them.
+    /// Returns the outgoing messages of all rooms.
     #[must_use]
     pub fn messages(&self) -> &[Outgoing] {
         &self.messages
@@ -95,13 +96,13 @@ impl Outbox {
 }
 
 impl Outgoing {
-    /// Whether nothing was heard of it yet.
+    /// Returns true if the message's status has not changed since it was added.
     #[must_use]
     pub fn is_sending(&self) -> bool {
         self.sending == Sending::Sending
     }
 
-    /// Whether it is open what becomes of it.
+    /// Returns true if the message is still pending, that is, neither committed nor rejected.
     #[must_use]
     pub const fn is_open(&self) -> bool {
         matches!(self.sending, Sending::Sending | Sending::Waiting)

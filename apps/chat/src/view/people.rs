@@ -1,6 +1,6 @@
-//! Names that look alike, and what tells their people apart. The page has the same rules
-//! (`web/src/lib/alike.ts`), and `tests/alike-names.json` and `tests/tagged-names.json`
-//! hold both to them.
+//! Detects look-alike user names, and distinguishes them with a prefix of each user's key. The web
+//! app has the same rules in `web/src/lib/alike.ts`, and both are tested against
+//! `tests/alike-names.json` and `tests/tagged-names.json`.
 
 use super::timeline::{ChangeItem, Item, MessageItem};
 use crate::terminal::{escape_name, is_unseen};
@@ -10,7 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-/// Greek and Cyrillic letters, digits and others, by the Latin letter that they look like.
+/// Homoglyphs: for each Latin letter, the Greek and Cyrillic letters, digits and symbols that
+/// resemble it.
 const TWINS: [(char, &str); 23] = [
     ('a', "ΑαАаɑ"),
     ('b', "ΒВв"),
@@ -36,28 +37,29 @@ const TWINS: [(char, &str); 23] = [
     ('y', "ΥγУу"),
     ('z', "Ζ"),
 ];
-/// The end of the Latin, Greek and Cyrillic letters: accents on them are easily overlooked. In
-/// other scripts marks are vowels, and make other names.
+/// The last code point of the Latin, Greek and Cyrillic blocks. Accents on those letters are easy
+/// to overlook, so comparisons ignore them. In other scripts, combining marks are vowels and
+/// distinguish names.
 const LAST_ACCENTED: char = '\u{52f}';
-/// Digits of a key that are shown beside a name at least.
+/// The minimum number of hexadecimal key digits in the tag after a name.
 const TAG_DIGITS: usize = 4;
-/// Between them.
+/// The separator between a name and its key tag.
 const BEFORE_TAG: &str = " \u{b7} ";
 
-/// People as far as a client knows them.
+/// The users that a client has seen, indexed to detect look-alike names.
 #[derive(Clone, Debug, Default)]
 pub struct People {
-    /// Whose names look alike, by that look.
+    /// The users' keys, grouped by the `look_of` their names.
     alike: BTreeMap<String, BTreeSet<PublicKey>>,
 }
 
 impl People {
-    /// Learns that somebody is there.
+    /// Records a user's key and name.
     pub fn note(&mut self, key: PublicKey, name: &str) {
         self.alike.entry(look_of(name)).or_default().insert(key);
     }
 
-    /// Learns of everybody whom a room's summary names.
+    /// Records every user who appears in a room's summary.
     pub fn note_room(&mut self, room: &RoomSummary) {
         for PersonName { key, name } in room.direct.iter().chain(&room.owners).chain(&room.moderators) {
             self.note(*key, name);
@@ -67,9 +69,9 @@ impl People {
         }
     }
 
-    /// What somebody is called where people read it. Who could be taken for somebody else is told
-    /// apart by the beginning of the key, as `Ben · 7f3a`, up to where the keys differ: somebody
-    /// can look for a key that begins like another one.
+    /// Returns a user's display name. A name that resembles another user's gets a prefix of the key
+    /// appended, as in `Ben · 7f3a`. The prefix extends to the first digit in which the keys
+    /// differ, because an attacker can generate a key with a matching start.
     #[must_use]
     pub fn shown(&self, key: &PublicKey, name: &str) -> String {
         let name_shown = escape_name(name);
@@ -87,7 +89,7 @@ impl People {
         name_shown.into_owned()
     }
 
-    /// A line with what its people are called.
+    /// Replaces the user names in a timeline item with their display names.
     #[must_use]
     pub fn name_in(&self, item: Item) -> Item {
         match item {
@@ -104,7 +106,7 @@ impl People {
     }
 }
 
-/// The same for all names that are easily taken for one another.
+/// Reduces a name to a skeleton that is equal for all names that are easily confused.
 #[must_use]
 pub fn look_of(name: &str) -> String {
     let (mut look, mut marked) = (String::with_capacity(name.len()), '\0');
@@ -122,7 +124,7 @@ pub fn look_of(name: &str) -> String {
     look
 }
 
-/// A name as it is shown with a tag: the name, and how its key begins.
+/// Splits a display name such as `Ben · 7f3a` into the name and the key prefix.
 #[must_use]
 pub fn split_tag(shown: &str) -> Option<(&str, &str)> {
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');

@@ -1,4 +1,4 @@
-//! A person's rooms, that with the latest message first, and what was not read there.
+//! A client's list of the user's rooms, most recently active first, with unread counts.
 
 use crate::content::Content;
 use crate::question::ReadMark;
@@ -7,32 +7,32 @@ use outvote_types::PublicKey;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The rooms of one person as they are known, and how far they were read.
+/// A user's rooms as the client knows them, with the read position in each.
 #[derive(Clone, Debug)]
 pub struct RoomList {
     me: PublicKey,
     rooms: BTreeMap<String, RoomSummary>,
-    /// Their names, that with the latest message first.
+    /// The room names, most recently active first.
     order: Vec<String>,
     read: BTreeMap<String, u64>,
 }
 
 impl RoomList {
-    /// Of this person, who has read so far.
+    /// Creates an empty list for the user `me`, with previously saved read positions.
     #[must_use]
     pub fn new(me: PublicKey, marks: impl IntoIterator<Item = ReadMark>) -> Self {
         let read = marks.into_iter().map(|mark| (mark.room, mark.next)).collect();
         Self { me, rooms: BTreeMap::new(), order: Vec::new(), read }
     }
 
-    /// How far each room was read: for the next question, and to be kept.
+    /// Returns the read position in each room, to be saved and sent with the next query.
     #[must_use]
     pub fn marks(&self) -> Vec<ReadMark> {
         self.read.iter().map(|(room, next)| ReadMark { room: room.clone(), next: *next }).collect()
     }
 
-    /// Takes the rooms as a replica counted them. At first all of them were read up to their ends;
-    /// in what somebody opens to the reader later, nothing was.
+    /// Replaces the rooms with the summaries from a replica. On first use, all rooms count as fully
+    /// read. A room to which the user is added later starts as entirely unread.
     pub fn replace(&mut self, rooms: impl IntoIterator<Item = RoomSummary>) {
         self.rooms = rooms.into_iter().map(|room| (room.room.clone(), room)).collect();
         self.order = self.rooms.keys().cloned().collect();
@@ -44,7 +44,7 @@ impl RoomList {
         }
     }
 
-    /// Takes an entry that came since.
+    /// Updates a room's preview, unread count and rank for a newly received entry.
     pub fn take(&mut self, room: &str, entry: &EntryView) {
         let read = self.read.get(room).copied().unwrap_or(0);
         let Some(summary) = self.rooms.get_mut(room) else { return };
@@ -64,14 +64,14 @@ impl RoomList {
             summary.unread = summary.unread.saturating_add(1);
             summary.mentions = summary.mentions.saturating_add(u32::from(entry.notify.contains(&self.me)));
         }
-        // Only this room moves.
+        // Only this room's rank has changed, so the list needs no full sort.
         let own = self.rooms.get(room).map(rank);
         self.order.retain(|name| name != room);
         let at = self.order.partition_point(|name| self.rooms.get(name).map(rank) < own);
         self.order.insert(at, room.into());
     }
 
-    /// The room was read up to its end.
+    /// Marks a room as fully read.
     pub fn read(&mut self, room: &str) {
         if let Some(summary) = self.rooms.get_mut(room) {
             (summary.unread, summary.mentions) = (0, 0);
@@ -79,20 +79,20 @@ impl RoomList {
         }
     }
 
-    /// The rooms, that with the latest message first.
+    /// Returns the rooms, most recently active first.
     #[must_use]
     pub fn rooms(&self) -> Vec<&RoomSummary> {
         self.order.iter().filter_map(|name| self.rooms.get(name)).collect()
     }
 
-    /// The room of this name.
+    /// Returns the summary of the named room.
     #[must_use]
     pub fn room(&self, name: &str) -> Option<&RoomSummary> {
         self.rooms.get(name)
     }
 }
 
-/// Where a room stands in the list.
+/// Returns a room's sort key: newest activity first, and then by name.
 fn rank(room: &RoomSummary) -> (Reverse<u64>, &str) {
     (Reverse(room.latest.as_ref().map_or(room.created_us, |entry| entry.time_us)), &room.room)
 }

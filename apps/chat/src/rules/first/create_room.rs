@@ -1,4 +1,4 @@
-//! Opens a room. Its author owns it and is its first member.
+//! Creates a room. The author becomes its owner and first member.
 
 use super::Result;
 use crate::answer::ChatAnswer;

@@ -1,4 +1,4 @@
-//! The owner of an invite-only room lets somebody in.
+//! Lets the owner of a private room add a member.
 
 use super::Result;
 use crate::answer::ChatAnswer;
@@ -18,14 +18,14 @@ pub(super) fn apply(
     let mut room = state.read().room(&name)?;
     check_owner(context, &name, &room)?;
     state.read().identity(&member)?.ok_or(Refusal::NoSuchKey(member))?;
-    // Inviting twice is no error: the second time there is nothing to do.
+    // Inviting an existing member succeeds and changes nothing.
     if state.read().member(&name, &member)?.is_none() {
         state.add_member(&name, &mut room, &member, &Member { since: context.time });
     }
     Ok(ChatAnswer::Invited { room: name, member })
 }
 
-/// Whether the author may say who is in the room.
+/// Checks that the room is private and that the author owns it.
 pub(super) fn check_owner(context: &Context, name: &str, room: &Room) -> std::result::Result<(), Refusal> {
     if room.access == Access::Public {
         return Err(Refusal::RoomIsPublic(name.into()));

@@ -1,5 +1,5 @@
-//! Enters a room's list of members. A public room takes everybody, an invite-only room only whom it
-//! has.
+//! Joins a room. Any user can join a public room, while a private room accepts only its existing
+//! members.
 
 use super::Result;
 use crate::answer::ChatAnswer;
@@ -10,7 +10,7 @@ use outvote_ledger::Context;
 pub(super) fn apply(context: &Context, name: String, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().room(&name)?;
     state.read().check_access(&name, &room, Some(&context.author))?;
-    // Joining twice is no error: the second time there is nothing to do.
+    // Joining a second time succeeds and changes nothing.
     if state.read().member(&name, &context.author)?.is_none() {
         state.add_member(&name, &mut room, &context.author, &Member { since: context.time });
     }

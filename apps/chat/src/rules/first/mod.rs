@@ -1,5 +1,5 @@
-//! The rules of 0.1.0, one file per operation. They are frozen: replicas execute old blocks again,
-//! and run beside older programs.
+//! Rules version 1 (release 0.1.0), with one file per operation. This code is frozen, because
+//! replicas replay old blocks and must get the same results as replicas that run older programs.
 
 mod create_room;
 mod invite;
@@ -19,7 +19,7 @@ pub(super) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
     if let ChatOperation::Register { name } = operation {
         return register::apply(context, name, state);
     }
-    // Everything else is done by somebody with a name.
+    // All other operations require a registered author.
     state.read().identity(&context.author)?.ok_or(Refusal::NotRegistered)?;
     match operation {
         ChatOperation::Register { name } => register::apply(context, name, state),

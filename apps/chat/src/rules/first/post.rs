@@ -1,5 +1,5 @@
-//! Says something in a room: the message gets the room's next index, so that no gateway can
-//! withhold it unseen.
+//! Posts a message. It gets the room's next index, so clients notice a gap if a replica withholds
+//! it.
 
 use super::Result;
 use crate::answer::ChatAnswer;
@@ -19,7 +19,7 @@ pub(super) fn apply(context: &Context, name: String, text: String, state: &mut W
     let mut room = state.read().room(&name)?;
     state.read().check_access(&name, &room, Some(&context.author))?;
     let index = room.next_index;
-    // 2^64 messages never come; a room that claims to have them is damaged.
+    // The index cannot really reach 2^64, so an overflow means that the state is corrupt.
     room.next_index = index.checked_add(1).ok_or(Refusal::StateDamaged)?;
     let Context { time, sequence, position, author, .. } = *context;
     let message = Message { author, sequence, position, time, text, edited: false, deleted: false };

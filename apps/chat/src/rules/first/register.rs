@@ -1,4 +1,4 @@
-//! Takes a name for a key: unique, first come, for ever.
+//! Registers a unique name, which belongs permanently to the first key that registers it.
 
 use super::Result;
 use crate::answer::ChatAnswer;

@@ -1,5 +1,5 @@
-//! The owner of an invite-only room puts somebody out. What they post or ask from here on in the
-//! order is refused.
+//! Lets the owner of a private room remove a member. The removed user's later posts and queries are
+//! rejected.
 
 use super::Result;
 use super::invite::check_owner;
