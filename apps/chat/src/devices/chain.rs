@@ -1,4 +1,4 @@
-//! What a client knows of a person's keys, by signatures alone.
+//! A client's verification of a user's device lists, which relies only on signatures.
 
 use super::{
     DeviceList, DeviceRefusal, Known, Listed, Lists, ListsAfter, PersonDevices, SignedList, Step, Verdict,
@@ -9,70 +9,75 @@ use crate::signed_operation::SignedOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
 
-/// Why lists are not believed. All but [`Broken::Older`] take more than `f` replicas that lie.
+/// The reason why a user's device lists failed verification. Every variant except [`Broken::Older`]
+/// implies that more than `f` replicas are lying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Broken {
-    /// The answer is about somebody else.
+    /// The response is about a different user.
     #[error("the machines show the devices of somebody else")]
     OtherPerson,
-    /// A list or an encryption key is older than one that was seen. Replicas may lag: ask again.
+    /// A list or an encryption key is older than one that the client has already seen. The replicas
+    /// may be lagging, so retry.
     #[error("the machines show older devices than they did before")]
     Older,
-    /// The list of this number is not signed as it says, or for another chat.
+    /// The list with this number has an invalid signature, or was signed for another chat.
     #[error("the machines show a list of devices (number {0}) that nobody signed")]
     Unsigned(u32),
-    /// The list of this number may not follow those before it.
+    /// The list with this number is not a permitted successor of the previous lists.
     #[error("the machines show a list of devices (number {0}) that they had to refuse")]
     Refused(u32),
-    /// An encryption key is not signed by a device of this person.
+    /// An encryption key is not signed by one of this user's devices.
     #[error("the machines show an encryption key that its device did not set")]
     FalseKey,
 }
 
-/// A list that a recovery code signed.
+/// A record that a recovery code signed a device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CodeUse {
-    /// Its number.
+    /// The number of the signed list.
     pub list: u32,
-    /// When, by the replicas' word.
+    /// When the list took effect, according to the replicas. This time is not signed.
     pub time: WallTime,
-    /// The code.
+    /// The recovery code's public key.
     pub code: PublicKey,
-    /// The keys that the list before it did not have.
+    /// The keys that this list added.
     pub brought: Vec<PublicKey>,
 }
 
-/// All lists of one person, checked in their order as replicas do (K2), with the encryption keys
-/// that these or the devices themselves vouch for (K6).
+/// The verified history of one user's device lists. The lists are checked in order with the same
+/// rules as on the replicas (K2). Each encryption key is authenticated by a list or by its own
+/// device (K6).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Chain {
     person: PublicKey,
     lists: Lists,
-    /// The id and the keys of each list, from 0.
+    /// The ID and the keys of each list, indexed by list number.
     history: Vec<(Digest, Vec<PublicKey>)>,
     code_uses: Vec<CodeUse>,
 }
 
 impl Chain {
-    /// What is known of anybody: their first key is their one device.
+    /// Creates the initial chain of a user, in which the user's first key is the only device.
     #[must_use]
     pub fn new(person: PublicKey) -> Self {
         let lists = Lists::first(person);
         Self { person, history: vec![(lists.head.id, vec![person])], lists, code_uses: Vec::new() }
     }
 
-    /// What to ask for to go on.
+    /// Returns the query parameter that fetches the lists after the newest verified one.
     #[must_use]
     pub const fn wanted(&self) -> ListsAfter {
         ListsAfter { person: self.person, after: self.number() }
     }
 
-    /// Goes on with an answer, all or nothing. If [`Chain::number`] is below the answer's then,
-    /// there is more to ask for. `clusters` are this one and those from which it went on: a key may
-    /// have signed lists in another chat.
+    /// Verifies the lists in a response and appends them atomically. If [`Chain::number`] is still
+    /// below the response's number afterwards, more lists must be fetched.
+    ///
+    /// `clusters` are the IDs of this cluster and its predecessors. Signatures for other clusters
+    /// are rejected, because the same key may have signed lists in another chat.
     ///
     /// # Errors
-    /// When something in it is not vouched for.
+    /// Fails, leaving the chain unchanged, if any list or key in the response cannot be verified.
     pub fn extend(&mut self, told: &PersonDevices, clusters: &[Digest]) -> Result<(), Broken> {
         if told.person != self.person {
             return Err(Broken::OtherPerson);
@@ -133,62 +138,66 @@ impl Chain {
         Ok(())
     }
 
-    /// Whose lists they are.
+    /// Returns the user to whom the lists belong.
     #[must_use]
     pub const fn person(&self) -> PublicKey {
         self.person
     }
 
-    /// The number of the newest list.
+    /// Returns the number of the newest verified list.
     #[must_use]
     pub const fn number(&self) -> u32 {
         self.lists.head.number
     }
 
-    /// The devices and codes of the list with this number, by rising key.
+    /// Returns the devices and recovery codes on the list with this number, in ascending order of
+    /// key.
     #[must_use]
     pub fn keys_at(&self, number: u32) -> Option<&[PublicKey]> {
         self.history.get(number as usize).map(|(_, keys)| &keys[..])
     }
 
-    /// Whether any list had this key: what it signed is this person's.
+    /// Returns true if the key was on any of the lists, so that its signatures can be attributed to
+    /// this user.
     #[must_use]
     pub fn ever_had(&self, key: &PublicKey) -> bool {
         self.lists.keys.contains_key(key)
     }
 
-    /// What is known of a key that any list had.
+    /// Returns the record of a current or revoked key.
     #[must_use]
     pub fn key(&self, key: &PublicKey) -> Option<&Known> {
         self.lists.keys.get(key)
     }
 
-    /// All keys that any list had, by rising key.
+    /// Returns all current and revoked keys, in ascending order.
     pub fn keys(&self) -> impl Iterator<Item = (&PublicKey, &Known)> {
         self.lists.keys.iter()
     }
 
-    /// The devices and codes of the newest list, by rising key.
+    /// Returns the devices and recovery codes on the newest list, in ascending order of key.
     pub fn listed(&self) -> impl Iterator<Item = (&PublicKey, &Known)> {
         self.keys().filter(|(_, known)| known.struck.is_none())
     }
 
-    /// Each use of a recovery code, also where a later list hides it.
+    /// Returns every use of a recovery code, even if a later list undid its changes.
     #[must_use]
     pub fn code_uses(&self) -> &[CodeUse] {
         &self.code_uses
     }
 
-    /// Whether a key can still take part in a vote that wins.
+    /// Returns true if the key can still take part in a successful recovery override.
     #[must_use]
     pub fn has_vote(&self, key: &PublicKey, now: WallTime) -> bool {
         self.lists.has_vote(key, now)
     }
 
-    /// The listed keys that this one let in, or that those let in, and so on.
+    /// Returns the current keys that `key` added to the list, directly or through other keys that
+    /// it added.
     #[must_use]
     pub fn let_in_by(&self, key: &PublicKey) -> Vec<PublicKey> {
-        // Who brought a key is older than it, so this ends at the first key.
+        // A key is always younger than the key that added it, so this walk ends at the user's first
+        // key.
         let bringer = |known: &&Known| self.key(&known.brought_by).filter(|_| known.age > 0);
         let is_by_it = |known| {
             std::iter::successors(Some(known), bringer).any(|one| one.age > 0 && one.brought_by == *key)
@@ -196,11 +205,12 @@ impl Chain {
         self.listed().filter(|(_, known)| is_by_it(known)).map(|(key, _)| *key).collect()
     }
 
-    /// The next list: those of the keys that lists had for which `stays` holds, and these devices
-    /// and codes. A key that is known may be among them, to get its first label.
+    /// Builds the next device list from the current or revoked keys for which `stays` returns true,
+    /// plus `devices` and `codes`. Those two may include an existing key, in order to give it its
+    /// first label.
     ///
     /// # Errors
-    /// When that makes no device, or too many devices or codes.
+    /// Fails if the list would have no device, or too many devices or recovery codes.
     pub fn next(
         &self,
         stays: impl Fn(&PublicKey, &Known) -> bool,
@@ -224,7 +234,8 @@ impl Chain {
     }
 }
 
-/// What was signed, if that was for this chat.
+/// Verifies a signed operation and decodes it, provided that it was signed for one of this chat's
+/// clusters.
 fn said(signed: &SignedOperation, clusters: &[Digest]) -> Option<ChatOperation> {
     if planted::is_on("chain-signatures") {
         return ChatOperation::decode(&signed.payload).ok();

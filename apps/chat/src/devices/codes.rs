@@ -1,4 +1,4 @@
-//! The two codes that people type: the link code for a new device, and the recovery code.
+//! The two codes that users type: the pairing code for a new device, and the recovery code.
 
 use super::pasted::{self, GROUP, Letters};
 use super::{Chain, Listed};
@@ -15,18 +15,18 @@ const OFFER_LETTERS: usize = 12;
 const RANDOM_LETTERS: usize = 22;
 /// The letters from which a recovery code's keys are derived: the random ones and a marker.
 const SECRET_LETTERS: usize = 26;
-/// All letters of a recovery code, including two of a checksum.
+/// The total number of letters in a recovery code, including two checksum letters.
 const RECOVERY_LETTERS: usize = 28;
-/// The text before a link code in a URL.
+/// The text that precedes a pairing code in a URL.
 const IN_LINK: &str = "#device=";
 
-/// The link code, which lets one new device ask to be added within ten minutes.
+/// A pairing code, which lets one new device ask to be added within ten minutes.
 pub struct OfferCode(Letters);
 
-/// A secret on paper that can add and remove a person's devices.
+/// A recovery code: a secret, kept on paper, that can add and remove a user's devices.
 pub struct RecoveryCode(Letters);
 
-/// Whether a recovery code belongs to the person whom the replicas named.
+/// The result of checking whether a recovery code belongs to the user whom the replicas named.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CodeOwner {
@@ -47,7 +47,7 @@ fn in_groups(letters: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
 }
 
 impl OfferCode {
-    /// Draws a new code.
+    /// Generates a random pairing code.
     #[must_use]
     pub fn generate() -> Self {
         Self(Zeroizing::new(random::<OFFER_LETTERS>().map(letter).into()))
@@ -60,7 +60,7 @@ impl OfferCode {
         let words = pasted::words(&text);
         let in_link = |fragment: &str| {
             let words = pasted::words(fragment);
-            // The source text of a mail has `=3D` for `=`.
+            // In the quoted-printable source of an email, `=` appears as `=3D`.
             ["device", "device3d"].iter().find_map(|prefix| pasted::after(prefix, &words, OFFER_LETTERS))
         };
         let in_command = |at: usize| pasted::after("devicesjoin", &words[at..], OFFER_LETTERS);
@@ -74,13 +74,14 @@ impl OfferCode {
         &self.0
     }
 
-    /// Returns the keys of the first offer, which sign its answer.
+    /// Returns the key pair of the first pairing offer, with which the new device signs its
+    /// response.
     #[must_use]
     pub fn keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote offer"))
     }
 
-    /// Returns the keys of the second offer; see [`super::Link`].
+    /// Returns the key pair of the second pairing offer; see [`super::Link`].
     #[must_use]
     pub fn second_keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote second offer"))
@@ -93,15 +94,16 @@ impl OfferCode {
     }
 }
 
-/// The four letters which say that a code is listed with an owner tag. They are part of the code
-/// so that replicas cannot pass it off as an older code without one.
+/// Returns the four letters that mark a recovery code as having an owner tag in its device list.
+/// They are part of the code itself, so that replicas cannot pass it off as an older code without a
+/// tag.
 fn marker(random_letters: &[u8]) -> [u8; SECRET_LETTERS - RANDOM_LETTERS] {
     let digest = Digest::of_parts(&[b"outvote tagged recovery code", random_letters]);
     std::array::from_fn(|at| letter(digest.0[at]))
 }
 
 impl RecoveryCode {
-    /// Draws a new code. Add it to a device list with [`RecoveryCode::listed`].
+    /// Generates a random recovery code. Add it to a device list with [`RecoveryCode::listed`].
     #[must_use]
     pub fn generate() -> Self {
         let letters = Zeroizing::new(random::<RANDOM_LETTERS>().map(letter));
@@ -114,7 +116,8 @@ impl RecoveryCode {
     pub fn parse(typed: &str) -> Option<Self> {
         let text = pasted::normalized(typed);
         let words = pasted::words(&text);
-        // Among other words, the code must be one word or its usual groups.
+        // If the text contains other words too, the code must be either a single word or its usual
+        // groups of four letters.
         let is_groups = |groups: &&[&str]| groups.iter().all(|group| group.len() == GROUP);
         let grouped = words.windows(RECOVERY_LETTERS / GROUP).filter(is_groups);
         let mut candidates = std::iter::once(&words[..]).chain(words.chunks(1)).chain(grouped);
@@ -130,7 +133,7 @@ impl RecoveryCode {
         [letter(digest.0[0]), letter(digest.0[1])]
     }
 
-    /// Returns the keys that sign device lists.
+    /// Returns the key pair with which the code signs device lists.
     #[must_use]
     pub fn keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote recovery signing key"))
@@ -150,8 +153,8 @@ impl RecoveryCode {
         Listed { key: self.keys().public_key(), encryption_key, label: tag.to_hex() }
     }
 
-    /// Checks that the code belongs to the person with these lists. Finding its key there is not
-    /// enough, because anybody can put any public key on their own list.
+    /// Checks that the code belongs to the user with this chain of device lists. Finding its key
+    /// there is not enough, because anybody can put any public key on their own list.
     #[must_use]
     pub fn owner(&self, chain: &Chain) -> CodeOwner {
         let expected = self.listed(&chain.person());
@@ -190,8 +193,8 @@ impl fmt::Debug for RecoveryCode {
 }
 
 impl super::OfferView {
-    /// The six digits that older programs show. Replicas can forge them, because they know every
-    /// input: use [`super::Link::digits`] instead.
+    /// Returns the six confirmation digits that older programs show. Replicas can forge them,
+    /// because they know every input: use [`super::Link::digits`] instead.
     #[doc(hidden)]
     #[must_use]
     pub fn digits(&self, key: &PublicKey) -> Option<String> {

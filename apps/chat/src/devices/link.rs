@@ -1,16 +1,18 @@
-//! The handshake that links a new device, over replicas that may all lie.
+//! The handshake that pairs a new device. It stays secure even if all replicas lie.
 //!
 //! It is a numeric comparison with a commitment, as in Bluetooth pairing, under a key that is
-//! derived from the 12 letters of the link code:
+//! derived from the 12 letters of the pairing code:
 //!
-//! 1. The old device makes a first offer with a *proof* of its person, its key and its name.
+//! 1. The old device makes a first offer with a *proof* that covers its user, its key and the
+//!    user's name.
 //! 2. The new device checks the proof, and answers with a *commitment* to its keys and its label.
 //! 3. The old device makes a second offer with a random *nonce*.
 //! 4. The new device answers with its keys and its label, which must match the commitment.
 //!
 //! Replicas do not know the letters, so they can forge neither the proof nor the commitment. An
 //! attacker who does know them must still commit before seeing the nonce, and choose a nonce before
-//! seeing the new encryption key, so he cannot search for keys that give the same six digits.
+//! seeing the new encryption key, and therefore cannot search for keys that give the same six
+//! digits.
 //!
 //! The only field of an offer that the old device can choose is its deadline. The proof and the
 //! nonce are therefore the deadline's lowest 24 bits, which shortens an offer by under 17 seconds.
@@ -20,21 +22,22 @@ use crate::sealed::primitives::{derive, extract, random};
 use outvote_types::{PublicKey, WallTime};
 use zeroize::Zeroizing;
 
-/// The label of the first answer. An older program sends the device's own label instead.
+/// The label in the new device's first response, which marks it as a commitment. An older program
+/// sends the device's own label instead.
 pub const COMMITMENT_LABEL: &str = "link-2";
 
-/// The number of values that a deadline can carry.
+/// The number of distinct values that can be encoded in the low bits of an offer's deadline.
 const CARRIED: u64 = 1 << 24;
 
-/// The secret that two devices share while one links the other.
+/// The secret that two devices share during pairing.
 pub struct Link(Zeroizing<[u8; 32]>);
 
-/// The random value of the second offer.
+/// The random nonce that the old device sends in the second offer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkNonce(u64);
 
 impl LinkNonce {
-    /// Draws a nonce. It must stay secret until the commitment has arrived.
+    /// Generates a random nonce. It must stay secret until the commitment has arrived.
     #[must_use]
     pub fn generate() -> Self {
         Self::of_deadline(u64::from_be_bytes(random()))
@@ -46,7 +49,8 @@ impl LinkNonce {
         Self(until_us % CARRIED)
     }
 
-    /// Returns the deadline of the second offer: the latest one up to `limit_us` with this nonce.
+    /// Returns the deadline for the second offer: the latest time up to `limit_us` whose low bits
+    /// encode this nonce.
     #[must_use]
     pub const fn deadline(self, limit_us: u64) -> WallTime {
         deadline(limit_us, self.0)
@@ -58,28 +62,30 @@ const fn deadline(limit_us: u64, value: u64) -> WallTime {
 }
 
 impl Link {
-    /// Starts a link on the old device, whose key is `by`.
+    /// Starts the handshake on the old device, whose key is `by`.
     #[must_use]
     pub fn new(code: &OfferCode, person: &PublicKey, by: &PublicKey, name: &str) -> Self {
         let info = [b"outvote link", &person.0[..], &by.0, name.as_bytes()].concat();
         Self(Zeroizing::new(derive(code.letters(), &info)))
     }
 
-    /// Starts a link on the new device. Returns `None` unless the first offer has a valid proof of
-    /// its person, device and name. An older program's offer has none.
+    /// Starts the handshake on the new device. Returns `None` unless the first offer has a valid
+    /// proof of its user, device and name. An older program's offer has no proof.
     #[must_use]
     pub fn of_offer(code: &OfferCode, offer: &OfferView) -> Option<Self> {
         let link = Self::new(code, &offer.person, &offer.by, &offer.name);
         (offer.until_us % CARRIED == link.proof()).then_some(link)
     }
 
-    /// Returns the deadline of the first offer: the latest one up to `limit_us` with the proof.
+    /// Returns the deadline for the first offer: the latest time up to `limit_us` whose low bits
+    /// encode the proof.
     #[must_use]
     pub fn first_deadline(&self, limit_us: u64) -> WallTime {
         deadline(limit_us, self.proof())
     }
 
-    /// Returns the commitment, which the first answer carries in place of an encryption key.
+    /// Returns the commitment, which the new device's first response carries in place of an
+    /// encryption key.
     #[must_use]
     pub fn commitment(&self, device: &Proposal) -> [u8; 32] {
         self.mac(&[b"commitment", &device.device.0, &device.encryption_key, device.label.as_bytes()])
@@ -88,7 +94,8 @@ impl Link {
     /// Returns the six digits that both devices show, such as `417 208`.
     #[must_use]
     pub fn digits(&self, device: &Proposal, nonce: LinkNonce) -> String {
-        // Not the commitment: that is public before the nonce is chosen, unlike the encryption key.
+        // Derive the digits from the encryption key itself, because the commitment is already
+        // public when the nonce is chosen.
         let Proposal { device, encryption_key, label } = device;
         let mac = self.mac(&[b"digits", &nonce.0.to_le_bytes(), &device.0, encryption_key, label.as_bytes()]);
         let number = leading_number(&mac) % 1_000_000;
@@ -99,7 +106,7 @@ impl Link {
         leading_number(&self.mac(&[b"proof"])) % CARRIED
     }
 
-    /// HMAC-SHA-256.
+    /// Computes HMAC-SHA-256 of the concatenated parts, keyed with the shared secret.
     fn mac(&self, parts: &[&[u8]]) -> [u8; 32] {
         extract(&*self.0, &parts.concat())
     }

@@ -1,66 +1,69 @@
-//! A list of a person's devices and recovery codes, as it is signed and kept.
+//! The signed and stored formats of a user's list of devices and recovery codes.
 
 use crate::operation::ChatOperation;
 use crate::signed_operation::SignedOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
 
-/// Devices of one person at most.
+/// The maximum number of devices per user.
 pub const MAX_DEVICES: usize = 8;
-/// Recovery codes of one person at most.
+/// The maximum number of recovery codes per user.
 pub const MAX_CODES: usize = 2;
-/// Bytes of what a device is called at most.
+/// The maximum length of a device's label in bytes.
 pub const MAX_DEVICE_LABEL_BYTES: usize = 64;
-/// The encryption key of a device that is asleep: nothing is encrypted for it.
+/// The placeholder for a missing encryption key. A device with this value receives no room keys.
 pub const NO_KEY: [u8; 32] = [0; 32];
 
-/// A device or a code on a list.
+/// A device or a recovery code on a device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Listed {
-    /// With which it signs.
+    /// The public signing key of the device or recovery code.
     pub key: PublicKey,
-    /// Its first one, on the first list that has it; [`NO_KEY`] on later ones.
+    /// The initial encryption key, on the list that first adds this key. Later lists have
+    /// [`NO_KEY`] here.
     pub encryption_key: [u8; 32],
-    /// Such as "Firefox on Linux". The first one that is not empty stays.
+    /// A display label such as "Firefox on Linux". The first non-empty label is permanent.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub label: String,
 }
 
 impl Listed {
-    /// A key that an earlier list had.
+    /// Returns the entry for a key that was already on an earlier list.
     #[must_use]
     pub const fn again(key: PublicKey) -> Self {
         Self { key, encryption_key: NO_KEY, label: String::new() }
     }
 }
 
-/// All keys of a person, from now on.
+/// A complete list of a user's devices and recovery codes, which replaces the previous list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct DeviceList {
-    /// From 1. List 0 is not signed: it has the person's first key alone.
+    /// The list's number, counting from 1. List 0 is implicit and unsigned, and contains only the
+    /// user's first key.
     pub number: u32,
-    /// The id of the list before it. That of list 0 is the person's key.
+    /// The ID of the previous list. The ID of list 0 is the user's key.
     pub previous: Digest,
-    /// At least one, by rising key.
+    /// The devices, in ascending order of key. There must be at least one.
     pub devices: BoundedVec<Listed, MAX_DEVICES>,
-    /// By rising key.
+    /// The recovery codes, in ascending order of key.
     pub codes: BoundedVec<Listed, MAX_CODES>,
 }
 
 impl DeviceList {
-    /// Each of its keys, and whether that is a code.
+    /// Returns each entry of the list, with a flag that is true for a recovery code.
     pub fn keys(&self) -> impl Iterator<Item = (&Listed, bool)> {
         let devices = self.devices.iter().map(|device| (device, false));
         devices.chain(self.codes.iter().map(|code| (code, true)))
     }
 
-    /// Whether it has this key.
+    /// Returns true if the key is on this list.
     #[must_use]
     pub fn has(&self, key: &PublicKey) -> bool {
         self.keys().any(|(listed, _)| listed.key == *key)
     }
 
-    /// Whether it has a device, and each key once, in order and with a label that is short enough.
+    /// Returns true if the list is well formed: it has at least one device, its keys are sorted and
+    /// unique, and no label is too long.
     #[must_use]
     pub fn is_sound(&self) -> bool {
         let rises = |keys: &[Listed]| keys.is_sorted_by(|one, next| one.key < next.key);
@@ -71,8 +74,9 @@ impl DeviceList {
             && self.keys().all(|(listed, _)| listed.label.len() <= MAX_DEVICE_LABEL_BYTES)
     }
 
-    /// What the next list names it by. That covers who signed: the same keys signed by another one
-    /// are another history, in which a code was not used, say.
+    /// Returns the list's ID, to which the next list refers. The ID covers the signers, so that
+    /// replicas cannot substitute the same list with another signer, for example to hide the use of
+    /// a recovery code.
     #[must_use]
     pub fn id(&self, signer: &PublicKey, second: Option<&PublicKey>) -> Digest {
         let payload = ChatOperation::SetDevices { list: self.clone() }.encode();
@@ -81,13 +85,13 @@ impl DeviceList {
     }
 }
 
-/// A list as the state keeps it for clients.
+/// A device list with its signatures, as the state stores it for clients to verify.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedList {
-    /// When it took effect, by the replicas' word.
+    /// When the list took effect, according to the replicas. This time is not signed.
     pub time: WallTime,
-    /// The operation with which it did.
+    /// The signed `SetDevices` operation that put the list into effect.
     pub signed: SignedOperation,
-    /// The same of another device, which had waited for that one.
+    /// If two devices were required, the other device's earlier signature on the same list.
     pub second: Option<SignedOperation>,
 }

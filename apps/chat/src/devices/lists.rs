@@ -1,8 +1,9 @@
-//! Which list may follow which: the one judgment of replicas and clients.
+//! The rules for which device list may follow which. Replicas and clients run this same code.
 //!
-//! Any key on the present list may sign the next one. So a thief with one phone can strike off all
-//! others, and votes undo that: a recovery code, or two devices that sign the same list. Of two
-//! votes the older wins, and a thief can only add keys that are younger than the owner's.
+//! Any key on the current list can sign the next list, so a thief with one phone can revoke all
+//! other devices. A recovery override (a "vote" in the code) undoes that. It is a list signed by a
+//! recovery code or by two devices. Between two overrides, the one with the older keys wins, and a
+//! thief can only add keys that are newer than the owner's.
 
 use super::{DeviceList, DeviceRefusal, Listed, NO_KEY};
 use crate::planted;
@@ -11,48 +12,49 @@ use outvote_types::{Digest, PublicKey, WallTime};
 use std::collections::BTreeMap;
 
 const DAY_US: u64 = 24 * 3600 * 1_000_000;
-/// A key has a vote once it was listed for so long.
+/// A key can sign a recovery override once it has been listed for this long.
 pub const VOTE_AFTER_US: u64 = 7 * DAY_US;
-/// A key that was struck off keeps its vote for so long.
+/// A revoked key can still sign a recovery override for this long.
 pub const VOTE_KEPT_US: u64 = 90 * DAY_US;
 
-/// A key that is or was on a person's list.
+/// The record of a key that is, or once was, on a user's device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Known {
-    /// The number of the first list that had it: the smaller, the older.
+    /// The number of the list that first added the key. A smaller number means an older key.
     pub age: u32,
-    /// When that took effect; 0 for the person's first key.
+    /// When the key was first added. It is 0 for the user's first key.
     pub since: WallTime,
-    /// Who signed that list.
+    /// The key that signed the list which first added this key.
     pub brought_by: PublicKey,
-    /// Whether it is a recovery code.
+    /// True for a recovery code, false for a device.
     pub is_code: bool,
-    /// A code that was made by somebody's only device: nobody else could have stopped a thief.
+    /// True for a recovery code that the user's only device created. It needs no waiting period,
+    /// because there was no other device that could have stopped a thief.
     pub votes_at_once: bool,
-    /// What it is called, maybe nothing.
+    /// The key's display label, which may be empty.
     pub label: String,
-    /// Its newest one; [`NO_KEY`] while it is asleep.
+    /// The newest encryption key, or [`NO_KEY`] if the device currently has none.
     pub encryption_key: [u8; 32],
-    /// How often it has set that itself.
+    /// The number of encryption keys that the device has published itself.
     pub version: u32,
-    /// Since when it is listed without a break.
+    /// When the key was added or, if it was ever revoked, last restored.
     pub listed_since: WallTime,
-    /// If it is not on the present list.
+    /// The key's revocation, or `None` if the key is on the current list.
     pub struck: Option<Struck>,
 }
 
-/// How a key left the list.
+/// The details of a key's revocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Struck {
-    /// The number of the first list without it.
+    /// The number of the list that removed the key.
     pub list: u32,
-    /// When that took effect.
+    /// When that list took effect.
     pub time: WallTime,
-    /// Who signed it.
+    /// The key that signed that list.
     pub by: PublicKey,
 }
 
-/// A list that was signed by a vote.
+/// The record of a recovery override: its list number, its time and the age of its signers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct Vote {
     list: u32,
@@ -60,27 +62,28 @@ struct Vote {
     age: u32,
 }
 
-/// The present list.
+/// The summary of a user's current device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Head {
     pub(crate) number: u32,
     pub(crate) id: Digest,
     pub(crate) time: WallTime,
-    /// Devices and codes, by rising key.
+    /// The current devices and recovery codes, in ascending order of key.
     pub(crate) listed: Vec<PublicKey>,
-    /// Those that can still bar a key.
+    /// The recovery overrides of the last 90 days, which can still prevent a revoked key from being
+    /// restored.
     votes: Vec<Vote>,
 }
 
-/// What a person's lists come to. Replicas load only the keys that a step names, and those that are
-/// listed.
+/// The state that results from applying a user's device lists in order. Replicas load only the
+/// current keys and the keys that the proposed list involves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Lists {
     pub(crate) head: Head,
     pub(crate) keys: BTreeMap<PublicKey, Known>,
 }
 
-/// A list that wants to be the next one. Its signatures were checked.
+/// A proposed next device list, whose signatures have already been verified.
 #[derive(Clone, Copy)]
 pub(crate) struct Step<'a> {
     pub(crate) list: &'a DeviceList,
@@ -89,17 +92,17 @@ pub(crate) struct Step<'a> {
     pub(crate) time: WallTime,
 }
 
-/// What becomes of a step that is not refused.
+/// The outcome of a proposed device list that is not rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It is the present list.
+    /// The list has become the current list.
     Stands,
-    /// It is a ballot: it counts once a second device signs the same.
+    /// The list is pending (a "ballot"), and takes effect when a second device signs the same list.
     Waits,
 }
 
 impl Known {
-    /// The key with which a person began.
+    /// Returns the record of a user's first key.
     pub(crate) fn first(person: PublicKey) -> Self {
         Self::new(&Listed::again(person), 0, WallTime(0), person)
     }
@@ -119,7 +122,8 @@ impl Known {
         }
     }
 
-    /// G40: a key that was listed for less than seven days has no vote.
+    /// G40: returns true if the key may sign a recovery override, which normally requires having
+    /// been listed for seven days.
     fn was_listed_long_enough(&self, now: WallTime) -> bool {
         let until = self.struck.map_or(now, |struck| struck.time);
         self.votes_at_once
@@ -129,13 +133,14 @@ impl Known {
 }
 
 impl Head {
-    /// List 0.
+    /// Returns the implicit list 0, which contains only the user's first key.
     pub(crate) fn first(person: PublicKey) -> Self {
         Self { number: 0, id: Digest(person.0), time: WallTime(0), listed: vec![person], votes: Vec::new() }
     }
 
-    /// G40: whether a vote of this age undoes that the key was struck off. It must be older than
-    /// every vote since, or a thief could put keys aside for later.
+    /// G40: returns true if an override by signers of this age can undo the key's revocation. The
+    /// signers must be older than those of every override since the revocation. Otherwise a thief
+    /// could revoke some of their own keys and save them for later.
     fn is_undone(&self, known: &Known, age: u32, now: WallTime) -> bool {
         let Some(struck) = known.struck else { return true };
         let is_in_time =
@@ -149,19 +154,21 @@ impl Head {
 }
 
 impl Lists {
-    /// Those of a person who has signed none.
+    /// Returns the state of a user who has not signed any device list.
     pub(crate) fn first(person: PublicKey) -> Self {
         Self { head: Head::first(person), keys: BTreeMap::from([(person, Known::first(person))]) }
     }
 
-    /// Whether the key can sign a vote that wins, alone if it is a code, or with an older device.
+    /// Returns true if the key can sign a successful recovery override, either alone as a recovery
+    /// code or together with an older device.
     pub(crate) fn has_vote(&self, key: &PublicKey, now: WallTime) -> bool {
         let has =
             |known: &Known| known.was_listed_long_enough(now) && self.head.is_undone(known, known.age, now);
         self.keys.get(key).is_some_and(has)
     }
 
-    /// Makes a list the present one, if it stands. Otherwise nothing changes.
+    /// Validates a proposed list and, if it is sufficiently signed, makes it the current list.
+    /// Otherwise the state is unchanged.
     pub(crate) fn take(&mut self, step: Step<'_>) -> Result<Verdict, DeviceRefusal> {
         let step = Step { time: step.time.max(self.head.time), ..step };
         self.check_form(step.list)?;
@@ -188,7 +195,8 @@ impl Lists {
         Ok(Verdict::Stands)
     }
 
-    /// G37: it is the next list. G38: it changes nothing about keys that are known.
+    /// G37: checks that the list is well formed and follows the current list. G38: checks that it
+    /// changes neither the kind nor the encryption key of an existing key.
     fn check_form(&self, list: &DeviceList) -> Result<(), DeviceRefusal> {
         if !list.is_sound() {
             return Err(DeviceRefusal::BadList);
@@ -206,8 +214,9 @@ impl Lists {
         if list.keys().all(is_same) { Ok(()) } else { Err(DeviceRefusal::BadList) }
     }
 
-    /// G37: a listed key needs nobody else, unless it brings a key back. A list that changes no key
-    /// says nothing but that a vote is wanted.
+    /// G37: returns true if this signer alone suffices, which means that it is on the current list
+    /// and restores no revoked key. A list that changes no key never suffices, because its only
+    /// purpose is to request a recovery override.
     fn is_enough(&self, signer: &Known, list: &DeviceList) -> bool {
         let keys = || list.keys().map(|(listed, _)| self.keys.get(&listed.key));
         let brings_back = keys().flatten().any(|known| known.struck.is_some());
@@ -218,7 +227,8 @@ impl Lists {
             && !is_same
     }
 
-    /// G39: a ballot is by a device with a vote, and brings no new key.
+    /// G39: checks one signer of a two-device override. It must be a device that has been listed
+    /// long enough, and the list must add no new key.
     fn check_ballot(&self, step: Step<'_>, device: &Known) -> Result<(), DeviceRefusal> {
         if device.is_code || !device.was_listed_long_enough(step.time) {
             return Err(DeviceRefusal::NoVote);
@@ -232,8 +242,9 @@ impl Lists {
         }
     }
 
-    /// G39: two devices are as old as the younger one. What one of them could have signed alone is
-    /// no vote: a thief would add his phone's signature to the owner's next everyday list.
+    /// G39: validates a two-device override and returns its age, which is that of the newer device.
+    /// A list that either device could have signed alone is not an override. Otherwise a thief
+    /// could add a stolen phone's signature to the owner's next routine list.
     fn age_of_two(&self, step: Step<'_>, signer: &Known, second: &PublicKey) -> Result<u32, DeviceRefusal> {
         let is_other = *second != step.signer || planted::is_on("list-two-devices");
         let second = self.keys.get(second).filter(|_| is_other).ok_or(DeviceRefusal::NoVote)?;
@@ -247,7 +258,8 @@ impl Lists {
         Ok(if planted::is_on("list-younger-counts") { older } else { younger })
     }
 
-    /// G40: a vote of this age speaks for all who sign or are listed although they were struck off.
+    /// G40: checks that an override of this age can undo the revocation of every revoked key that
+    /// signs the list or is on it.
     fn check_wins(&self, step: Step<'_>, age: u32) -> Result<(), DeviceRefusal> {
         let keys = step.list.keys().map(|(listed, _)| listed.key).chain([step.signer]).chain(step.second);
         let mut known = keys.filter_map(|key| self.keys.get(&key));
@@ -270,7 +282,7 @@ impl Lists {
             let votes_at_once = is_code && is_only_device && !planted::is_on("list-only-device");
             let new = || Known { is_code, votes_at_once, ..Known::new(listed, list.number, time, signer) };
             let known = self.keys.entry(listed.key).or_insert_with(new);
-            // `check_form` saw to it that these differ for no key that was known.
+            // `check_form` has ensured that the next two updates cannot change an existing key.
             known.is_code = is_code;
             if listed.encryption_key != NO_KEY {
                 known.encryption_key = listed.encryption_key;

@@ -1,8 +1,8 @@
-//! A person's devices and recovery codes (`docs/reference/devices.md`).
+//! A user's devices and recovery codes; see `docs/reference/devices.md`.
 //!
-//! `list` is what is signed, and `lists` judges it: replicas do that for each new list, and clients
-//! for all of a person's lists again, in a [`Chain`]. So all replicas together cannot give somebody
-//! a device.
+//! `list` defines the signed device list, and `lists` validates changes to it. Replicas validate
+//! each new list, and clients independently validate a user's whole history in a [`Chain`]. Even
+//! all replicas together therefore cannot add a device to a user.
 
 mod chain;
 mod codes;

@@ -49,7 +49,8 @@ pub(super) fn whole(words: &[&str], count: usize) -> Option<Letters> {
     (length == count).then(|| after("", words, count))?
 }
 
-/// Returns the `count` letters that follow `prefix` at the start of the words and end with a word.
+/// Returns the `count` letters that follow `prefix` at the start of the words, provided that they
+/// end at a word boundary.
 pub(super) fn after(prefix: &str, words: &[&str], count: usize) -> Option<Letters> {
     let mut joined = Zeroizing::new(String::new());
     for word in words {

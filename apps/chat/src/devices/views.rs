@@ -1,4 +1,4 @@
-//! What is asked and told about devices.
+//! The types in queries and responses about devices.
 
 use super::SignedList;
 use crate::signed_operation::SignedOperation;
@@ -7,10 +7,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{PublicKey, encode};
 use serde::{Serialize, Serializer};
 
-/// People whose lists one question asks for at most: those of the largest sealed room.
+/// The maximum number of users whose device lists one query can request. It equals the size of the
+/// largest encrypted room.
 pub const MAX_PEOPLE_ASKED: usize = 800;
 
-/// In JSON, keys and what is signed are their bytes in hexadecimal.
+/// Serialises a key or a signed value as the hexadecimal form of its canonical encoding.
 fn as_hex<T: BorshSerialize, S: Serializer>(value: &T, serializer: S) -> Result<S::Ok, S::Error> {
     hex_bytes(&encode(value), serializer)
 }
@@ -26,100 +27,103 @@ pub(crate) fn as_hexes<S: Serializer>(keys: &[Option<PublicKey>], serializer: S)
     serializer.collect_seq(keys.iter().map(|key| key.as_ref().map(Hex)))
 }
 
-/// Whose lists are asked for.
+/// A request for one user's device lists after a given list number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ListsAfter {
-    /// The person.
+    /// The user's public key.
     pub person: PublicKey,
-    /// The number of the newest list that the asker has.
+    /// The number of the newest list that the caller already has.
     pub after: u32,
 }
 
-/// A person's lists, for [`super::Chain::extend`].
+/// A user's signed device lists, to be verified with [`super::Chain::extend`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct PersonDevices {
-    /// The person.
+    /// The user's public key.
     #[serde(serialize_with = "as_hex")]
     pub person: PublicKey,
-    /// The number of the present list. Where `lists` ends before it, the answer was full.
+    /// The number of the user's current list. If `lists` ends earlier, the response reached its
+    /// size limit.
     pub number: u32,
-    /// In their order.
+    /// The requested lists, oldest first.
     #[serde(serialize_with = "each_hex")]
     pub lists: Vec<SignedList>,
-    /// The newest `SetEncryptionKey` of each listed device that has sent one.
+    /// The newest signed `SetEncryptionKey` operation of each current device that has submitted
+    /// one.
     #[serde(serialize_with = "each_hex")]
     pub encryption_keys: Vec<SignedOperation>,
 }
 
-/// What a key is to its person.
+/// The status of a key on its user's device list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Standing {
-    /// It acts and reads as the person.
+    /// A current device, which can read and write as the user.
     Device = 0,
-    /// It signs lists.
+    /// A recovery code, which can only sign device lists.
     Code = 1,
-    /// It is on the list no more.
+    /// A revoked key, which is no longer on the list.
     StruckOff = 2,
 }
 
-/// When a listed key last did something.
+/// The time at which a device or recovery code was last used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct KeyUsed {
-    /// The key.
+    /// The public key of the device or recovery code.
     #[serde(serialize_with = "as_hex")]
     pub key: PublicKey,
-    /// Its last operation, to the minute, or when it was listed; microseconds since the Unix epoch.
+    /// The time of the key's last operation, accurate to a minute, or else the time when it was
+    /// added. In microseconds since the Unix epoch.
     pub time_us: u64,
 }
 
-/// What a key is told of its own person.
+/// The response to `MyDevices`: the calling key's user, and the status of that user's device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct OwnDevices {
-    /// The person.
+    /// The user's public key.
     #[serde(serialize_with = "as_hex")]
     pub person: PublicKey,
-    /// Their name.
+    /// The user's name.
     pub name: String,
-    /// What the key that asks is to them.
+    /// The status of the key that signed the query.
     pub standing: Standing,
-    /// The number of the present list.
+    /// The number of the user's current device list.
     pub number: u32,
-    /// For each key on it.
+    /// The time of last use for each key on the current list.
     pub used: Vec<KeyUsed>,
-    /// Lists that wait for a second device.
+    /// The proposed device lists that are waiting for a second device's signature.
     #[serde(serialize_with = "each_hex")]
     pub ballots: Vec<SignedOperation>,
 }
 
-/// A device that wants to be listed.
+/// A new device's request to be added to a user's device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct Proposal {
-    /// Its key.
+    /// The new device's public signing key.
     #[serde(serialize_with = "as_hex")]
     pub device: PublicKey,
-    /// Its first encryption key.
+    /// The new device's first encryption key.
     #[serde(serialize_with = "as_hex")]
     pub encryption_key: [u8; 32],
-    /// What it calls itself.
+    /// The label that the new device chose for itself.
     pub label: String,
 }
 
-/// An offer to another device.
+/// An offer to pair a new device, as returned by a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct OfferView {
-    /// Whose device it would be.
+    /// The user who is adding a device.
     #[serde(serialize_with = "as_hex")]
     pub person: PublicKey,
-    /// Their name.
+    /// The user's name.
     pub name: String,
-    /// The device that made it.
+    /// The existing device that made the offer.
     #[serde(serialize_with = "as_hex")]
     pub by: PublicKey,
-    /// Until when it takes an answer, microseconds since the Unix epoch.
+    /// When the offer expires, in microseconds since the Unix epoch.
     pub until_us: u64,
-    /// Its one answer.
+    /// The new device's response, once it has arrived. An offer accepts only one.
     pub answer: Option<Proposal>,
 }

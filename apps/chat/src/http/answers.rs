@@ -1,7 +1,9 @@
-//! `/api/v1/answers`: the answer to any question, with the signatures of `f + 1` replicas.
+//! `/api/v1/answers`: runs any query, and returns the response with the signatures of `f + 1`
+//! replicas.
 //!
-//! This replica's own client collects them, so one replica within reach is enough. All who ask the
-//! same get the same signatures, for as long as the answer is new enough for them.
+//! This replica collects the signatures through its internal client, so a browser needs to reach
+//! only one replica. Responses are cached, and callers with the same query share one as long as it
+//! is fresh enough for them.
 
 use super::ask::{QUESTION, bytes};
 use super::error::{from_client, stopping};
@@ -25,16 +27,18 @@ use std::time::Duration;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
 use tokio::time::{Instant, timeout};
 
-/// Questions that are out with the replicas at once: as many as each takes from one connection.
+/// The maximum number of concurrent queries to the replicas. It equals a replica's limit per
+/// connection.
 const UNDER_WAY_MAX: usize = 64;
-/// Questions whose answers are kept at most, and bytes of those answers (B1).
+/// The cache's limits: the number of queries, and the total bytes of their responses (B1).
 const KEPT_MAX: usize = 4096;
 const KEPT_BYTES_MAX: usize = 32 << 20;
-/// For so long an answer serves those who name a block, although later ones were executed.
+/// How long a cached response may be reused after newer blocks have been executed, provided that it
+/// is as recent as the caller's `from` block.
 const SHARED_FOR: Duration = Duration::from_millis(500);
-/// How long this replica may take to reach the block that is asked for.
+/// How long to wait for this replica to execute the requested block.
 const CATCH_UP_PATIENCE: Duration = Duration::from_secs(1);
-/// How long the others' signatures are waited for.
+/// How long to wait for the other replicas' signatures.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 const FROM: &str = "the answer is of this block or a later one, counted as in receipts; without it, of \
@@ -61,7 +65,7 @@ pub(crate) fn about_long() -> Route {
     described().body(body)
 }
 
-/// A question, and how new its answer must be.
+/// The request's parameters: the encoded query, and the oldest block at which it may be answered.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AnswersQuery {
@@ -86,7 +90,7 @@ pub(crate) async fn answer(
     Ok(json_response(answers.handle.falsified(&kept.answered).map_or(kept.json.clone(), |lie| json_of(&lie))))
 }
 
-/// `POST /api/v1/answers`, for a question that is too long for an address.
+/// `POST /api/v1/answers`, for a query that is too long for a URL.
 pub(crate) async fn answer_long(
     state: State<Answers>,
     Json(query): Json<AnswersQuery>,
@@ -94,18 +98,20 @@ pub(crate) async fn answer_long(
     answer(state, Asked(query)).await
 }
 
-/// JSON that was written once for many.
+/// Builds a response from already serialised JSON, which many callers can share.
 pub(super) fn json_response(json: Bytes) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }
 
-/// The gateway's clients have no identity, so none of their answers was ordered.
+/// Serialises a signed response. The gateway's clients have no identity and so never order a query
+/// through consensus, which means that their responses are always signed.
 fn json_of(answered: &Answered) -> Bytes {
     answered.signed().map(|signed| signed.to_json()).unwrap_or_default().into()
 }
 
-/// B1: does work that other replicas take part in, in one of so many places. It keeps its place
-/// when its caller hangs up: a crowd that does so would else have any amount of it under way.
+/// B1: runs work that involves other replicas, holding a permit of the semaphore `places`. The task
+/// keeps its permit even if the caller disconnects. Otherwise, callers could start unbounded work
+/// by disconnecting early.
 pub(super) async fn in_one_of<T: Send + 'static>(
     places: &Arc<Semaphore>,
     work: impl Future<Output = Result<T, ApiError>> + Send + 'static,
@@ -118,28 +124,30 @@ pub(super) async fn in_one_of<T: Send + 'static>(
     task.await.map_err(|_| stopping())?
 }
 
-/// An answer that may serve again.
+/// A cached response with its signatures.
 struct Kept {
     answered: Answered,
     json: Bytes,
     asked_at: Instant,
-    /// Its signatures count for nothing in a later one.
+    /// The epoch in which the response was signed. The signatures are invalid in later epochs.
     epoch: Epoch,
 }
 
-/// One question's. Whoever asks the replicas holds it, and who has the same question waits.
+/// The cache entry of one query. The task that queries the replicas holds the lock, and callers
+/// with the same query wait for its result.
 type Slot = Arc<tokio::sync::Mutex<Option<Arc<Kept>>>>;
 
-/// By the digest of the whole question, a reader's signature included: so what is for members goes
-/// to nobody who could not have asked for it.
+/// The response cache. Its key is the digest of the whole query, including the caller's signature,
+/// so members-only data reaches only callers who present that same signed query.
 #[derive(Default)]
 struct Slots {
     by_question: BTreeMap<Digest, Slot>,
-    /// Of all that was put into them, also of what was replaced since.
+    /// The total bytes of all responses inserted since the last reset, including those that were
+    /// replaced.
     bytes: usize,
 }
 
-/// Collects signed answers, and keeps them.
+/// Collects signed responses from the replicas, and caches them.
 #[derive(Clone)]
 pub(crate) struct Answers {
     handle: NodeHandle,
@@ -158,11 +166,13 @@ impl Answers {
         *self.handle.last_executed().borrow()
     }
 
-    /// The block that is asked for, once it is executed here. One that never comes is not passed
-    /// on: it would hold a place at each replica.
+    /// Waits until this replica has executed block `from`, and returns that block's number. A query
+    /// for a block that never arrives is not forwarded, because it would occupy a query slot on
+    /// every replica.
     async fn reach(&self, from: Option<Sequence>) -> Result<Sequence, ApiError> {
         let Some(from) = from else { return Ok(self.executed()) };
-        // A machine that has left executes nothing more, and its page still reads through it.
+        // A replica that has left the committee executes no more blocks, but its web app can still
+        // read through it.
         if self.handle.place().is_none() {
             return Ok(from);
         }
@@ -176,14 +186,14 @@ impl Answers {
     }
 
     fn slots(&self) -> MutexGuard<'_, Slots> {
-        // A plain table, whole even if a holder panicked.
+        // Ignore lock poisoning: the map stays consistent even if a holder panicked.
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn slot(&self, question: Digest) -> Slot {
         let mut slots = self.slots();
         if slots.by_question.len() >= KEPT_MAX || slots.bytes > KEPT_BYTES_MAX {
-            // What many ask for is here again after one round.
+            // Clear the whole cache. Popular queries are cached again after one round trip.
             *slots = Slots::default();
         }
         Arc::clone(slots.by_question.entry(question).or_default())

@@ -1,5 +1,5 @@
-//! One route for every question, signed or not: who may not know the answer is told so by the
-//! replica's own rules.
+//! A single route for all queries, signed or not. The chat's own rules reject callers who may not
+//! read the data.
 
 use super::error::ask_bytes;
 use super::extract::Asked;
@@ -12,7 +12,7 @@ use outvote_node::{ApiError, NodeHandle, Route};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// What stands for a question in a query.
+/// The OpenAPI description of the `question` parameter.
 pub(super) const QUESTION: &str = "the canonical bytes of a question in hexadecimal; what is for members, and outside demonstrations nearly \
      everything, takes a signed one";
 
@@ -34,14 +34,14 @@ pub(crate) fn about_rules() -> Route {
     Route::new("Which rules the chat has", object(&[("version", count())]))
 }
 
-/// The query of a question.
+/// The request's parameters: the encoded query in hexadecimal.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AskQuery {
     question: String,
 }
 
-/// Reads the bytes of a question.
+/// Decodes the hexadecimal `question` parameter.
 pub(super) fn bytes(question: &str) -> Result<Vec<u8>, ApiError> {
     hex::decode(question).map_err(|error| {
         ApiError::bad_input(format!("question: {error}"), "the canonical bytes of a question in hexadecimal")
@@ -57,7 +57,7 @@ pub(crate) async fn ask(
     Ok(Json(json!({"sequence": sequence.0, "answer": answer})))
 }
 
-/// `POST /api/v1/ask`, for a question that is too long for an address.
+/// `POST /api/v1/ask`, for a query that is too long for a URL.
 pub(crate) async fn ask_long(
     state: State<NodeHandle>,
     super::extract::Json(query): super::extract::Json<AskQuery>,
@@ -69,7 +69,7 @@ pub(crate) async fn ask_long(
 pub(crate) async fn rules(State(handle): State<NodeHandle>) -> Result<Json<Value>, ApiError> {
     let version = match ask_bytes(&handle, ChatQuestion::Rules {}.encode()).await {
         Ok((_, ChatAnswer::Rules { version, .. })) => version,
-        // The first rules do not know the question.
+        // Rules version 1 rejects the `Rules` query as unknown.
         Err(error) if error.code() == "bad-operation" => 1,
         Err(error) => return Err(error),
         Ok(_) => return Err(super::error::unexpected()),

@@ -1,5 +1,6 @@
-//! Routes that relay what members signed about themselves and about membership changes. A browser
-//! verifies every signature, so this replica can omit an item but cannot invent or alter one.
+//! Routes that relay the replicas' signed statements about themselves and about membership changes.
+//! A browser verifies every signature, so this replica can omit an item but cannot invent or alter
+//! one.
 
 use super::answers::in_one_of;
 use super::extract::{Segment, key};
@@ -38,12 +39,13 @@ pub(super) fn routes(gateway: &Gateway) -> AppRoutes {
 struct Collector {
     gateway: Gateway,
     places: Arc<Semaphore>,
-    /// The latest profile of each member, by key. It is still served while the member is offline.
+    /// The latest profile of each replica, by key. It is still served while that replica is
+    /// offline.
     profiles: Arc<Mutex<BTreeMap<String, Attestation>>>,
 }
 
 impl Collector {
-    /// This node's attestation, and those of the members that respond in time.
+    /// Returns this node's attestation, and those of the other replicas that respond in time.
     async fn collect(&self, subject: Subject) -> Result<Vec<Attestation>, ApiError> {
         let gateway = self.gateway.clone();
         in_one_of(&self.places, async move {

@@ -1,6 +1,6 @@
-//! What an executed block changed, for those who listen.
+//! Works out which rooms and memberships an executed block changed, for the event streams.
 //!
-//! The answers to concealed operations name no room and no person, so both are taken from the
+//! The results of concealed operations omit rooms and users, so this module takes them from the
 //! operations.
 
 use super::door::Inside;
@@ -13,40 +13,43 @@ use outvote_types::{BoundedVec, Digest, PublicKey, ResultKind, Sequence};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Bytes of operations that came ahead of their turn and are remembered at most (B1).
+/// The maximum total bytes of remembered held operations, which were ordered before an earlier
+/// request of their session (B1).
 const HELD_BYTES_MAX: usize = 8 << 20;
-/// What remembering one takes besides.
+/// The estimated memory overhead per remembered operation.
 const HELD_OVERHEAD_BYTES: usize = 128;
 
-/// What a block has written in a room.
+/// A summary of the writes that blocks made to one room.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Written {
-    /// Operations that may have left an entry.
+    /// The number of operations that may have appended an entry.
     pub(super) count: u32,
-    /// If one was a message: an index that is not behind the first one's.
+    /// If any of the operations posted a message, a lower bound on the index of the first such
+    /// message.
     pub(super) first: Option<u64>,
 }
 
-/// What some blocks changed.
+/// The accumulated changes of one or more blocks.
 #[derive(Default)]
 pub(super) struct Changed {
-    /// Who may hear what from now on: listeners get this before any entry.
+    /// Changes to listeners' access rights, which must be delivered before any new entries.
     pub(super) news: Vec<News>,
     pub(super) rooms: BTreeMap<String, Written>,
-    /// Whether any other room may have news, too.
+    /// True if some changes were missed, so rooms that are not in `rooms` may have new entries too.
     pub(super) is_partial: bool,
-    /// The last block that was read.
+    /// The sequence number of the last block that was processed.
     pub(super) last: Option<Sequence>,
 }
 
 impl Changed {
-    /// Something happened, and it is not known what.
+    /// Records that an unknown change was missed, such as a skipped block.
     pub(super) fn miss(&mut self) {
         self.is_partial = true;
         self.doubt();
     }
 
-    /// Each listener asks again for this, and is answered from the state behind all these blocks.
+    /// Makes every listener re-check its access. One check per batch suffices, because it runs
+    /// against the state after all of these blocks.
     fn doubt(&mut self) {
         if !self.news.iter().any(|news| matches!(news, News::Doubt)) {
             self.news.push(News::Doubt);
@@ -54,10 +57,11 @@ impl Changed {
     }
 }
 
-/// Reads blocks in their order.
+/// Extracts the changes from executed blocks, which must be passed in order.
 pub(super) struct Changes {
     machine: Inside,
-    /// Operations that a later block executes, by their request and their index in it.
+    /// The payloads of held operations that a later block will execute, by request digest and
+    /// index.
     held: BTreeMap<(Digest, u32), Vec<u8>>,
     held_bytes: usize,
 }
@@ -116,7 +120,8 @@ impl Changes {
             | ChatOperation::Leave { .. }
             | ChatOperation::OpenDirect { .. } => self.person(result.author).await,
             ChatOperation::CreateTicket { .. } => return,
-            // Of the others it makes no difference who did them.
+            // For the remaining operations the author is irrelevant, so skip the lookup of the
+            // device's user.
             _ => result.author,
         };
         let Ok(mut answer) = ChatAnswer::parse(&operation.completed(&by, result.answer)) else { return };
@@ -137,7 +142,8 @@ impl Changes {
             });
         }
         let first = if let ChatAnswer::Posted { index, .. } = answer { Some(index) } else { None };
-        // The first rules took names that are not composed, and such a room stands as it was typed.
+        // Rules version 1 accepted names that are not in NFC, and such a room is stored under the
+        // name as typed. Record both spellings.
         let typed = operation.room().filter(|typed| answer.room() != Some(typed));
         for room in answer.room().into_iter().chain(typed) {
             let written = changed.rooms.entry(room.into()).or_default();
@@ -158,17 +164,17 @@ impl Changes {
     }
 }
 
-/// The person for whom a key signs.
+/// Returns the user to whom a device key belongs, or the key itself if that is unknown.
 pub(super) async fn person_of(handle: &NodeHandle, key: PublicKey) -> PublicKey {
     let machine = Inside { handle: handle.clone(), vouches: true };
     match machine.ask(&ChatQuestion::Whose { keys: BoundedVec::truncated(vec![key]) }).await {
         Ok(ChatAnswer::Whose { people }) => people.first().copied().flatten().unwrap_or(key),
-        // Older rules know no devices.
+        // Older rules versions have no devices, so the key is the user.
         _ => key,
     }
 }
 
-/// Who is in which room by this answer to an operation of the author, or is not any more.
+/// Returns the membership changes that an operation's result implies, as `(room, user, is_member)`.
 fn memberships(answer: &ChatAnswer, author: PublicKey) -> Vec<(&str, PublicKey, bool)> {
     match answer {
         ChatAnswer::RoomCreated { room } | ChatAnswer::Joined { room } => vec![(room, author, true)],

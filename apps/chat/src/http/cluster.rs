@@ -1,4 +1,4 @@
-//! Who the replicas are, in what a page needs to check receipts.
+//! The route that describes the committee, with the keys that the web app needs to verify receipts.
 
 use axum::Json;
 use axum::extract::State;
@@ -50,7 +50,8 @@ pub(crate) fn about() -> Route {
 
 /// `GET /api/v1/cluster`
 pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
-    // All three are of one epoch, also at a border.
+    // Retry until all three values are from the same epoch, in case a membership change is taking
+    // effect.
     let (file, lineage, me) = loop {
         let (file, me, lineage) = (handle.committee(), handle.me(), handle.lineage());
         if lineage.epoch() == file.committee.epoch() {
@@ -63,7 +64,8 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     let report = handle.report();
     let (origin, handovers) =
         (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
-    // The file itself: the committee's identity does not cover what people call its machines.
+    // Read the committee file itself, because the replicas' display names are not part of the
+    // signed committee.
     let path = Home::new(handle.home()).present_committee();
     let text = outvote_node::text_file::read(&path, outvote_session::borders::MAX_CHARACTERS as u64)
         .unwrap_or_default();
@@ -80,7 +82,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
                 "consensus_key": member.consensus_key.to_hex(),
                 "link_key": member.link_key.to_hex(),
                 "address": file.addresses.get(id).map_or("", String::as_str),
-                // A member without a page has none to be linked to.
+                // A replica that serves no web app has no URL.
                 "http": if http.is_empty() { Value::Null } else { format!("http://{http}").into() },
                 "may_vote": report.replicas.get(id).and_then(|entry| entry.may_vote),
             })
@@ -102,20 +104,23 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         "code": own_code(&handle),
         "members": members,
         "committee": hex::encode(encode(committee)),
-        // H12: the name in a later committee is a claim without these.
+        // H12: without the first committee and the proofs, a client cannot verify that a later
+        // committee belongs to this cluster.
         "first_committee": hex::encode(encode(lineage.first())),
         "borders": lineage.proofs().iter().map(|proof| hex::encode(encode(proof))).collect::<Vec<_>>(),
-        // For a terminal that has nothing but a link. What was written into it by hand stays here.
+        // Lets a command-line client join with only an invitation link. The operator's comments are
+        // removed from the file.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "public_url": crate::public_url::of_running(&handle),
         "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),
-        // A message up to there was agreed on by an earlier committee.
+        // Messages up to this point were committed by a predecessor cluster.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},
         "handovers": handovers.collect::<Vec<_>>(),
     }))
 }
 
-/// What the owner of a machine that waits to be let in reads out to the members.
+/// If this node is waiting to join the committee, returns the verification code that its owner
+/// reads out to the other operators.
 fn own_code(handle: &NodeHandle) -> Option<String> {
     let keys = handle.place().is_none().then(|| Home::new(handle.home()).keys().ok())??;
     Some(newcomer_code(&Member {
@@ -124,7 +129,8 @@ fn own_code(handle: &NodeHandle) -> Option<String> {
     }))
 }
 
-/// The domain's 32 bytes, which lead everything signed in it.
+/// Returns the signing domain in hexadecimal. These 32 bytes are the prefix of everything that is
+/// signed in the domain.
 fn domain_hex(domain: &Domain) -> String {
     hex::encode(&domain.signing_bytes(Kind::Request, &Digest::ZERO)[..32])
 }

@@ -1,8 +1,8 @@
-//! Who may read here, where only the invited get in.
+//! Access control for the HTTP routes of a chat that requires an invitation.
 //!
-//! The chat's rules judge each question by its signature. The older routes and the streams carry
-//! none for each question: this machine asks in its own name, and hands the answer to callers who
-//! have shown that they belong.
+//! The chat's rules authorise each query by its signature, but the older REST routes and the event
+//! streams have no signature per query. For those, this replica signs the query itself, and passes
+//! the response only to callers who have authenticated.
 
 use super::error::{ask_bytes, stopping};
 use crate::answer::ChatAnswer;
@@ -20,16 +20,17 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
-/// Where a home has the token for its own programs.
+/// The file in the replica directory that holds the bearer token for the operator's own programs.
 const TOKEN_FILE: &str = "keys/http.token";
-/// Bytes of a token at least.
+/// The minimum length of the bearer token in bytes.
 const TOKEN_BYTES: usize = 32;
-/// The way in, for whoever was refused.
+/// The hint in an `invitation-needed` error, which explains how to get access.
 pub(super) const WAY_IN: &str = "open an invitation link. Programs sign their question for /api/v1/ask, or send `Authorization: \
                                  Bearer` with a signed question for their rooms, or with the token in keys/http.token of this \
                                  replica's home";
 
-/// Whether only the invited get in. Where this replica cannot say, they do.
+/// Returns true if the chat requires an invitation. It also returns true if this replica cannot
+/// tell.
 pub(super) async fn is_by_invitation(handle: &NodeHandle) -> bool {
     let committee = &handle.committee().committee;
     if committee.demo {
@@ -39,27 +40,29 @@ pub(super) async fn is_by_invitation(handle: &NodeHandle) -> bool {
         Ok((_, ChatAnswer::Rules { version, .. })) => {
             Registration::of(version, committee) != Registration::Open
         }
-        // The first rules do not know the question.
+        // Rules version 1 rejects the `Rules` query as unknown, and needs no invitations.
         Err(error) => error.code() != "bad-operation",
         Ok(_) => true,
     }
 }
 
-/// Asks this replica's state, without a signature or in the machine's name.
+/// Runs queries against this replica's own state, either unsigned or signed by the replica.
 #[derive(Clone)]
 pub(crate) struct Inside {
     pub(super) handle: NodeHandle,
-    /// Whether the machine signs: what it is told then is for the invited alone.
+    /// True if the replica signs the queries. The responses must then be passed only to
+    /// authenticated users.
     pub(super) vouches: bool,
 }
 
 impl Inside {
-    /// For this machine's own eyes: it is told what is open to everybody in the chat.
+    /// Creates a querier with the replica's own access, which covers all data that every user of
+    /// the chat may read.
     pub(super) async fn of(handle: &NodeHandle) -> Self {
         Self { handle: handle.clone(), vouches: is_by_invitation(handle).await }
     }
 
-    /// The bytes to ask with.
+    /// Encodes a query, adding the replica's signature if `vouches` is set.
     pub(super) fn bytes(&self, question: &ChatQuestion) -> Result<Vec<u8>, ApiError> {
         if !self.vouches {
             return Ok(question.encode());
@@ -68,8 +71,9 @@ impl Inside {
         Ok(vouched.ok_or_else(stopping)?.encode())
     }
 
-    /// G34: the index before which a room's entries may go to the invited. A block behind `last`
-    /// may have struck a listener off, who has not heard of it yet.
+    /// G34: returns the exclusive upper bound on the indices of the entries that may be sent to
+    /// listeners. Entries after block `last` are held back, because a later block may have revoked
+    /// a listener whose stream has not processed that yet.
     pub(super) async fn bound(&self, room: &str, last: Option<Sequence>) -> Option<u64> {
         let sequence = last.filter(|_| self.vouches)?.next();
         match self.ask(&ChatQuestion::IndexAt { room: room.into(), sequence }).await {
@@ -83,11 +87,11 @@ impl Inside {
     }
 }
 
-/// What the older routes know of their callers.
+/// The state with which the older REST routes authenticate their callers.
 #[derive(Clone)]
 pub(crate) struct Door {
     handle: NodeHandle,
-    /// The token's digest: comparing those tells nothing by the time it takes.
+    /// The digest of the bearer token. Comparing digests avoids leaking the token through timing.
     token: Option<Digest>,
 }
 
@@ -101,7 +105,7 @@ impl Door {
     }
 }
 
-/// The token in this file, which is made if there is none.
+/// Reads the bearer token from a file, and generates the file first if it does not exist.
 fn token(path: &Path) -> io::Result<String> {
     if !path.try_exists()? {
         let random = KeyPair::generate().map_err(|error| io::Error::other(error.to_string()))?;
@@ -114,7 +118,8 @@ fn token(path: &Path) -> io::Result<String> {
     is_long.then_some(token).ok_or_else(|| io::Error::other("it is too short: delete it, and start again"))
 }
 
-/// G34: a caller who has shown nothing asks without a signature, and the rules refuse that.
+/// G34: authenticates the caller by the `Authorization` header. Without that header the queries are
+/// unsigned, and the chat's rules reject them if an invitation is required.
 impl FromRequestParts<Door> for Inside {
     type Rejection = ApiError;
 
@@ -136,7 +141,8 @@ impl FromRequestParts<Door> for Inside {
     }
 }
 
-/// The key that signed this question for its person's rooms, and those rooms.
+/// Authenticates a caller by running its signed `MyRooms` query. Returns the key that signed it and
+/// the user's rooms.
 pub(super) async fn reader_of(
     handle: &NodeHandle,
     question: Vec<u8>,

@@ -1,4 +1,4 @@
-//! Refusals and failures in the shape that all HTTP errors have.
+//! Converts the chat's rejections and other failures into the common HTTP error format.
 
 use crate::answer::{ChatAnswer, ChatError};
 use crate::question::ChatQuestion;
@@ -7,12 +7,13 @@ use outvote_client::ClientError;
 use outvote_node::{ApiError, NodeHandle};
 use outvote_types::Sequence;
 
-/// Asks this replica's own state.
+/// Runs a query against this replica's own state.
 pub(crate) async fn ask(handle: &NodeHandle, question: &ChatQuestion) -> Result<ChatAnswer, ApiError> {
     ask_bytes(handle, question.encode()).await.map(|(_, answer)| answer)
 }
 
-/// The same for a question as somebody sent it, with how far the state had come.
+/// Runs an already encoded query against this replica's state, and also returns the last executed
+/// block's number.
 pub(crate) async fn ask_bytes(
     handle: &NodeHandle,
     question: Vec<u8>,
@@ -24,7 +25,7 @@ pub(crate) async fn ask_bytes(
     Ok((sequence, ChatAnswer::parse(&answer).map_err(from_chat)?))
 }
 
-/// The codes, and what a browser is told with them: the status and the cure.
+/// The HTTP status and the hint for each of the chat's error codes.
 const CODES: [(&str, StatusCode, &str); 26] = [
     ("invitation-needed", StatusCode::FORBIDDEN, super::door::WAY_IN),
     ("signature-missing", StatusCode::FORBIDDEN, "sign the question, and hand it to /api/v1/ask"),
@@ -70,11 +71,11 @@ const CODES: [(&str, StatusCode, &str); 26] = [
     ("state-damaged", StatusCode::SERVICE_UNAVAILABLE, "ask another replica while this one repairs itself"),
 ];
 
-/// What is told with a code of a newer chat.
+/// The fallback for error codes that are not in `CODES`, such as those of a newer chat.
 const OTHER: (&str, StatusCode, &str) =
     ("refused", StatusCode::BAD_REQUEST, "see the message; /openapi.json says what is served here");
 
-/// Each code has a cure: a new one does not compile without.
+/// A compile-time check that every error code has a hint.
 const _: () = {
     let mut at = 0;
     while at < CODES.len() {
@@ -90,12 +91,12 @@ fn from_chat(error: ChatError) -> ApiError {
             let (code, status, hint) = *known.unwrap_or(&OTHER);
             ApiError::new(status, code, message, hint)
         }
-        // The replica in this process runs the very code that reads its answers here.
+        // This should not happen, because the same program both encodes and decodes the response.
         ChatError::Foreign(error) => ApiError::unavailable(error.to_string(), "run matching versions"),
     }
 }
 
-/// What a failed client means to the asker.
+/// Converts an error of the internal client into an HTTP error.
 pub(crate) fn from_client(error: &ClientError) -> ApiError {
     match error {
         ClientError::Submit(error) => ApiError::new(
@@ -111,19 +112,19 @@ pub(crate) fn from_client(error: &ClientError) -> ApiError {
     }
 }
 
-/// The tasks that do the work have ended.
+/// Returns the error for a request that arrives after the replica's background tasks have stopped.
 pub(crate) fn stopping() -> ApiError {
     ApiError::unavailable("this replica stops", "ask another replica")
 }
 
-/// A path that is served under another method.
+/// Handles a request for an existing path with the wrong HTTP method.
 pub(crate) async fn wrong_method() -> ApiError {
     let hint = "see /openapi.json for the routes";
     ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "this path takes another method", hint)
 }
 
-/// An answer to another question: this process runs two versions of the chat at once, which does
-/// not happen.
+/// Returns the error for a response of the wrong kind. It cannot occur unless one process runs two
+/// versions of the chat.
 pub(crate) fn unexpected() -> ApiError {
     ApiError::unavailable("the chat answered another question", "run matching versions")
 }

@@ -21,16 +21,18 @@ use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use tokio::time::{Instant, timeout_at};
 
-/// Tells nginx to pass each event on at once, instead of a few kilobytes at a time.
+/// A header that makes nginx forward each event immediately, instead of buffering a few kilobytes.
 pub(super) const UNBUFFERED: [(&str, &str); 1] = [("x-accel-buffering", "no")];
 
-/// The query of the events.
+/// The URL parameters of the event stream.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EventsQuery {
-    /// Older pages name their key, which proves nothing.
+    /// The caller's key, which older versions of the web app send. It is unauthenticated and has no
+    /// effect.
     reader: Option<String>,
-    /// A signed question for somebody's rooms: they hear when one that is closed has news.
+    /// A signed `MyRooms` query. It authenticates the listener, who is then notified of activity in
+    /// their private rooms.
     question: Option<String>,
 }
 
@@ -44,7 +46,8 @@ pub(crate) fn about() -> Route {
     )
 }
 
-/// The stream: the report and the proofs at once, then everything new.
+/// Opens the event stream. It starts with the current status and evidence, and then sends each new
+/// event.
 pub(crate) async fn events(
     State(feed): State<Feed>,
     caller: Caller,
@@ -56,11 +59,12 @@ pub(crate) async fn events(
         .await
 }
 
-/// Where a listener comes from.
+/// The caller's IP address, if it is known.
 pub(super) type Caller = Option<Extension<ConnectInfo<IpAddr>>>;
 
-/// A feed for one listener, who may have signed a `question` for their rooms. It begins with
-/// `first`, and tells of news in a closed room of theirs with `hint`.
+/// Opens an event stream for one listener, who may authenticate with a signed `MyRooms` query in
+/// `question`. `first` builds the initial events. `hint` builds the notification for activity in
+/// one of the listener's private rooms.
 pub(super) async fn stream_of(
     feed: &Feed,
     caller: Caller,
@@ -78,7 +82,8 @@ pub(super) async fn stream_of(
             "listen to another replica",
         )
     })?;
-    // Only now: whoever joins a room in this moment hears of it from here, or from there.
+    // Query the user's rooms only after subscribing, so that a concurrent join appears either in
+    // the query or in the stream.
     let reader = match question {
         Some(question) => Some(Reader::of(&feed.handle, super::ask::bytes(question)?).await?),
         None => None,
@@ -90,14 +95,14 @@ pub(super) async fn stream_of(
     Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))).into_response())
 }
 
-/// One listener's stream.
+/// The state of one listener's event stream.
 struct Listening {
     handle: NodeHandle,
     listener: Listener,
-    /// Who listens, if that is proven.
+    /// The listener's identity, if the listener authenticated.
     reader: Option<Reader>,
     pace: Pace,
-    /// What is to be sent before anything is heard.
+    /// The initial events, which are sent before any others.
     first: Option<Bytes>,
     hint: Box<dyn Fn(&str) -> Value + Send>,
 }
@@ -110,7 +115,8 @@ impl Listening {
         let silent_until = Instant::now() + self.pace.silence();
         loop {
             let news = match timeout_at(silent_until, self.listener.next()).await {
-                // Where that is over, the stream ends, and the page comes back and catches up.
+                // End the stream if the subscription has ended. The web app reconnects and catches
+                // up.
                 Ok(news) => news?,
                 Err(_) => return Some((Ok(event("alive", "1").into()), self)),
             };
@@ -128,7 +134,8 @@ impl Listening {
         }
     }
 
-    /// What this listener gets of the news.
+    /// Returns the events that this listener may receive for a notification, and updates the
+    /// listener's set of rooms.
     fn events_of(&mut self, news: News) -> Option<Bytes> {
         let room = match (news, &mut self.reader) {
             (News::Events(events), _) | (News::Lines(events), Some(Reader { is_invited: true, .. })) => {
@@ -145,18 +152,19 @@ impl Listening {
             }
             _ => return None,
         };
-        // What stands in a closed room is told to nobody here: its members ask for it, each with a
-        // signature.
+        // Never stream a private room's content. Send only a hint, so that each member fetches it
+        // with a signed query.
         Some(event("room", &(self.hint)(&room).to_string()).into())
     }
 }
 
-/// Somebody who signed a question for their rooms.
+/// A listener who authenticated with a signed `MyRooms` query.
 struct Reader {
     question: Vec<u8>,
     person: PublicKey,
     rooms: BTreeSet<String>,
-    /// G34: whether it was answered by rules that answer the invited alone.
+    /// G34: true if the query was accepted by a chat that requires an invitation, which proves that
+    /// the listener is a registered user.
     is_invited: bool,
 }
 

@@ -1,4 +1,5 @@
-//! Reading paths, queries and bodies, with errors in the one shape.
+//! Extractors for paths, URL parameters and bodies, which report failures in the common error
+//! format.
 
 use axum::body::Bytes;
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
@@ -9,7 +10,7 @@ use outvote_types::PublicKey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-/// One part of a path, decoded.
+/// One percent-decoded segment of a path.
 pub(crate) struct Segment(pub(crate) String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Segment {
@@ -23,8 +24,9 @@ impl<S: Send + Sync> FromRequestParts<S> for Segment {
     }
 }
 
-/// Browsers take `.` and `..` in a path for steps from folder to folder, encoded or not. So these
-/// two names may come behind a control character, which no name has.
+/// Unescapes the names `.` and `..`. Browsers treat them as relative path segments even when
+/// percent-encoded, so clients prefix them with the control character U+0001, which no valid name
+/// contains.
 fn dots(text: String) -> String {
     match text.as_str() {
         "\u{1}." => ".".into(),
@@ -33,8 +35,8 @@ fn dots(text: String) -> String {
     }
 }
 
-/// The query of a URL. Unknown parameters are refused, so that a typo is not an answer to another
-/// question.
+/// The parsed query string of a URL. Unknown parameters are rejected, so that a typo does not
+/// silently change the request's meaning.
 pub(crate) struct Asked<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
@@ -48,19 +50,20 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
     }
 }
 
-/// What is asked of a route that takes no parameters, or no fields.
+/// The input of a route that accepts no parameters or fields.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Nothing {}
 
-/// A body of JSON.
+/// A parsed JSON request body.
 pub(crate) struct Json<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
     type Rejection = ApiError;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {
-        // F-W04: a form on a foreign page can send no such type without being asked first.
+        // F-W04: requiring this content type prevents cross-site request forgery, because a browser
+        // sends it to another origin only after a CORS preflight.
         let kind = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let kind = kind.and_then(|kind| kind.split(';').next());
         let is_json = kind.is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"));
@@ -76,7 +79,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
         let bytes = Bytes::from_request(request, state).await.map_err(|error| {
             ApiError::new(error.status(), "bad-body", error.body_text(), "a request has at most 1 MiB")
         })?;
-        // Editors put this mark before the text of a file that is then sent.
+        // Skip the byte order mark that some editors add to files.
         let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
         serde_json::from_slice(text).map(Self).map_err(|error| {
             ApiError::bad_input(format!("the body is not what is expected: {error}"), "see /openapi.json")
@@ -84,13 +87,13 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
     }
 }
 
-/// A key in hexadecimal.
+/// Parses a public key from hexadecimal.
 pub(crate) fn key(text: &str) -> Result<PublicKey, ApiError> {
     PublicKey::from_hex(text)
         .ok_or_else(|| ApiError::bad_input("this is no key", "a key has 64 hexadecimal digits"))
 }
 
-/// A key in hexadecimal, if there is one.
+/// Parses an optional public key from hexadecimal.
 pub(crate) fn optional_key(text: Option<&str>) -> Result<Option<PublicKey>, ApiError> {
     text.map(key).transpose()
 }

@@ -1,11 +1,13 @@
-//! What is new at this replica, gathered once for all who listen.
+//! Collects this replica's new messages and status changes once, and broadcasts them to all
+//! listeners.
 //!
-//! Three tasks: one follows the executed blocks and reads the new messages of public rooms, one
-//! follows the report, and one passes on what both find. Nothing is read while there is no
-//! listener. A listener that does not keep up is disconnected, never waited for: its page catches
-//! up from the history when it comes back. Blocks that this replica skipped, since it fetched the
-//! state behind them, are told of by nobody: pages see in the list of rooms that they lack
-//! something, and ask for it.
+//! Three tasks run: one follows executed blocks and reads the new messages of public rooms, one
+//! follows the status report, and one broadcasts their output. No messages are read while there are
+//! no listeners.
+//!
+//! A slow listener is disconnected rather than waited for, and its web app catches up from the
+//! history after reconnecting. Blocks that this replica skipped through state transfer produce no
+//! events. The web app notices the gap in its room list, and fetches the missing messages.
 
 use super::changes::{Changed, Changes};
 use super::door::Inside;
@@ -22,52 +24,56 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-/// Events that wait for a slow listener at most (F-K12).
+/// The maximum number of events that are buffered for a slow listener (F-K12).
 pub(super) const EVENTS_KEPT: usize = 4096;
-/// A longer event takes the places of several: so what waits is bounded in bytes, too.
+/// An event occupies one more buffer slot for each multiple of this size, so that the buffer is
+/// also bounded in bytes.
 const EVENT_BYTES: usize = 8 << 10;
-/// What waits to be passed on at most.
+/// The capacity of the queue in front of the broadcasting task.
 pub(super) const WAITING_MAX: usize = 1024;
-/// To pass something on costs a write for each listener, however much it is. So each of them makes
-/// the time between two writes this much longer: 50 ms where 500 listen.
+/// Each broadcast costs one write per listener, whatever its size. The minimum interval between
+/// broadcasts therefore grows by this much per listener, to 50 ms with 500 listeners.
 const PAUSE_PER_LISTENER: Duration = Duration::from_micros(100);
-/// The shortest time between two reports.
+/// The minimum interval between two status events.
 pub(super) const REPORT_EVERY: Duration = Duration::from_millis(250);
-/// Rooms whose place is remembered at most.
+/// The maximum number of rooms for which a feed remembers its position.
 pub(super) const ROOMS_KNOWN_MAX: usize = 4096;
 
-/// Something new.
+/// A notification that is broadcast to the tasks serving the event streams.
 #[derive(Clone, Debug)]
 pub(crate) enum News {
-    /// Events for everybody, as they are written.
+    /// Serialised events for all listeners.
     Events(Bytes),
-    /// The same for the people of a chat that takes an invitation.
+    /// Serialised events for authenticated users only, in a chat that requires an invitation.
     Lines(Bytes),
-    /// The event with the members' statements, which idle listeners mostly skip.
+    /// The event with the replicas' signed status statements, which idle listeners mostly skip.
     Statements(Bytes),
-    /// Somebody may have lost the right to listen, or it takes another one now.
+    /// Listeners must authenticate again, because a device list or the rules version may have
+    /// changed.
     Doubt,
-    /// A closed room has new entries: its members ask for them.
+    /// A private room has new entries, which its members must fetch themselves.
     Closed(Arc<str>),
-    /// Somebody is in this room now, or is not any more.
+    /// A user has joined or left a room.
     Membership { room: Arc<str>, person: PublicKey, is_in: bool },
-    /// Nothing: the event before this one is long.
+    /// Padding that follows a large event, so that the event occupies several buffer slots.
     Nothing,
 }
 
 impl News {
-    /// Events with what an open room said to this asker.
+    /// Wraps the events of a public room. They are restricted to authenticated listeners if reading
+    /// them needed the replica's signature.
     pub(super) fn of_room(events: String, inside: &Inside) -> Self {
         if inside.vouches { Self::Lines(events.into()) } else { Self::Events(events.into()) }
     }
 }
 
-/// An event as it is written. JSON has no line ends.
+/// Formats a server-sent event. The JSON must not contain line breaks.
 pub(crate) fn event(name: &str, json: &str) -> String {
     format!("event: {name}\ndata: {json}\n\n")
 }
 
-/// Passes on what is new, in its order, and events for the same listeners together.
+/// Broadcasts queued notifications in order, merging consecutive events that have the same
+/// audience.
 pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast::Sender<News>) {
     let mut latest = Instant::now();
     while let Some(first) = told.recv().await {
@@ -81,7 +87,7 @@ pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast
                 News::Lines(more) => together.add(true, &more, &listeners),
                 other => {
                     together.send(&listeners);
-                    // To have no listener is no failure.
+                    // Sending fails only if there are no listeners, which is fine.
                     let _ = listeners.send(other);
                 }
             }
@@ -91,7 +97,7 @@ pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast
     }
 }
 
-/// Events for the same listeners.
+/// A buffer of consecutive events that have the same audience.
 #[derive(Default)]
 struct Together {
     events: Vec<u8>,
@@ -107,7 +113,7 @@ impl Together {
         self.events.extend_from_slice(more);
     }
 
-    /// Sends them, if there are any.
+    /// Broadcasts the buffered events, if there are any.
     fn send(&mut self, listeners: &broadcast::Sender<News>) {
         if self.events.is_empty() {
             return;
@@ -121,7 +127,7 @@ impl Together {
     }
 }
 
-/// Where news is to be had.
+/// A broadcast source of notifications, to which listeners subscribe.
 #[derive(Clone)]
 pub(crate) struct Feed {
     pub(crate) handle: NodeHandle,
@@ -129,15 +135,15 @@ pub(crate) struct Feed {
     seats: Arc<Mutex<Seats>>,
 }
 
-/// Somebody who listens.
+/// One listener's subscription to a `Feed`.
 pub(crate) struct Listener {
     news: broadcast::Receiver<News>,
     seat: Seat,
 }
 
 impl Listener {
-    /// What is new. `None` for one that fell behind, or whose place somebody else has, and where
-    /// the node stops.
+    /// Waits for the next notification. Returns `None` if the listener fell behind, was evicted to
+    /// make room for another, or the node has stopped.
     pub(crate) async fn next(&mut self) -> Option<News> {
         tokio::select! {
             news = self.news.recv() => news.ok(),
@@ -147,7 +153,7 @@ impl Listener {
 }
 
 impl Feed {
-    /// Starts the tasks; they end with the node.
+    /// Starts the feed's background tasks, which end when the node stops.
     pub(crate) fn start(handle: &NodeHandle) -> Self {
         let (news, _) = broadcast::channel(EVENTS_KEPT);
         let (told, waiting) = mpsc::channel(WAITING_MAX);
@@ -159,48 +165,51 @@ impl Feed {
         Self { handle, news, seats: Arc::default() }
     }
 
-    /// Other news for those who take the same places.
+    /// Returns a feed with a different broadcast channel, which shares this feed's listener limit.
     pub(super) fn with_news(&self, news: broadcast::Sender<News>) -> Self {
         Self { news, ..self.clone() }
     }
 
-    /// A place to listen for somebody from there, if there is one.
+    /// Subscribes a listener from this IP address. Returns `None` if the listener limit is reached.
     pub(crate) fn listen(&self, from: IpAddr) -> Option<Listener> {
-        // Places are taken and given up one at a time: whole whatever a holder did.
+        // Ignore lock poisoning: slots are taken and released one at a time, so the table stays
+        // consistent.
         let seat = self.seats.lock().unwrap_or_else(PoisonError::into_inner).take(from)?;
         Some(Listener { news: self.news.subscribe(), seat })
     }
 }
 
-/// A report as an event; none where it cannot be written.
+/// Formats a status report as an event, or returns an empty string if serialisation fails.
 pub(crate) fn status_event(report: &Report) -> String {
     serde_json::to_string(report).map(|json| event("status", &json)).unwrap_or_default()
 }
 
-/// The proofs of a report that are not in `known`, as events.
+/// Formats the report's evidence of lying replicas as events, skipping the items in `known` and
+/// adding the new ones to it.
 pub(crate) fn evidence_events(report: &Report, known: &mut BTreeSet<String>) -> String {
     let fresh = report.evidence.iter().filter(|evidence| known.insert(evidence.id.clone()));
     fresh.filter_map(|proof| Some(event("evidence", &serde_json::to_string(proof).ok()?))).collect()
 }
 
-/// Holds no handle: with the last one the reports end.
+/// Turns status reports into events. It must not hold a `NodeHandle`, because the reports end only
+/// when the last handle is dropped.
 async fn follow_reports(mut reports: watch::Receiver<Report>, told: mpsc::Sender<News>) {
     let mut known = BTreeSet::new();
     while reports.changed().await.is_ok() {
         let report = reports.borrow_and_update().clone();
         let events = status_event(&report) + &evidence_events(&report, &mut known);
-        // It is taken for as long as there is a page to be had.
+        // Ignore the error: the receiver lives as long as the web server does.
         let _ = told.send(News::Events(events.into())).await;
         tokio::time::sleep(REPORT_EVERY).await;
     }
 }
 
-/// Follows what is posted.
+/// The task that turns newly posted messages into events.
 struct Posts {
     handle: NodeHandle,
     told: mpsc::Sender<News>,
     listeners: broadcast::Sender<News>,
-    /// For each room that was heard of: the index of the next message that listeners have not got.
+    /// For each recently active room, the index of the next message to send to listeners.
     next: BTreeMap<String, u64>,
 }
 
@@ -226,7 +235,7 @@ impl Posts {
                 if self.next.len() >= ROOMS_KNOWN_MAX && !self.next.contains_key(&room) {
                     self.next.clear();
                 }
-                // Where a room is new here, its news begins with the block's first message.
+                // For a room that is not tracked yet, start at the block's first message.
                 if let Some(first) = written.first {
                     self.next.entry(room.clone()).or_insert(first);
                 }
@@ -239,12 +248,12 @@ impl Posts {
     }
 
     async fn tell(&self, news: News) {
-        // It is taken for as long as there is a page to be had.
+        // Ignore the error: the receiver lives as long as the web server does.
         let _ = self.told.send(news).await;
     }
 
-    /// Reads and passes on what a room has of new entries. Where it is not known how far listeners
-    /// have come there, at most `written` of the latest are theirs, and these are notes.
+    /// Reads a room's new entries and broadcasts them. If the room has no tracked position, no
+    /// message was posted, so only the system notices among its last `written` entries are sent.
     async fn read(&mut self, room: String, written: u32, last: Option<Sequence>) {
         let (known, inside) = (self.next.get(&room).copied(), Inside::of(&self.handle).await);
         let before = inside.bound(&room, last).await;
@@ -253,8 +262,8 @@ impl Posts {
             let after = first.map(|first| first.wrapping_sub(1));
             let page = messages::page(&inside, &room, (before, after), limit, None).await;
             let Ok((messages, next_index)) = page else {
-                // Not for everybody, or the replica cannot say now: who may read it asks for
-                // itself.
+                // The room is private, or the replica cannot answer right now. Send a hint, so that
+                // readers fetch the entries themselves.
                 self.tell(News::Closed(Arc::from(room.as_str()))).await;
                 self.next.remove(&room);
                 return;

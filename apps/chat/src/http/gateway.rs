@@ -1,4 +1,5 @@
-//! The ordinary client, connected when somebody first needs it, and shared by all browsers.
+//! Forwards browsers' requests to the cluster through ordinary clients, which connect lazily and
+//! are shared by all browsers.
 
 use super::error::from_client;
 use axum::http::StatusCode;
@@ -11,34 +12,37 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Requests of browsers that wait for their outcome at most.
+/// The maximum number of browser requests that can wait for their outcome at once.
 const WAITING_MAX: usize = 4096;
-/// Sessions after which a fresh connection takes over: replicas watch a bounded number for each
-/// connection.
+/// A client is replaced after this many sessions, because replicas track only a bounded number of
+/// sessions per connection.
 const SESSIONS_PER_CLIENT_MAX: usize = 8192;
-/// Signatures of a request that are checked in one go, in a few milliseconds: one may bring a
-/// thousand, and all that is served here waits meanwhile, `/livez` included.
+/// How many signatures are verified before yielding, which takes a few milliseconds. A request can
+/// have a thousand signatures, and verifying them blocks all other routes, including `/livez`.
 const CHECKED_AT_ONCE: usize = 64;
-/// How long a first connection may take.
+/// The timeout for a client's initial connection to the cluster.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(5);
 
-/// Everything that acts on the whole cluster for a browser.
+/// Submits requests and queries to the whole cluster on behalf of browsers.
 #[derive(Clone)]
 pub(crate) struct Gateway {
     handle: NodeHandle,
-    /// A request with more to check takes turns with the others.
+    /// The shared signature verifier. A request with many signatures releases the lock between
+    /// chunks, so that others can interleave.
     verifier: Arc<tokio::sync::Mutex<Verifier>>,
     inner: Arc<Inner>,
-    /// For requests that were executed already, which anybody may repeat who has seen them. A
-    /// client takes a session to stand where the first of its requests does, so beside these the
-    /// session's next one would be refused.
+    /// The client for requests that were already executed, which anybody who has seen them can
+    /// replay. A client takes a session's nonce from the first request that it sees, so a replay on
+    /// the main client would make it reject the session's real next request.
     repeated: Arc<Inner>,
-    /// For questions alone. A replica reads nothing more of a connection that has many questions
-    /// open, and anybody may ask.
+    /// The client for queries only. Anybody can send queries, and a replica stops reading from a
+    /// connection that has many of them open, which would delay writes.
     asking: Arc<Inner>,
-    /// For the signed answers that anybody may ask for, which receipts are not to wait behind.
+    /// The client for signed responses, which anybody can request. It is separate so that they do
+    /// not delay receipts.
     reading: Arc<Inner>,
-    /// For what all listeners get, which is to wait behind nobody's questions.
+    /// The client for data that is broadcast to all listeners. It is separate so that individual
+    /// queries do not delay it.
     telling: Arc<Inner>,
 }
 
@@ -46,7 +50,8 @@ struct Inner {
     handle: NodeHandle,
     tunables: Tunables,
     client: tokio::sync::Mutex<Option<Connected>>,
-    /// Requests that wait, by session: a session is closed when its last one is done.
+    /// The number of pending requests per session. A session is closed when its last request
+    /// finishes.
     waiting: Mutex<BTreeMap<PublicKey, usize>>,
 }
 
@@ -55,13 +60,13 @@ struct Connected {
     sessions: usize,
 }
 
-/// The key of a session whose requests are signed in a browser. It is never asked to sign, and
-/// could not.
+/// A placeholder signer for a session whose requests are signed in a browser. It has only the
+/// public key, and is never asked to sign.
 struct SignedElsewhere(PublicKey);
 
 impl Sign for SignedElsewhere {
     fn sign(&self, _: &[u8; 65]) -> Signature {
-        // No replica accepts this one.
+        // Return a dummy signature, which no replica accepts.
         Signature::default()
     }
     fn public_key(&self) -> PublicKey {
@@ -73,7 +78,7 @@ impl Gateway {
     pub(crate) fn new(handle: &NodeHandle) -> Self {
         let with = |tunables| Arc::new(Inner::new(handle.clone(), tunables));
         let inner = || with(Tunables::default());
-        // A page that has waited for so long asks elsewhere.
+        // Use short timeouts, because after this long the web app tries another replica anyway.
         let hasty = || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
         let (handle, verifier) = (handle.clone(), Arc::default());
         Self {
@@ -95,38 +100,40 @@ impl Gateway {
         self.handle.committee()
     }
 
-    /// The cluster as this replica sees it.
+    /// Returns this replica's status report on the cluster.
     pub(crate) fn report(&self) -> Report {
         self.handle.report()
     }
 
-    /// Where the chat's numbering of blocks begins.
+    /// Returns the point from which this cluster continues a predecessor's block numbers.
     pub(crate) fn origin(&self) -> Origin {
         self.handle.origin()
     }
 
-    /// This replica's folder.
+    /// Returns the path of the replica directory.
     pub(crate) fn home(&self) -> &Path {
         self.handle.home()
     }
 
-    /// The client for questions.
+    /// Returns the client for queries.
     pub(crate) async fn client(&self) -> Result<Client, ApiError> {
         self.asking.client(false).await
     }
 
-    /// The client for signed answers and statements that one page asks for.
+    /// Returns the client for the signed responses and status statements that a single browser
+    /// requests.
     pub(crate) async fn client_for_one(&self) -> Result<Client, ApiError> {
         self.reading.client(false).await
     }
 
-    /// The client for those that all listeners get.
+    /// Returns the client for the signed responses and status statements that are broadcast to all
+    /// listeners.
     pub(crate) async fn client_for_all(&self) -> Result<Client, ApiError> {
         self.telling.client(false).await
     }
 
-    /// Hands a browser's request in and waits for its outcome. Its signatures are checked here: a
-    /// forged request must not take the nonce of a real one in the shared client.
+    /// Submits a browser's request and waits for its outcome. The signatures are verified first, so
+    /// that a forged request cannot use up a genuine request's nonce in the shared client.
     pub(crate) async fn submit(&self, request: Request) -> Result<(Client, Finished), ApiError> {
         self.check(&request).await?;
         let (session, nonce) = (request.body.session, request.body.nonce);
@@ -143,7 +150,8 @@ impl Gateway {
                 finished = client.start_signed(request.clone()).finished() => {
                     return Ok((client, finished.map_err(|error| from_client(&error))?));
                 }
-                // The next members get the same bytes, so it runs once.
+                // The committee has changed. Resubmit the same bytes to the new one, so the request
+                // still executes only once.
                 () = self.handle.until_after(client.committee().committee.epoch()) => {}
             }
         }
@@ -158,9 +166,9 @@ impl Gateway {
             .signatures(&domain)
             .map(|(key, bytes, signature)| Check { key, bytes, signature })
             .collect();
-        // B3: after the first bad ones nothing more is looked at.
+        // B3: stop at the first chunk that contains an invalid signature.
         for some in checks.chunks(CHECKED_AT_ONCE) {
-            // A lock that is free gives no other task a turn.
+            // Yield explicitly, because acquiring an uncontended lock does not let other tasks run.
             tokio::task::yield_now().await;
             let verifier = self.verifier.lock().await;
             let is_usable = some.iter().all(|check| Verify::is_usable_key(&*verifier, &check.key));
@@ -183,7 +191,8 @@ impl Inner {
         Self { handle, tunables, client: tokio::sync::Mutex::new(None), waiting: Mutex::new(BTreeMap::new()) }
     }
 
-    /// The client; `new_session` counts one more session of it.
+    /// Returns the client, connecting or replacing it if necessary. If `new_session` is true, one
+    /// more session counts towards its limit.
     async fn client(&self, new_session: bool) -> Result<Client, ApiError> {
         let mut slot = self.client.lock().await;
         let committee = self.handle.committee();
@@ -205,12 +214,12 @@ impl Inner {
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // A plain table, whole even if a holder panicked.
+    // Ignore lock poisoning: the map stays consistent even if a holder panicked.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// One request's place among those that wait; given back when it is dropped, as when the browser
-/// hangs up.
+/// A guard that counts a request as pending. Dropping it releases the slot, including when the
+/// browser disconnects.
 struct Turn {
     inner: Arc<Inner>,
     session: PublicKey,
@@ -244,8 +253,8 @@ impl Drop for Turn {
             *count -= 1;
             if *count == 0 {
                 waiting.remove(&self.session);
-                // Under the lock, so that whoever takes the next turn of this session opens it
-                // after this.
+                // Close the session while holding the lock, so that the session's next request
+                // reopens it only afterwards.
                 if let Some(client) = self.client.take() {
                     client.close();
                 }

@@ -1,5 +1,5 @@
-//! `GET /api/v1/heard`: what the replica of a demonstration hears, for the page to show in slow
-//! motion, and whether the demonstration is about to start over.
+//! `GET /api/v1/heard`: in the demo, streams the protocol messages that this replica receives,
+//! which the web app replays in slow motion. The stream also announces a pending reset of the demo.
 
 use super::events::UNBUFFERED;
 use super::extract::{Asked, Nothing};
@@ -17,11 +17,12 @@ use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::{RecvError, TryRecvError};
 
-/// A sign of life for proxies and for noticing that the browser is gone.
+/// The interval of keep-alive messages, which keep proxies from closing the stream and detect a
+/// disconnected browser.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
-/// Lines that travel together at most.
+/// The maximum number of trace lines per event.
 const LINES_AT_ONCE: usize = 256;
-/// How often a stream looks for an announced start over.
+/// How often a stream checks whether a reset of the demo has been announced.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 pub(crate) fn about() -> Route {
@@ -29,7 +30,7 @@ pub(crate) fn about() -> Route {
     Route::text(about, "text/event-stream")
 }
 
-/// The stream, from now on.
+/// Opens the stream. It contains only messages that are received from now on.
 pub(crate) async fn heard(
     State(handle): State<NodeHandle>,
     Asked(Nothing {}): Asked<Nothing>,
@@ -42,7 +43,7 @@ pub(crate) async fn heard(
         let text = next(&mut lines).await?;
         Some((Some(Event::default().event("heard").data(text)), lines))
     });
-    // `None` marks the end of the lines, with which the stream ends.
+    // `None` marks the end of the trace, and ends the merged stream too.
     let events = stream::select(
         heard.chain(stream::iter([None])),
         announcements(demo_folder(handle.home())).map(Some),
@@ -51,7 +52,8 @@ pub(crate) async fn heard(
     Ok((UNBUFFERED, Sse::new(events).keep_alive(KeepAlive::new().interval(KEEP_ALIVE))))
 }
 
-/// Repeats an announced start over, for tabs that come late, and says once that it is over.
+/// Repeats the announcement of a pending reset, so that newly opened tabs see it, and sends `null`
+/// once when it is no longer pending.
 fn announcements(folder: PathBuf) -> impl Stream<Item = Event> {
     stream::unfold((folder, false), |(folder, was_announced)| async move {
         loop {
@@ -68,7 +70,8 @@ fn announcements(folder: PathBuf) -> impl Stream<Item = Event> {
     })
 }
 
-/// All that waits, up to the bound. What a slow page missed stays missing: it shows what it has.
+/// Waits for a trace line, and returns it with all other queued lines up to the limit. Lines that a
+/// slow listener missed are skipped.
 async fn next(lines: &mut Receiver<Arc<str>>) -> Option<String> {
     let mut text = loop {
         match lines.recv().await {

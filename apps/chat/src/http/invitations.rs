@@ -1,4 +1,4 @@
-//! Whether an invitation link still works.
+//! The route that checks whether an invitation link is still valid.
 
 use super::error::{ask, unexpected};
 use super::extract::{Segment, key};

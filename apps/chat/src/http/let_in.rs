@@ -1,4 +1,5 @@
-//! Brings people into a new chat as its machine's owner would, for tests and measurements.
+//! A helper for tests and benchmarks that registers users in a new chat, as a replica's owner
+//! would.
 
 use crate::invitation::Invitation;
 use crate::invitation_state::{MAX_GUESTS, Opens};
@@ -11,11 +12,12 @@ use outvote_types::{Blob, Digest, Domain, Operation, PublicKey, WallTime};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Gives each of these sessions its name and a place in the lobby. The first one comes by the link
-/// of the replica with this home, owns the lobby, and invites the others.
+/// Registers each session under its name and adds it to the lobby. The first user joins through the
+/// owner link of the replica whose directory is `home`, becomes the lobby's owner, and invites the
+/// others.
 ///
 /// # Errors
-/// When that link is used, a name is taken, or the cluster does not answer.
+/// Fails if the owner link has already been used, a name is taken, or the cluster does not respond.
 pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Result<(), String> {
     let Some((first, guests)) = people.split_first() else { return Ok(()) };
     let committee = &first.0.committee().committee;
@@ -42,7 +44,8 @@ pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Resu
     Ok(())
 }
 
-/// Sees an operation through, which a link may sign.
+/// Submits an operation and waits for its outcome. If `link` is given, that key signs as the
+/// author.
 async fn does(
     (client, session, name): &(Client, PublicKey, String),
     link: Option<&Arc<KeyPair>>,

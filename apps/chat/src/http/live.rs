@@ -1,11 +1,13 @@
-//! `GET /api/v1/live`: what is new, as replicas signed it, gathered once for all who listen.
+//! `GET /api/v1/live`: a stream of updates that the replicas have signed, collected once and
+//! broadcast to all listeners.
 //!
-//! New entries of a public room come as the signed answer to the question for them. Of a closed
-//! room its members get a hint, and ask with their own signature. Statements are the sign of life:
-//! from them a page knows how far the cluster is, and so whether it was told everything.
+//! New entries in a public room are sent as the signed response to an `Entries` query. For a
+//! private room, members receive only a hint and then send their own signed query. The replicas'
+//! status statements act as a heartbeat: they tell the web app how far the log has advanced, and
+//! therefore whether it has missed anything.
 //!
-//! Where only the invited get in, this machine signs the question for the entries, and only those
-//! listeners get them who have signed one of their own.
+//! In a chat that requires an invitation, this replica signs the `Entries` query, and only
+//! listeners who authenticated with their own signed query receive the entries.
 
 use super::changes::{Changed, Changes, Written};
 use super::door::Inside;
@@ -34,14 +36,15 @@ use std::time::Duration;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-/// How often listeners get statements.
+/// How often listeners receive the replicas' status statements.
 const STATEMENTS_EVERY: Duration = Duration::from_millis(500);
-/// The shortest time between two answers for a room: each costs every page that shows it `f + 1`
-/// signatures to check.
+/// The minimum interval between two updates of a room. Each update makes every browser that shows
+/// the room verify `f + 1` signatures.
 const ENTRIES_EVERY: Duration = Duration::from_millis(25);
-/// Entries of one event at most. Where more come at once, listeners get the latest.
+/// The maximum number of entries per event. If more arrive at once, listeners receive only the
+/// latest.
 const ENTRIES_MAX: u32 = 100;
-/// Rooms for which replicas are asked at once.
+/// The maximum number of rooms whose entries are queried concurrently.
 const ROOMS_AT_ONCE: usize = 32;
 
 pub(crate) fn about() -> Route {
@@ -60,7 +63,7 @@ pub(crate) fn about() -> Route {
         )
 }
 
-/// The query of the stream.
+/// The URL parameters of the stream.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LiveQuery {
@@ -90,17 +93,17 @@ fn hint(room: &str, sequence: Sequence) -> Value {
     json!({"room": room, "sequence": sequence.0})
 }
 
-/// Where signed news is to be had.
+/// The broadcast source of signed updates.
 #[derive(Clone)]
 pub(crate) struct Live {
     feed: Feed,
-    /// The last event with statements; empty while nobody listens.
+    /// The most recent event with status statements. It is empty while there are no listeners.
     statements: watch::Receiver<String>,
     joined: Arc<Notify>,
 }
 
 impl Live {
-    /// Starts the tasks; they end with the node.
+    /// Starts the background tasks, which end when the node stops.
     pub(crate) fn start(feed: &Feed, gateway: &Gateway, statements: &Statements) -> Self {
         let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
         let (told, waiting) = mpsc::channel(WAITING_MAX);
@@ -118,7 +121,8 @@ impl Live {
         );
         let executed = handle.executed();
         tokio::spawn(async move {
-            // Only the blocks say that the node has stopped.
+            // Only the block stream ends when the node stops, so its end also cancels the other two
+            // loops.
             tokio::select! {
                 () = rooms.follow(executed) => {}
                 () = others.0 => {}
@@ -130,7 +134,7 @@ impl Live {
     }
 }
 
-/// All who listen.
+/// A handle for sending events to all listeners.
 #[derive(Clone)]
 struct Audience {
     told: mpsc::Sender<News>,
@@ -143,7 +147,7 @@ impl Audience {
     }
 
     async fn tell(&self, news: News) {
-        // It is taken for as long as there is a page to be had.
+        // Ignore the error: the receiver lives as long as the web server does.
         let _ = self.told.send(news).await;
     }
 
@@ -184,13 +188,12 @@ async fn tell_evidence(mut reports: watch::Receiver<Report>, audience: Audience)
     }
 }
 
-/// Follows what is written in rooms.
+/// The task that broadcasts new entries in rooms.
 struct Rooms {
     handle: NodeHandle,
     gateway: Gateway,
     audience: Audience,
-    /// For each public room that was heard of: the index of the next entry that listeners have not
-    /// got.
+    /// For each recently active public room, the index of the next entry to send to listeners.
     known: BTreeMap<String, u64>,
 }
 
@@ -233,12 +236,14 @@ impl Rooms {
         }
     }
 
-    /// Tells listeners of a room's news, and says which entry is the next that they lack.
+    /// Broadcasts a room's new entries. Returns the room, and the index of the next entry that
+    /// listeners have not received.
     async fn tell_of(&self, room: String, written: Written, last: Option<Sequence>) -> (String, Option<u64>) {
         let sequence = *self.handle.last_executed().borrow();
         let inside = Inside::of(&self.handle).await;
         let Ok((_, end)) = messages::page(&inside, &room, (Some(0), None), 1, None).await else {
-            // Not for everybody, or the replica cannot say now: who may read it asks for itself.
+            // The room is private, or the replica cannot answer right now. Send a hint, so that
+            // readers fetch the entries themselves.
             self.audience.tell(News::Closed(Arc::from(room.as_str()))).await;
             return (room, None);
         };
@@ -249,11 +254,13 @@ impl Rooms {
             return (room, Some(next));
         }
         let after = next.checked_sub(1).filter(|_| end - next <= ENTRIES_MAX.into());
-        // Listeners get the machine's signed question, and must not read on with it.
+        // Listeners receive the replica's signed query, so bound its range to stop them from
+        // replaying it to read later entries.
         let before = inside.vouches.then_some(end);
         let (mut events, told) =
             self.entries(&inside, &room, (before, after), sequence).await.unwrap_or_default();
-        // What the answer does not hold pages ask for, and the next one brings it, too.
+        // If the response is incomplete, send a hint so that browsers fetch the rest. The next
+        // event includes those entries as well.
         let next = told.unwrap_or(next);
         if next < end {
             events += &event("room", &hint(&room, sequence).to_string());
@@ -262,7 +269,8 @@ impl Rooms {
         (room, Some(next))
     }
 
-    /// The event with a room's signed entries, and the index behind the last of them.
+    /// Builds the event with a room's signed entries, and returns it with the index after the last
+    /// entry.
     async fn entries(
         &self,
         inside: &Inside,

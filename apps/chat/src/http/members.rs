@@ -1,5 +1,6 @@
-//! `POST /api/v1/members`: a machine's owner has it propose a change of the members, or say yes to
-//! one. A device of theirs signs the wish, and the machine signs the change with its own key.
+//! `POST /api/v1/members`: lets a replica's owner make the replica propose or approve a membership
+//! change. One of the owner's devices signs the request, and the replica then signs the change with
+//! its own key.
 
 use super::ask::bytes;
 use super::changes::person_of;
@@ -18,10 +19,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// How far the time of a wish may lie from this machine's clock.
+/// The maximum difference between a request's timestamp and this replica's clock.
 const GOOD_FOR: Duration = Duration::from_secs(300);
 
-/// A wish, and who has it.
+/// A membership request, signed by the requester's device.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SignedWish {
@@ -69,7 +70,8 @@ pub(crate) async fn wish(
     let committee = &handle.committee().committee;
     let place = handle.place().and_then(|me| Some((me, committee.member(me)?.consensus_key)));
     let (me, machine) = place.ok_or_else(|| refusal("no-member", "this machine is no member"))?;
-    // The rules answer no device that was struck off, and no recovery code.
+    // This also authenticates the device, because the chat rejects queries from revoked devices and
+    // recovery codes.
     let (device, _) = reader_of(&handle, bytes(&signed.question)?).await?;
     let time = signed.time_us.to_le_bytes();
     let parts: [&[u8]; 5] =
@@ -92,7 +94,8 @@ pub(crate) async fn wish(
         ));
     }
     check_owner(&handle, me, device).await?;
-    // H2: a number in the wish means a member of the committee that was signed for.
+    // H2: replica IDs in the request refer to the committee for which it was signed, so reject it
+    // if the committee has changed.
     if handle.committee().committee.epoch() != committee.epoch() {
         return Err(refusal("outdated", "the members have changed meanwhile"));
     }
@@ -101,7 +104,8 @@ pub(crate) async fn wish(
     Ok(axum::Json(json!({"change": fulfil(&handle, wanted)?.to_hex()})))
 }
 
-/// G32: the owner is the person whom this machine's own link let in.
+/// G32: checks that the device belongs to this replica's owner, who is the user that joined through
+/// its owner link.
 async fn check_owner(handle: &NodeHandle, me: ReplicaId, device: PublicKey) -> Result<(), ApiError> {
     let ChatAnswer::Seats { seats } = Inside::of(handle).await.ask(&ChatQuestion::Seats {}).await? else {
         return Err(unexpected());

@@ -1,5 +1,5 @@
-//! Messages as the page gets them: the fields that programs know since the first rules, and what
-//! the second ones add.
+//! The JSON form of messages in the HTTP API. It has the fields from rules version 1, plus those
+//! that version 2 added.
 
 use super::door::Inside;
 use super::error::unexpected;
@@ -13,7 +13,7 @@ use outvote_types::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
 
-/// A message with its content.
+/// A message as the HTTP API returns it, with both its plain text and its raw content.
 #[derive(Debug, Serialize)]
 pub(crate) struct ShownMessage {
     pub(crate) index: u64,
@@ -22,14 +22,14 @@ pub(crate) struct ShownMessage {
     room: String,
     author: String,
     key: String,
-    /// Who said it in the log that the author brought in.
+    /// For an imported message, the original sender's nickname.
     nick: Option<Nick>,
     time_us: u64,
-    /// For programs that know nothing but texts.
+    /// The content rendered as plain text, for clients that do not decode `content`.
     text: String,
     edited: bool,
     deleted: bool,
-    /// See [`Content`].
+    /// The encoded [`Content`] in hexadecimal.
     content: String,
     notify: Vec<String>,
     hidden: bool,
@@ -55,7 +55,7 @@ pub(super) fn schema() -> Value {
 }
 
 impl ShownMessage {
-    /// Whether a replica wrote it.
+    /// Returns true for a system notice, whose kind byte is 0x80 or above.
     pub(crate) fn is_note(&self) -> bool {
         self.content.as_bytes().first().is_some_and(|digit| *digit >= b'8')
     }
@@ -101,8 +101,8 @@ impl ShownMessage {
     }
 }
 
-/// A page of messages, as far as they are open to all in the chat, with `before` and `after` as in
-/// a [`ChatQuestion::History`], and the index that the next one will get.
+/// Fetches a page of a public room's messages, and the index of the room's next message. `before`
+/// and `after` work as in [`ChatQuestion::History`].
 pub(crate) async fn page(
     inside: &Inside,
     room: &str,
@@ -117,7 +117,7 @@ pub(crate) async fn page(
             return Ok((shown.collect(), next_index));
         }
         Ok(_) => return Err(unexpected()),
-        // The first rules do not know the question.
+        // Rules version 1 rejects the `Entries` query as unknown, so fall back to `History`.
         Err(error) if error.code() == "bad-operation" => {}
         Err(error) => return Err(error),
     }

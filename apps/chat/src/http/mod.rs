@@ -1,10 +1,11 @@
-//! The routes that a replica serves for the chat and its page, and the page itself.
+//! The chat's HTTP API and the web app's files, as served by each replica.
 //!
-//! The replica is an untrusted gateway here: operations arrive signed, and go out through the
-//! ordinary client; what comes back is a receipt that the page checks itself. So it is with what
-//! is read: `answers`, `statements` and `live` hand on what replicas signed. The other routes that
-//! read are this replica's word alone, for programs that trust it and for older pages; `door` says
-//! who may use them.
+//! The replica acts as an untrusted gateway. Operations arrive already signed and are forwarded
+//! through an ordinary client, and the web app verifies the receipt that comes back. Reads can be
+//! verified too, because `answers`, `statements` and `live` relay data that replicas have signed.
+//!
+//! The other read routes return only this replica's unverified view. They serve programs that trust
+//! the replica, and older versions of the web app. `door` controls access to them.
 
 mod door;
 mod error;
@@ -51,8 +52,8 @@ use gateway::Gateway;
 use outvote_node::{AppRoutes, NodeHandle};
 use statements::Statements;
 
-/// The chat's routes for this node; give this to `outvote_node::Node::routes`. Must be called
-/// inside a tokio runtime.
+/// Builds the chat's HTTP routes for this node, to be passed to `outvote_node::Node::routes`. Must
+/// be called inside a tokio runtime.
 #[must_use]
 pub fn routes(handle: &NodeHandle) -> AppRoutes {
     let gateway = Gateway::new(handle);
@@ -92,7 +93,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)
         .with_state(gateway.clone());
-    // In a demonstration nobody owns a machine.
+    // The demo's replicas have no owners, so it lacks the membership route.
     let acting = if handle.committee().committee.demo {
         acting
     } else {
@@ -109,10 +110,10 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
     let page = AppRoutes::new().get("/", page::about(), page::page);
     asking.merge(reading).merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {
         router
-            // The files that the page is made of.
+            // Serve the web app's static files for all other paths.
             .fallback(page::page)
             .method_not_allowed_fallback(error::wrong_method)
-            // The node bounds bodies, by the size of a request.
+            // The node already limits bodies, based on the maximum size of a request.
             .layer(DefaultBodyLimit::disable())
     })
 }

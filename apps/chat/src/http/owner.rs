@@ -1,4 +1,4 @@
-//! The link by which this machine lets its owner in.
+//! Registers the invitation link through which this replica's owner joins the chat.
 
 use super::door::is_by_invitation;
 use super::error::ask;
@@ -14,7 +14,8 @@ use outvote_node::{Home, NodeHandle};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How soon the link is looked at again: later each time, up to the second.
+/// The initial and the maximum delay between attempts to register the link. The delay doubles each
+/// time.
 const AGAIN_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
 
 fn own(handle: &NodeHandle) -> Option<Invitation> {
@@ -29,15 +30,17 @@ async fn state_of(link: &KeyPair, handle: &NodeHandle) -> Option<InvitationState
     }
 }
 
-/// The link that lets this machine's owner in, unless this replica knows that it was used, or
-/// everybody gets in without. It works once the members have agreed on it, which takes a quorum.
+/// Returns the invitation link for this replica's owner. Returns `None` in the demo, or if this
+/// replica knows that the link has been used. The link works only once its registration is
+/// committed, which requires a quorum.
 pub async fn owner_link(handle: &NodeHandle) -> Option<Invitation> {
     let link = own(handle).filter(|_| !handle.committee().committee.demo)?;
     let is_used = state_of(&link.ticket, handle).await == Some(InvitationState::UsedUp);
     (!is_used).then_some(link)
 }
 
-/// G32: signs the link, and sees to it that the chat knows it. Ends then, or with the node.
+/// G32: signs the owner link and submits it until the chat has registered it. Also returns if the
+/// node stops.
 pub(super) async fn open_seat(handle: &NodeHandle) {
     let Some(link) = owner_link(handle).await else { return };
     let (link, mut blocks) = (Arc::new(link.ticket), handle.executed());
@@ -59,7 +62,7 @@ pub(super) async fn open_seat(handle: &NodeHandle) {
     };
     tokio::select! {
         () = opening => {}
-        // Only the blocks say that the node has stopped.
+        // The end of the block stream is the only signal that the node has stopped.
         () = async { while blocks.next().await.is_some() {} } => {}
     }
 }

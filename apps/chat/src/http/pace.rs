@@ -1,4 +1,4 @@
-//! How often a stream sends its listener the members' statements.
+//! Limits how often an event stream sends the replicas' status statements to an idle listener.
 
 use std::time::Duration;
 use tokio::time::Instant;
@@ -8,11 +8,11 @@ use tokio::time::Instant;
 const ALIVE_EVERY: Duration = Duration::from_secs(1);
 /// How often an idle listener gets statements. nginx closes a stream after 60 silent seconds.
 const IDLE_STATEMENTS_EVERY: Duration = Duration::from_secs(30);
-/// After news, an idle listener gets all statements for this long. It needs them to check that
-/// the responses to its queries are current.
+/// After any other event, an idle listener gets all statements for this long. It needs them to
+/// check that the responses to its queries are current.
 const AWAKE_FOR: Duration = Duration::from_secs(3);
 
-/// The pace of one listener's stream.
+/// The timers that decide when one listener's stream sends statements and keep-alive events.
 pub(super) struct Pace {
     is_idle: bool,
     awake_until: Instant,
@@ -25,7 +25,7 @@ impl Pace {
         Self { is_idle, awake_until: now + AWAKE_FOR, statements_due: now }
     }
 
-    /// How long the stream may be silent.
+    /// Returns how long the stream may stay silent before it sends `alive`.
     pub(super) fn silence(&self) -> Duration {
         if self.is_idle { IDLE_STATEMENTS_EVERY + AWAKE_FOR } else { ALIVE_EVERY }
     }

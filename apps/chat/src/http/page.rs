@@ -1,5 +1,5 @@
-//! The page: files that were built from `web/` and compiled into the program. Nothing is read from
-//! a disk, so no path leads out.
+//! Serves the web app, whose files are built from `web/` and embedded in the binary. Nothing is
+//! read from disk, so path traversal is impossible.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
@@ -12,19 +12,19 @@ use rust_embed::RustEmbed;
 #[allow_missing = true]
 struct Dist;
 
-/// Files below this have a digest in their names: what a name stands for never changes.
+/// Files in this directory have a content hash in their names, so they can be cached forever.
 const HASHED: &str = "assets/";
 const FOR_EVER: &str = "public, max-age=31536000, immutable";
 const ASK_EACH_TIME: &str = "no-cache";
-/// The page's build puts compressed files beside the plain ones: codings with their endings, the
-/// smaller first. Browsers offer Brotli over HTTPS and on their own machine only.
+/// The content encodings and file extensions of the precompressed files, with the smaller encoding
+/// first. Browsers accept Brotli only over HTTPS and on localhost.
 const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 pub(crate) fn about() -> Route {
     Route::text("The page", "text/html")
 }
 
-/// Whatever no other route serves.
+/// Serves a file of the web app. It is the fallback for every path that no other route matches.
 pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = match uri.path() {
         "/" => "index.html",
@@ -60,7 +60,7 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
     if is_known {
         return (StatusCode::NOT_MODIFIED, head, vary, ()).into_response();
     }
-    // Without a copy: the bytes are part of the program.
+    // Serve embedded bytes without copying them.
     let body = match file.data {
         std::borrow::Cow::Borrowed(bytes) => Body::from(bytes),
         std::borrow::Cow::Owned(bytes) => Body::from(bytes),
@@ -68,14 +68,14 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
     (head, vary, coding, body).into_response()
 }
 
-/// Where a link leads whose `#` a mail program wrote as `%23`, or a second one as `%2523`. The
-/// address is relative, since the page may be below a proxy's path.
+/// Returns the redirect target for a link whose `#` was encoded as `%23`, or twice as `%2523`, by a
+/// mail program. The target is relative, because a proxy may serve the web app under a path prefix.
 fn with_fragment(path: &str) -> Option<String> {
     let fragment = path.strip_prefix("/%")?.trim_start_matches("25").strip_prefix("23")?;
     Some(format!("./{}#{fragment}", "../".repeat(fragment.matches('/').count())))
 }
 
-/// Whether the browser names this coding, and not with the weight 0, which refuses it.
+/// Returns true if `Accept-Encoding` lists this encoding with a weight other than 0.
 fn is_accepted(headers: &HeaderMap, coding: &str) -> bool {
     items(headers, header::ACCEPT_ENCODING).any(|item| {
         let (name, weight) = item.split_once(';').unwrap_or((item, ""));
@@ -84,14 +84,15 @@ fn is_accepted(headers: &HeaderMap, coding: &str) -> bool {
     })
 }
 
-/// The items of a header that is a list, over all its lines.
+/// Returns the items of a comma-separated header, across all occurrences of the header.
 fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
     let lists = headers.get_all(name).into_iter().filter_map(|list| list.to_str().ok());
     lists.flat_map(|list| list.split(',')).map(str::trim)
 }
 
-/// Whether the browser, or a cache before it, has what this tag stands for. It may name several,
-/// and a proxy that compresses calls them weak.
+/// Returns true if `If-None-Match` matches this entity tag, so the browser or a cache already has
+/// the file. The header may list several tags, and a compressing proxy may have marked them as
+/// weak.
 fn is_known(headers: &HeaderMap, tag: &str) -> bool {
     items(headers, header::IF_NONE_MATCH)
         .any(|one| one == "*" || one.strip_prefix("W/").unwrap_or(one) == tag)

@@ -1,4 +1,4 @@
-//! Who is who, and where a session stands.
+//! Routes that look up a user, or the next nonce of a session.
 
 use super::door::Inside;
 use super::extract::{Segment, key};
@@ -10,7 +10,7 @@ use outvote_node::schema::{self, count, hexadecimal, object, text};
 use outvote_node::{ApiError, NodeHandle, Route};
 use serde_json::{Value, json};
 
-/// What stands for a key in a path.
+/// The OpenAPI description of the `key` path parameter.
 const KEY: &str = "a public key, 64 hexadecimal digits";
 
 fn identity_schema() -> Value {

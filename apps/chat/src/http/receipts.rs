@@ -1,5 +1,5 @@
-//! Receipts by their place. A receipt holds what was said, so a person who may not read a room gets
-//! none of it either.
+//! The route that returns a receipt by block and position. A receipt contains the message, so only
+//! users who may read the room can fetch it.
 
 use super::door::is_by_invitation;
 use super::error::{ask, ask_bytes, from_client};
@@ -30,18 +30,19 @@ pub(crate) fn about() -> Route {
         .query("question", QUESTION, text())
 }
 
-/// How long the receipt of a block is waited for that this replica has executed: the others have
-/// it, too, or in a moment.
+/// How long to wait for a receipt from a block that this replica has already executed. The other
+/// replicas should have executed it too, or will shortly.
 const EXECUTED_PATIENCE: Duration = Duration::from_secs(1);
 
-/// The query for a receipt.
+/// The URL parameters of a request for a receipt.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReceiptQuery {
     sequence: u64,
     position: u32,
     reader: Option<String>,
-    /// For a message that is not for all: a signed question for entries among which it stands.
+    /// For a message that is not public, a signed `Entries` query whose response includes the
+    /// message.
     question: Option<String>,
 }
 
@@ -59,7 +60,8 @@ pub(crate) async fn receipt(
         None => Vec::new(),
     };
     let is_proven = !payloads.is_empty();
-    // G34: blocks from before the fifth rules show what was said in open rooms.
+    // G34: require authentication even for public rooms, because blocks from before rules version 5
+    // do not conceal their messages.
     let is_for_anybody = !is_by_invitation(&handle).await;
     if !is_for_anybody && query.question.is_none() {
         let hint = "add `question`: a signed one for the entries among which the message stands";
@@ -73,7 +75,8 @@ pub(crate) async fn receipt(
     };
     let client = gateway.client().await?;
     let asking = client.receipt_of(block, query.position, payloads);
-    // A place that is empty here will not be filled elsewhere.
+    // If this replica has executed the block, a missing receipt will not appear later, so use the
+    // shorter timeout.
     let me = handle.report().replicas.into_iter().find(|replica| replica.id == handle.me().0);
     let is_executed = me.is_some_and(|me| me.executed >= block.0);
     let patience = if is_executed { EXECUTED_PATIENCE } else { RECEIPT_PATIENCE };
@@ -87,14 +90,15 @@ pub(crate) async fn receipt(
     {
         return Ok(axum::Json(receipt));
     }
-    // It reads the same whether nothing stands there or something that is not for all.
+    // Return the same error for a missing receipt as for one that the caller may not see.
     let message = format!("there is no receipt for position {} of block {}", query.position, query.sequence);
     let hint = "take sequence and position from the message, or ask again in a moment; what is for members takes a signed `question`";
     Err(ApiError::new(StatusCode::NOT_FOUND, "no-receipt", message, hint))
 }
 
-/// What the operation may say that posted this entry, if the question was answered with it. Whoever
-/// was shown the entry may have its receipt.
+/// Runs the caller's `Entries` query and, if the response includes the entry at this position,
+/// returns the possible payloads of the operation that posted it. Anybody who may read an entry may
+/// fetch its receipt.
 async fn shown_to_asker(
     handle: &NodeHandle,
     question: Vec<u8>,
@@ -114,7 +118,8 @@ async fn shown_to_asker(
     Ok(entry.map(|entry| entry.payloads(&room)).unwrap_or_default())
 }
 
-/// The same check as for a page of the room's history, by the state as it is now.
+/// Returns true if `reader` may see the receipt. It applies the access check for the room's history
+/// to the current state.
 async fn is_for(reader: Option<PublicKey>, receipt: &Receipt, handle: &NodeHandle) -> Result<bool, ApiError> {
     let operation = &receipt.operation;
     let Some(room) = room_of(&operation.payload.0, operation.query) else { return Ok(true) };
@@ -126,12 +131,12 @@ async fn is_for(reader: Option<PublicKey>, receipt: &Receipt, handle: &NodeHandl
     }
 }
 
-/// The room that an operation or an ordered question is about.
+/// Returns the room that an operation or an ordered query refers to.
 fn room_of(payload: &[u8], is_question: bool) -> Option<String> {
     if is_question {
         return match ChatQuestion::decode(payload).ok()? {
             ChatQuestion::Members { room, .. } | ChatQuestion::History { room, .. } => Some(room),
-            // These are answered to everybody; which rooms somebody is in is checked where rooms
+            // The other queries are public. Access to a user's list of rooms is checked where rooms
             // are listed.
             _ => None,
         };

@@ -1,4 +1,4 @@
-//! Signed requests, and what came of them with its receipt.
+//! The route that submits a signed request, and returns its outcome and receipt.
 
 use super::changes::person_of;
 use super::extract::Json;
@@ -15,10 +15,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// How long the receipt of a committed operation is waited for: the replicas have it, some of them
-/// may still execute.
+/// How long to wait for the receipt of a committed operation. Some replicas may still be executing
+/// its block.
 pub(super) const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
-/// How long the receipt of a rejected one is: a request that no block executed has none.
+/// How long to wait for the receipt of a rejected operation. It is short, because a request that
+/// was never executed has no receipt.
 const REJECTED_RECEIPT_PATIENCE: Duration = Duration::from_secs(1);
 
 pub(super) fn receipt_schema() -> Value {
@@ -52,7 +53,7 @@ pub(crate) fn about_submit() -> Route {
     Route::new(about, json!({"oneOf": [committed, rejected, pending]})).body(object(&[("request", request)]))
 }
 
-/// The body of a submission.
+/// The JSON body of `POST /api/v1/submit`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Submission {
@@ -84,7 +85,7 @@ pub(crate) async fn submit(
         matches!(ChatOperation::decode(&operation.payload), Ok(ChatOperation::OpenDirect { .. }))
     });
     let by = if opens_direct { person_of(gateway.handle(), session).await } else { session };
-    // Blocks leave out rooms and people, which whoever has the request knows.
+    // Results omit rooms and users, so restore them from the request.
     let completed = |index: usize, answer: &Answer| {
         let operation = asked.get(index).filter(|operation| !operation.query);
         let operation = operation.and_then(|operation| ChatOperation::decode(&operation.payload).ok());
@@ -119,7 +120,8 @@ pub(crate) async fn submit(
     }))
 }
 
-/// The receipt of a request's first operation, if it can be had in time.
+/// Fetches the receipt of a request's first operation, or returns `None` if that fails or times
+/// out.
 async fn receipt_of(
     client: &Client,
     ticket: Ticket,
@@ -129,7 +131,7 @@ async fn receipt_of(
     tokio::time::timeout(patience, client.receipt_knowing(ticket, 0, said)).await.ok()?.ok()
 }
 
-/// An answer as JSON: the chat's own, or `{"kind":"refused","code","message"}`.
+/// Converts a result to JSON. A rejection becomes `{"kind":"refused","code","message"}`.
 fn shown(answer: &Answer) -> Value {
     match ChatAnswer::parse(answer) {
         Ok(answer) => json!(answer),

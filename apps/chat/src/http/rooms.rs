@@ -1,4 +1,4 @@
-//! Rooms, members and messages, as this replica sees them.
+//! REST routes for rooms, members and messages. They return this replica's own, unsigned view.
 
 use super::door::Inside;
 use super::error::unexpected;
@@ -11,9 +11,10 @@ use outvote_node::{ApiError, Route};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// What stands for a room in a path.
+/// The OpenAPI description of the `room` path parameter.
 const ROOM: &str = "the room's name, percent-encoded; `.` and `..` with %01 before them";
-/// Older pages name their key.
+/// The OpenAPI description of the unauthenticated key parameter that older versions of the web app
+/// send.
 pub(super) const READER: &str =
     "a key in hexadecimal, which proves nothing; what is for members is answered by /api/v1/ask";
 const LIMIT: &str = "at most so many; a page holds 500, which 0 and all above stand for, too";
@@ -40,7 +41,7 @@ pub(crate) fn about_list() -> Route {
         .query("limit", LIMIT, up_to(u32::MAX.into()))
 }
 
-/// The query of the list of rooms.
+/// The URL parameters for listing rooms.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RoomsQuery {
@@ -67,8 +68,8 @@ pub(crate) fn about_one() -> Route {
     )
 }
 
-/// The query of one room. What is told of public rooms is for everybody, and of closed ones nothing
-/// is, so the reader makes no difference here.
+/// The URL parameters for fetching one room. `reader` has no effect, because this route shows
+/// public rooms to all callers and private rooms to none.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RoomQuery {
@@ -98,7 +99,7 @@ pub(crate) fn about_members() -> Route {
         .query("limit", LIMIT, up_to(u32::MAX.into()))
 }
 
-/// The query of the members of a room.
+/// The URL parameters for listing a room's members.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MembersQuery {
@@ -134,12 +135,12 @@ pub(crate) fn about_messages() -> Route {
         .query("reader", READER, schema::key())
 }
 
-/// The query of a page of messages.
+/// The URL parameters for fetching a page of messages.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MessagesQuery {
     before: Option<u64>,
-    /// -1 stands for the place before the first message.
+    /// Returns only messages after this index. Use -1 to start from the first message.
     after: Option<i64>,
     #[serde(default)]
     limit: u32,

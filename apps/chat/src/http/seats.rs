@@ -1,23 +1,25 @@
-//! Who may listen to the events: so many at once, and nobody for good where most come from.
+//! Limits the number of event stream listeners, and keeps a few IP addresses from occupying all
+//! slots.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 use std::net::IpAddr;
 use tokio::sync::oneshot;
 
-/// Listeners of one replica at most: half of the connections that a node's HTTP side has, so that
-/// they never take all places.
+/// The maximum number of listeners per replica. It is half of the node's HTTP connection limit, so
+/// that streams cannot starve other requests.
 pub(crate) const LISTENERS_MAX: usize = 512;
 
-/// Ends when somebody else has the place. It is given back when this is dropped.
+/// A listener's slot. It resolves when the listener is evicted, and dropping it frees the slot.
 pub(crate) type Seat = oneshot::Receiver<Infallible>;
 
-/// The places that are taken from each address, the oldest first.
+/// The occupied slots of each IP address, oldest first.
 #[derive(Debug, Default)]
 pub(crate) struct Seats(BTreeMap<IpAddr, VecDeque<oneshot::Sender<Infallible>>>);
 
 impl Seats {
-    /// A place for somebody from there, unless all are taken and nobody has to give way.
+    /// Takes a slot for a listener from this address. Returns `None` if all slots are taken and no
+    /// listener can be evicted.
     pub(crate) fn take(&mut self, from: IpAddr) -> Option<Seat> {
         self.0.retain(|_, taken| {
             taken.retain(|seat| !seat.is_closed());
@@ -32,9 +34,10 @@ impl Seats {
         Some(seat)
     }
 
-    /// B1: where most listen, the first one gives way to somebody whose address has fewer by two at
-    /// least. Two addresses could else have all places for good. This machine gives way to nobody:
-    /// a proxy passes everybody on from there.
+    /// B1: evicts the oldest listener of the address with the most listeners, if that address has
+    /// at least two more than `from`. Without eviction, two addresses could hold all slots forever.
+    /// Loopback listeners are never evicted, because a local proxy forwards all of its users from
+    /// that address.
     fn make_room(&mut self, from: IpAddr) -> bool {
         let own = self.0.get(&from).map_or(0, VecDeque::len);
         let others = self.0.iter_mut().filter(|(other, _)| !other.is_loopback());

@@ -1,5 +1,5 @@
-//! A demonstration begins again: with an empty chat and fresh keys, so that no lost vote is
-//! missing. It can be announced first, and until it is due anybody may keep the chat.
+//! Resets the demo to an empty chat. The replicas get new keys, so that the loss of their old votes
+//! is harmless. A reset can be announced in advance, and anybody can cancel it until it happens.
 
 use super::ask::bytes;
 use super::error::{ask, ask_bytes, unexpected};
@@ -17,13 +17,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The question that an owner signs for this has a mark behind all that can be read: with what
-/// they sign to read the Lobby nobody ends the chat.
+/// The special read position in the signed query that authorises a reset. It is beyond any real
+/// index, so an owner's ordinary query for the lobby cannot be replayed to reset the chat.
 const BEHIND_ALL: u64 = (1 << 53) - 1;
-/// How long before it an announcement may come.
+/// The maximum delay between announcing and performing a reset, in seconds.
 const WAIT_MAX_S: u64 = 60;
 
-/// Who wants it, and when.
+/// A reset request: the owner's signed query, and the delay before the reset.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Wish {
@@ -42,9 +42,11 @@ pub(crate) fn about() -> Route {
     Route::new("Deletes a demonstration's chat and begins again", answer).body(wish)
 }
 
-/// `POST /api/v1/start-over`: `outvote demo`, which watches over the replicas, does it.
+/// `POST /api/v1/start-over`: requests a reset, which the supervising `outvote demo` process
+/// performs.
 ///
-/// F-W04: the body is JSON, if an empty object, since a form on a foreign page can send none.
+/// F-W04: the body must be JSON, even if it is only an empty object, because a form on another site
+/// cannot send JSON.
 pub(crate) async fn start_over(
     State(handle): State<NodeHandle>,
     Json(wish): Json<Wish>,
@@ -65,7 +67,8 @@ pub(crate) fn about_keep() -> Route {
     Route::new(about, object(&[("called_off", flag())])).body(object(&[]))
 }
 
-/// `POST /api/v1/keep-chat`. W04: the body is an empty JSON object.
+/// `POST /api/v1/keep-chat`: cancels an announced reset. W04: the body must be an empty JSON
+/// object.
 pub(crate) async fn keep(
     State(handle): State<NodeHandle>,
     Json(Nothing {}): Json<Nothing>,
@@ -75,7 +78,7 @@ pub(crate) async fn keep(
     Ok(axum::Json(json!({"called_off": is_called_off})))
 }
 
-/// The folder that the replicas of this demonstration share.
+/// Returns the directory that the demo's replicas share. Fails if this cluster is not a demo.
 fn folder(handle: &NodeHandle) -> Result<PathBuf, ApiError> {
     if !handle.committee().committee.demo {
         let hint = "start `outvote demo`, whose chat is there to be deleted";
@@ -90,17 +93,18 @@ fn cannot_write(folder: &Path, error: &io::Error) -> ApiError {
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "cannot-write", message, hint)
 }
 
-/// All messages go, so it is for whoever has the last word in the Lobby; while nobody has, for all.
-/// Gives the name of the owner who signed, or none.
+/// Authorises a reset. It deletes all messages, so an owner of the lobby must sign the request,
+/// unless the lobby has no owner yet. Returns the signing owner's name, or an empty string if no
+/// signature was needed.
 async fn owner(handle: &NodeHandle, wish: Wish) -> Result<String, ApiError> {
     let lobby = ChatQuestion::Summary { mark: ReadMark { room: LOBBY.into(), next: BEHIND_ALL } };
     let owners = match ask(handle, &lobby).await {
         Ok(ChatAnswer::Summary { summary }) if summary.owners.is_empty() => return Ok(String::new()),
         Ok(ChatAnswer::Summary { summary }) => summary.owners,
         Ok(_) => return Err(unexpected()),
-        // A demonstration of 0.1.0 has the first rules for a second, and they know no owners.
+        // A demo from release 0.1.0 briefly runs rules version 1, which has no lobby owners.
         Err(error) if error.code() == "bad-operation" => return Ok(String::new()),
-        // A closed Lobby tells its members alone whose it is.
+        // A private lobby reveals its owners only to its members.
         Err(error) if error.code() == "no-such-room" => Vec::new(),
         Err(error) => return Err(error),
     };
@@ -110,7 +114,8 @@ async fn owner(handle: &NodeHandle, wish: Wish) -> Result<String, ApiError> {
             && *wished == *lobby.encode()
         {
             match ask_bytes(handle, question).await {
-                // The first person of a chat owns the Lobby without being in it.
+                // Check the list of owners rather than the caller's role, because the first user
+                // owns the lobby without being a member.
                 Ok((_, ChatAnswer::Summary { summary })) => {
                     if let Some(owner) = summary.owners.into_iter().find(|owner| owner.key == reader) {
                         return Ok(owner.name);

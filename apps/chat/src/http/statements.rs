@@ -1,4 +1,4 @@
-//! `GET /api/v1/statements`: what each replica says of itself, under its own signature.
+//! `GET /api/v1/statements`: returns each replica's signed statement of its own status.
 
 use super::answers::{in_one_of, json_response};
 use super::error::stopping;
@@ -18,11 +18,13 @@ use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
 
-/// How long a replica's statement is waited for: the others' grow old meanwhile.
+/// How long to wait for a replica's statement. It is short, because the other statements become
+/// stale in the meantime.
 const PATIENCE: Duration = Duration::from_millis(400);
-/// For so long after they were asked for, statements without a challenge serve everybody.
+/// How long statements without a challenge are cached for all callers, measured from when they were
+/// requested.
 const SHARED_FOR: Duration = Duration::from_millis(450);
-/// Challenges that are out with the replicas at once (B1).
+/// The maximum number of challenges that can be in flight to the replicas at once (B1).
 const UNDER_WAY_MAX: usize = 128;
 
 pub(crate) fn about() -> Route {
@@ -35,7 +37,7 @@ pub(crate) fn about() -> Route {
     )
 }
 
-/// The query for statements.
+/// The URL parameters of a request for statements.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StatementsQuery {
@@ -60,13 +62,13 @@ pub(crate) async fn statements(
     Ok(json_response(in_one_of(&places, asking).await?.into()))
 }
 
-/// Collects statements.
+/// Collects the replicas' signed status statements.
 #[derive(Clone)]
 pub(crate) struct Statements {
     handle: NodeHandle,
     gateway: Gateway,
     places: Arc<Semaphore>,
-    /// The last ones without a challenge, and when they were asked for.
+    /// The cached statements without a challenge, and the time at which they were requested.
     latest: Arc<Mutex<Option<(Instant, String)>>>,
 }
 
@@ -76,15 +78,16 @@ impl Statements {
         Self { handle: handle.clone(), gateway: gateway.clone(), places, latest: Arc::default() }
     }
 
-    /// New ones without a challenge, as JSON. One round serves all who ask meanwhile.
+    /// Returns recent statements without a challenge, as JSON. Concurrent callers share one round
+    /// of requests.
     pub(super) async fn shared(&self) -> Result<String, ApiError> {
         let mut latest = Arc::clone(&self.latest).lock_owned().await;
         if let Some((_, json)) = latest.as_ref().filter(|(asked_at, _)| asked_at.elapsed() < SHARED_FOR) {
             return Ok(json.clone());
         }
         let (client, statements) = (self.gateway.client_for_all().await?, self.clone());
-        // The round goes on when its caller hangs up: else a crowd that does so would leave the
-        // listeners without any.
+        // Spawn a task, so that the round finishes even if this caller disconnects. Otherwise,
+        // callers that keep disconnecting could starve the listeners of statements.
         let round = tokio::spawn(async move {
             let (asked_at, json) = (Instant::now(), statements.collect(&client, Challenge::default()).await);
             *latest = Some((asked_at, json.clone()));
@@ -93,13 +96,14 @@ impl Statements {
         round.await.map_err(|_| stopping())
     }
 
-    /// The statements of all who give one in time, as JSON. Each of them holds: the client checks
-    /// them, so that no liar makes this replica look like one.
+    /// Returns the statements of all replicas that respond in time, as JSON. The client verifies
+    /// each signature, so a liar cannot make this replica appear to relay forgeries.
     async fn collect(&self, client: &Client, challenge: Challenge) -> String {
         let members = (0..).map(ReplicaId).take(client.committee().committee.members.len());
         let others = members.filter(|replica| *replica != self.handle.me());
         let told = join_all(others.map(|other| timeout(PATIENCE, client.statement(other, challenge)))).await;
-        // Its own takes no link, so a replica that is cut off can say so.
+        // This replica's own statement needs no network, so it can still report that it is
+        // partitioned.
         let all: Vec<_> =
             told.into_iter().flatten().flatten().chain(self.handle.statement(challenge)).collect();
         json!({"statements": all}).to_string()

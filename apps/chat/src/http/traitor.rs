@@ -1,4 +1,4 @@
-//! Makes a replica of a demonstration cluster lie, or stop lying.
+//! The route that makes a replica in the demo start or stop lying.
 
 use super::error::from_client;
 use super::extract::Json;
@@ -13,13 +13,13 @@ use outvote_types::ReplicaId;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The longest name of a behaviour that is passed on.
+/// The maximum length of a behaviour's name in bytes.
 const MAX_BEHAVIOUR_BYTES: usize = 64;
 
-/// What ends a lie.
+/// The behaviour that makes a replica stop lying.
 const HONEST: &str = "honest";
 
-/// Who is to do what.
+/// The request body: a replica, and the behaviour that it should adopt.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Wish {
@@ -76,7 +76,8 @@ fn one_too_many(refusal: LiarRefusal) -> ApiError {
     ApiError::new(StatusCode::CONFLICT, "one-too-many", refusal.why, refusal.cure)
 }
 
-/// Refuses what `/openapi.json` does not name, whatever the replicas do meanwhile.
+/// Rejects a behaviour that `/openapi.json` does not list. The check is local, so it does not
+/// depend on the replicas' state.
 fn check_name(name: &str) -> Result<(), ApiError> {
     let shape = behaviour();
     let words: Vec<&str> =
@@ -88,7 +89,8 @@ fn check_name(name: &str) -> Result<(), ApiError> {
     Err(ApiError::bad_input(message, "see `outvote traitor --help`"))
 }
 
-/// What each replica says of itself now, and the proofs that this one holds.
+/// Builds a cluster report from each replica's current report on itself, plus the evidence that
+/// this replica holds.
 async fn report(gateway: &Gateway, client: &Client) -> Value {
     let report = gateway.report();
     let replicas = report.replicas.iter().map(|entry| async {
@@ -96,7 +98,7 @@ async fn report(gateway: &Gateway, client: &Client) -> Value {
         let told: Option<Value> = told.and_then(|told| serde_json::from_str(&told).ok());
         told.map_or(json!({"id": entry.id, "reachable": false}), |told| {
             let mut own = told["replicas"][usize::from(entry.id)].clone();
-            // A liar may say anything, and is no other replica for it.
+            // Overwrite the reported ID, so that a liar cannot pose as another replica.
             if let Value::Object(fields) = &mut own {
                 fields.insert("id".into(), entry.id.into());
             }

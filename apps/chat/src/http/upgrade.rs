@@ -1,10 +1,12 @@
-//! Gathers the members' approvals of newer rules, without anybody's help.
+//! Collects the replicas' approvals of a newer rules version automatically.
 //!
-//! A replica that can follow newer rules than the chat has submits an operation that carries its
-//! approval. All replicas refuse it, as programs do that do not know it, yet it stands in a block.
-//! So every new replica reads there who else can follow, and as soon as the approvals suffice one
-//! of them submits them all. Nothing of this is state: after a restart it begins anew, and whoever
-//! knows more answers.
+//! A replica that supports a newer rules version than the chat uses submits a `UseRules` operation
+//! with its own approval. All replicas reject that operation, as older programs do, but it is still
+//! recorded in a block. Upgraded replicas thus learn from the blocks which others have approved,
+//! and once the approvals are sufficient, one of them submits them all together.
+//!
+//! None of this is persisted. A restarted replica submits its own approval again, and a replica
+//! that knows more approvals responds by submitting them.
 
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
@@ -21,24 +23,30 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
-/// How long each replica lets those before it speak first, times its number.
+/// A replica waits this long, multiplied by its ID, before submitting, so that replicas with lower
+/// IDs go first.
 const TURN: Duration = Duration::from_millis(40);
-/// How soon what was submitted and does not stand in a block is submitted again: later each time,
-/// up to the second.
+/// The initial and the maximum delay before resubmitting approvals that have not appeared in a
+/// block. The delay doubles each time.
 const AGAIN_AFTER: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(600)];
-/// So often a replica answers at once what another one said.
+/// After this many submissions, a replica no longer responds immediately to other replicas'
+/// approvals.
 const QUICK_ANSWERS: u32 = 16;
-/// How often it is looked whether the approvals are old enough for a quorum to go on alone.
+/// How often to check whether the approvals are old enough for a quorum to upgrade without the
+/// remaining replicas.
 const LOOK_EVERY: Duration = Duration::from_secs(3600);
-/// Operations of a block that are looked at at most: anybody may submit what looks like approvals.
+/// The maximum number of `UseRules` operations examined per block, because anybody can submit fake
+/// approvals.
 const READ_AT_ONCE: usize = 256;
 
-/// Begins to gather for the rules that do not hold yet, one after the other: older members may know
-/// some of them. Then this machine's owner is let in. Ends with the node.
+/// Starts a task that collects approvals for each newer rules version in turn, since older replicas
+/// may support only some of them. The task then registers this replica's owner link. It ends at the
+/// latest when the node stops.
 pub(crate) fn start(handle: &NodeHandle) {
     let handle = handle.clone();
     tokio::spawn(async move {
-        // Approvals end with their epoch, and a newcomer has none to give before its own.
+        // Restart in each epoch, because approvals are valid for only one epoch and a joining node
+        // cannot approve until it is a member.
         loop {
             let (epoch, place) = (handle.committee().committee.epoch(), handle.place());
             let gathering = async {
@@ -47,7 +55,8 @@ pub(crate) fn start(handle: &NodeHandle) {
                         gathering.run(&handle).await;
                     }
                 }
-                // A member is done: rules that hold stay.
+                // A committee member is finished, because upgrades are permanent. A non-member
+                // waits here for the next epoch.
                 if place.is_none() {
                     let mut blocks = handle.executed();
                     while blocks.next().await.is_some() {}
@@ -63,21 +72,21 @@ pub(crate) fn start(handle: &NodeHandle) {
 }
 
 struct Gathering {
-    /// Which rules.
+    /// The rules version for which approvals are being collected.
     version: u16,
     statement: Digest,
     members: Members,
-    /// The earliest approval of each member that is known.
+    /// The earliest known approval of each replica.
     known: BTreeMap<ReplicaId, GivenApproval>,
-    /// Whose approvals stand together in one operation that all can read.
+    /// The replicas whose approvals were in the most recent `UseRules` operation in the log.
     told: BTreeSet<ReplicaId>,
-    /// How long to wait before saying it again.
+    /// The current delay before the next resubmission.
     pause: Duration,
-    /// The session in which this is submitted.
+    /// The key of the client session that submits the approvals.
     key: Arc<KeyPair>,
-    /// How often that was done.
+    /// The number of submissions so far.
     submitted: u32,
-    /// What submits it, as long as it is used often.
+    /// The client for submissions. It is kept connected only while submissions are frequent.
     client: Option<Client>,
 }
 
@@ -92,7 +101,7 @@ impl Gathering {
             known: BTreeMap::from([(own.replica, own)]),
             told: BTreeSet::new(),
             pause: AGAIN_AFTER[0],
-            // Anybody may submit approvals: they speak for themselves.
+            // A random session key suffices, because each approval carries its own signature.
             key: Arc::new(KeyPair::generate().ok()?),
             submitted: 0,
             client: None,
@@ -118,9 +127,11 @@ impl Gathering {
                 }
             };
             match block {
-                // What another one said may lack something: that is said when it is our turn.
+                // The approvals in this block may be incomplete, so schedule a submission for this
+                // replica's turn.
                 Some(Ok(block)) if self.read(&block) => {
-                    // B3: anybody may repeat an old approval, and have it answered.
+                    // B3: rate-limit the responses, because anybody can replay an old approval to
+                    // provoke one.
                     let is_quick = self.submitted < QUICK_ANSWERS;
                     next = Instant::now() + if is_quick { turn } else { AGAIN_AFTER[0] * 10 + turn };
                 }
@@ -130,7 +141,8 @@ impl Gathering {
         }
     }
 
-    /// Says what is known, if others lack some of it or it suffices, and how long to wait then.
+    /// Submits the known approvals if the log lacks some of them or if they are sufficient. Returns
+    /// the delay until the next attempt.
     async fn speak(&mut self, handle: &NodeHandle) -> Duration {
         let has_news = self.known.keys().any(|member| !self.told.contains(member));
         if !has_news && !self.is_due() {
@@ -148,7 +160,7 @@ impl Gathering {
         pause
     }
 
-    /// Takes in the approvals that stand in a block; says whether there were any.
+    /// Records the valid approvals in a block, and returns true if there were any.
     fn read(&mut self, block: &ExecutedBlock) -> bool {
         let mut has_any = false;
         for payload in block.payloads().filter(|payload| is_switch(payload)).take(READ_AT_ONCE) {
@@ -171,8 +183,8 @@ impl Gathering {
                 }
             }
             has_any |= !told.is_empty();
-            // A replica that has just begun says less than was said before: then it is to hear the
-            // rest.
+            // Replace the set rather than extend it. A restarted replica submits fewer approvals
+            // than before, and must be sent the rest again.
             if !told.is_empty() {
                 self.told = told;
                 self.pause = AGAIN_AFTER[0];
@@ -181,8 +193,8 @@ impl Gathering {
         has_any
     }
 
-    /// What is to be said: all that is known, or where some cannot follow those who have waited
-    /// long enough.
+    /// Returns the approvals to submit: all known ones or, if some replicas have not approved, a
+    /// sufficient set of week-old ones.
     fn approvals(&self) -> Vec<GivenApproval> {
         let all: Vec<GivenApproval> = self.known.values().copied().collect();
         let now = wall();
@@ -215,7 +227,7 @@ impl Gathering {
         submitted.map(drop)
     }
 
-    /// Whether these rules hold here, or newer ones.
+    /// Returns true if this replica's chat already uses this rules version or a newer one.
     async fn holds(&self, handle: &NodeHandle) -> bool {
         let Some((_, answer)) = handle.query(ChatQuestion::Rules {}.encode()).await else {
             return false;
@@ -224,7 +236,8 @@ impl Gathering {
     }
 }
 
-/// Looks at the first byte alone: most operations are something else.
+/// Returns true if a payload is a `UseRules` operation. It checks only the variant byte, to avoid
+/// decoding all other operations.
 fn is_switch(payload: &[u8]) -> bool {
     payload.first() == Some(&7)
 }

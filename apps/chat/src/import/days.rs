@@ -1,32 +1,36 @@
-//! On which day each line of a log was said, where its lines name the hour alone.
+//! Infers the date of each line in a log whose lines have only a time of day.
 
 use super::log_time::{LogDay, LogTime};
 
-/// Clocks are set back by this many minutes, and lines come late by less.
+/// A backward jump of up to this many minutes stays on the same day. It covers the end of daylight
+/// saving time, and delayed lines.
 pub(super) const BACK_MAX: u16 = 60;
-/// A clock that falls by more than half a day has passed midnight.
+/// Half a day in minutes. A larger backward jump means that the log has passed midnight.
 pub(super) const HALF_A_DAY: u16 = 12 * 60;
 
-/// The day where a reader of a log stands.
+/// Tracks the current date while a log is being read.
 #[derive(Debug, Default)]
 pub(super) struct Days {
     day: Option<LogDay>,
-    /// The minute of the last line below the line that named the day.
+    /// The time of the previous line in minutes since midnight, or `None` directly after a date
+    /// header.
     last: Option<u16>,
 }
 
 impl Days {
-    /// A line names the day of those below it, or says that there is a new one and not which.
+    /// Sets the date for the following lines. `None` means that a new day began but its date is
+    /// unknown.
     pub(super) fn begin(&mut self, day: Option<LogDay>) {
         *self = Self { day, last: None };
     }
 
-    /// A time on the day that was named last.
+    /// Combines a time of day with the current date.
     pub(super) fn now(&self, time: LogTime) -> LogTime {
         LogTime { day: self.day, ..time }
     }
 
-    /// The time of the next line, with its day.
+    /// Returns the next line's time with its date, and advances the date if the log has passed
+    /// midnight.
     pub(super) fn date(&mut self, time: LogTime) -> LogTime {
         let now = time.minutes();
         if let Some(day) = time.day {
@@ -35,7 +39,7 @@ impl Days {
             match self.last.unwrap_or(0).saturating_sub(now) {
                 0..=BACK_MAX => {}
                 back if back > HALF_A_DAY => self.day = self.day.and_then(LogDay::next),
-                // Another day, and nothing says which.
+                // The jump suggests a different day, but its date cannot be inferred.
                 _ => self.day = None,
             }
         }
@@ -43,7 +47,8 @@ impl Days {
         self.now(time)
     }
 
-    /// Clients that write no year name it where the log begins.
+    /// Infers a missing year from the previous date. IRC clients that omit the year still write it
+    /// at the start of the log.
     fn with_year(&self, day: LogDay) -> LogDay {
         let Some((year, before)) = self.day.and_then(|before| Some((before.year?, before))) else {
             return day;

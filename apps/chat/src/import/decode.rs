@@ -1,17 +1,17 @@
-//! The bytes of logs as text.
+//! Decodes a log file's bytes into text, and strips formatting codes.
 
 use encoding_rs::{Encoding, WINDOWS_1252};
 use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
 use std::io::{BufReader, Read};
 
-/// A log's bytes in UTF-8, as far as the log says what it is.
+/// A reader that transcodes a log to UTF-8, if the log's encoding is known.
 pub type Decoded<R> = BufReader<DecodeReaderBytes<R, Vec<u8>>>;
 
-/// Reads a log in the encoding of this name, such as `koi8-r`. Without one, a byte order mark tells
-/// UTF-8 from UTF-16, and bytes without a mark are left as they are.
+/// Wraps a reader to decode the named encoding, such as `koi8-r`. If no encoding is named, a byte
+/// order mark selects UTF-8 or UTF-16, and input without such a mark is passed through unchanged.
 ///
 /// # Errors
-/// The name, when no encoding has it.
+/// Fails if the encoding is unknown. The error is the encoding's name.
 pub fn decoded<R: Read>(reader: R, encoding: Option<&str>) -> Result<Decoded<R>, String> {
     let named = |label: &str| Encoding::for_label(label.as_bytes()).ok_or_else(|| label.to_string());
     let encoding = encoding.map(named).transpose()?;
@@ -20,8 +20,8 @@ pub fn decoded<R: Read>(reader: R, encoding: Option<&str>) -> Result<Decoded<R>,
     Ok(BufReader::new(builder.build(reader)))
 }
 
-/// A line's text, and whether some of it is no UTF-8 and was taken for Windows-1252, which has
-/// Latin-1 in it. Old logs mix both.
+/// Decodes a line as UTF-8, and any invalid bytes as Windows-1252 (a superset of Latin-1), since
+/// old logs mix both. The flag is true if the fallback was used.
 pub(super) fn text_of(bytes: &[u8]) -> (String, bool) {
     let (mut text, mut is_guess) = (String::with_capacity(bytes.len()), false);
     for chunk in bytes.utf8_chunks() {
@@ -31,11 +31,11 @@ pub(super) fn text_of(bytes: &[u8]) -> (String, bool) {
             is_guess = true;
         }
     }
-    // Where files were joined, the second one's mark stands in the middle.
+    // Concatenated files can have a byte order mark at the start of any line.
     (text.trim_start_matches('\u{feff}').into(), is_guess)
 }
 
-/// The text without the signs of IRC and of terminals for bold, colours and the like.
+/// Removes IRC and ANSI formatting codes, such as bold and colours, from the text.
 pub(super) fn without_formatting(text: String) -> String {
     if !text.contains(is_format) {
         return text;
@@ -58,7 +58,7 @@ fn is_format(character: char) -> bool {
     matches!(character, '\u{2}'..='\u{4}' | '\u{f}' | '\u{11}' | '\u{16}' | '\u{1b}' | '\u{1d}'..='\u{1f}')
 }
 
-/// Without a terminal's code for colours, as in `[1;31m`.
+/// Skips the rest of an ANSI colour sequence, such as `[1;31m`.
 fn without_code(text: &str) -> &str {
     let code = text
         .strip_prefix('[')
@@ -66,7 +66,7 @@ fn without_code(text: &str) -> &str {
     code.and_then(|code| code.strip_prefix('m')).unwrap_or(text)
 }
 
-/// Without the numbers of a colour and of one behind it, as in `4,12`.
+/// Skips the numbers of an IRC foreground colour and an optional background colour, such as `4,12`.
 fn without_colours(text: &str, digits_max: usize, is_digit: impl Fn(u8) -> bool) -> &str {
     let digits = |text: &str| text.bytes().take(digits_max).take_while(|byte| is_digit(*byte)).count();
     let rest = &text[digits(text)..];

@@ -1,23 +1,24 @@
-//! The forms in which chat programs write their lines: irssi, WeeChat, ZNC, HexChat, mIRC, Textual,
-//! Eggdrop and their kin.
+//! Parses the log line formats of IRC clients such as irssi, WeeChat, ZNC, HexChat, mIRC, Textual
+//! and Eggdrop.
 
 use super::lines::Why;
 use super::log_time::{LogDay, LogTime};
 
-/// What one line of a log is.
+/// The parsed meaning of one line of a log.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Form<'l> {
-    /// Somebody says something.
+    /// A message or an action by a user.
     Said(Said<'l>),
-    /// The line before it was said so often again.
+    /// The previous message was repeated this many times.
     Repeated(u32),
-    /// From here on it is this day, or another one that the line does not tell.
+    /// A date header for the following lines. It is `None` if the line contains no readable date.
     Day(Option<LogDay>),
-    /// Somebody comes, goes, or gets a sign; a notice; the program's own words.
+    /// A line that is not imported, such as a join, a part, a mode change, a notice or a status
+    /// message.
     Event,
 }
 
-/// What somebody says, or does (`* rose waves`).
+/// A user's message, or an action such as `* rose waves`.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Said<'l> {
     pub(super) time: LogTime,
@@ -26,16 +27,19 @@ pub(super) struct Said<'l> {
     pub(super) is_action: bool,
 }
 
-/// Signs before a nick: what its owner may do in the channel. No nick begins with one.
+/// The prefixes that show a user's channel privileges, such as `@` for operators. A nickname never
+/// starts with one.
 const MODE_SIGNS: [char; 7] = ['~', '&', '@', '%', '+', '!', ' '];
-/// Lines that say on which day the next ones are said.
+/// The prefixes of lines that give the date of the following lines.
 const NEW_DAYS: [&str; 5] =
     ["--- Log opened", "--- Day changed", "**** BEGIN LOGGING AT", "Session Start:", "Session Time:"];
-/// Other lines without a time.
+/// The prefixes of other known lines that have no timestamp.
 const ENDS: [&str; 4] = ["--- Log closed", "**** ENDING LOGGING AT", "Session Close:", "Session Ident:"];
-/// Behind the time, no line of a person begins like these.
+/// Prefixes that mark a line as an event when they follow the timestamp. A user's message never
+/// starts with one.
 const SIGNS: [&str; 8] = ["-", "=", "***", "<--", ">", "#", "Nick change: ", "Topic changed on "];
-/// What a client says by itself behind a star.
+/// The prefixes of status messages that an IRC client writes after a `*`, where they resemble a
+/// user's action.
 const OWN_WORDS: [&str; 20] = [
     "Now talking ",
     "Topic ",
@@ -58,7 +62,7 @@ const OWN_WORDS: [&str; 20] = [
     "Users on ",
     "End of ",
 ];
-/// What it says of somebody, behind the nick.
+/// Phrases that follow a nickname in a status message, as in `rose has joined #garden`.
 const EVENTS: [&str; 29] = [
     "has joined #",
     "has joined (",
@@ -91,10 +95,10 @@ const EVENTS: [&str; 29] = [
     "changed the topic ",
 ];
 
-/// What a line is, without its end.
+/// Parses one line of a log, given without its line ending.
 ///
 /// # Errors
-/// When it has none of the forms.
+/// Fails if the line matches no known format.
 pub(super) fn form_of(line: &str) -> Result<Form<'_>, Why> {
     if begins(line, &NEW_DAYS) {
         return Ok(Form::Day(LogDay::named_in(line)));
@@ -109,7 +113,7 @@ pub(super) fn form_of(line: &str) -> Result<Form<'_>, Why> {
     }
 }
 
-/// What follows a time and a blank.
+/// Parses the part of a line after the timestamp and a space.
 fn read_words(time: LogTime, line: &str) -> Result<Form<'_>, Why> {
     if begins(line, &SIGNS) {
         let day = line.strip_prefix("--- ").and_then(LogDay::named_in);
@@ -118,7 +122,7 @@ fn read_words(time: LogTime, line: &str) -> Result<Form<'_>, Why> {
     if let Some(rest) = line.strip_prefix('<') {
         let parts =
             ["> ", ">\t"].iter().filter_map(|end| rest.split_once(end)).min_by_key(|(nick, _)| nick.len());
-        // A line whose text is gone may have lost the blank before it, too.
+        // If the text is empty, the space after the nickname may have been trimmed too.
         let (nick, text) = parts.or_else(|| Some((rest.strip_suffix('>')?, ""))).ok_or(Why::Form)?;
         return Ok(said(time, nick, text));
     }
@@ -144,21 +148,22 @@ fn read_words(time: LogTime, line: &str) -> Result<Form<'_>, Why> {
     }
 }
 
-/// The time at the beginning of a line, in brackets or not, and what follows.
+/// Parses a leading timestamp, with or without brackets, and returns it with the rest of the line.
 fn read_time(line: &str) -> Option<(LogTime, &str)> {
     let (inner, end) = in_brackets(line);
     let (time, rest) = LogTime::read_am_pm(inner).or_else(|| LogTime::read(inner))?;
     let rest = rest.strip_prefix(end)?;
-    // Some themes have no blank here.
+    // Some client themes put no space after the timestamp.
     (rest.is_empty() || rest.starts_with([' ', '\t', '<', '*', '-'])).then_some((time, rest))
 }
 
-/// Whether a line's time says `AM` or `PM`.
+/// Returns true if the line's timestamp includes `AM` or `PM`.
 pub(super) fn names_half_of_day(line: &str) -> bool {
     LogTime::read_am_pm(in_brackets(line).0).is_some()
 }
 
-/// A line without the bracket that it may begin with, and the bracket that closes it.
+/// Strips an opening bracket from a line, and returns the rest together with the matching closing
+/// bracket.
 fn in_brackets(line: &str) -> (&str, &str) {
     match line.split_at_checked(1) {
         Some(("[", inner)) => (inner, "]"),
@@ -167,7 +172,7 @@ fn in_brackets(line: &str) -> (&str, &str) {
     }
 }
 
-/// `rose<tab>hello`, as `WeeChat` has it.
+/// Parses the tab-separated format of `WeeChat`, such as `rose<tab>hello`.
 fn read_fields(time: LogTime, fields: &str) -> Result<Form<'_>, Why> {
     let (nick, text) = fields.split_once('\t').ok_or(Why::Form)?;
     Ok(match nick.trim() {
@@ -185,7 +190,7 @@ fn said<'l>(time: LogTime, nick: &'l str, text: &'l str) -> Form<'l> {
     Form::Said(plain(time, nick, text))
 }
 
-/// `rose waves`. One word alone is no action.
+/// Parses an action such as `rose waves`. A single word counts as an event instead.
 fn acted(time: LogTime, action: &str) -> Form<'_> {
     match action.trim_start().split_once(' ') {
         Some((nick, text)) => Form::Said(Said { is_action: true, ..plain(time, nick, text) }),
@@ -193,12 +198,12 @@ fn acted(time: LogTime, action: &str) -> Form<'_> {
     }
 }
 
-/// The nick without the signs of what its owner may do.
+/// Strips the privilege prefixes, such as `@` and `+`, from a nickname.
 pub(super) fn without_signs(nick: &str) -> &str {
     nick.trim_end().trim_start_matches(MODE_SIGNS)
 }
 
-/// Whether a chat program says this of somebody, and no person.
+/// Returns true if the line is a status message about a user, such as a join or a quit.
 fn is_event(line: &str) -> bool {
     let line = line.trim_start_matches(['*', '=', '-', '!', ' ']);
     let (_, tail) = line.split_once(' ').unwrap_or_default();

@@ -1,4 +1,4 @@
-//! One log, line by line.
+//! Reads the messages of an IRC log or a chat transcript, line by line.
 
 use super::days::Days;
 use super::decode::{text_of, without_formatting};
@@ -15,88 +15,90 @@ use std::collections::VecDeque;
 use std::io::BufRead;
 use std::sync::Arc;
 
-/// Bytes of one line at most: the longest text, the longest nick and the signs around them.
+/// The maximum length of a line in bytes. It allows for the longest text, the longest nickname and
+/// the punctuation around them.
 pub const MAX_LINE_BYTES: usize = MAX_TEXT_BYTES + 256;
-/// Characters of a line that an error shows at most.
+/// The maximum number of characters of a line that an error message quotes.
 const SHOWN_MAX: usize = 100;
-/// A line such as "Last message repeated 3 times" counts so many at most.
+/// The cap on the count in a line such as "Last message repeated 3 times".
 const REPEATS_MAX: u32 = 1_000;
-/// Bytes that all such lines of a log may add: else a short log could take all memory.
+/// The total bytes that "repeated" lines may add to one log. Without a limit, a short log could
+/// exhaust memory.
 const REPEATED_BYTES_MAX: usize = 64 << 20;
 
-/// A message of a log.
+/// A message that was read from a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
-    /// Who said it.
+    /// The sender's nickname.
     pub nick: String,
-    /// What was said, or done: `* rose waves`.
+    /// The message's text. An action has the form `* rose waves`.
     pub text: String,
-    /// When, by the log.
+    /// The timestamp according to the log.
     pub time: LogTime,
-    /// Where it stands in its file, from 1.
+    /// The line number in the log file, counting from 1.
     pub line: u64,
-    /// The file that it brings, if that was kept beside the log.
+    /// The attached file, if it was saved together with the log.
     pub file: Option<Arc<LoggedFile>>,
 }
 
-/// A file that somebody sent, as it was kept beside a log.
+/// An attachment that was saved together with a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoggedFile {
-    /// What its message says of it.
+    /// The attachment's metadata, such as its name and size.
     pub about: Attachment,
-    /// The file itself.
+    /// The attachment's contents.
     pub bytes: Vec<u8>,
 }
 
-/// Why a line is no message.
+/// The reason why a line cannot be imported as a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Why {
-    /// Another form.
+    /// The line has an unknown format.
     #[error("its format is not recognised (an IRC log has lines like `[HH:MM] <nick> text`)")]
     Form,
-    /// No name.
+    /// The sender's name is invalid.
     #[error("the sender's name must have 1 to 64 bytes and no control characters")]
     Nick,
-    /// Nothing was said.
+    /// The message has no text.
     #[error("it has no text")]
     Empty,
-    /// Too long.
+    /// The message exceeds the maximum length.
     #[error("it is longer than a message may be (16 KiB)")]
     TooLong,
-    /// Said again too often.
+    /// The line repeats the previous message so often that the memory limit would be exceeded.
     #[error("it repeats the previous message too many times")]
     Repeated,
 }
 
-/// A line that cannot be brought in, or a file that cannot be read.
+/// A line that cannot be imported, or a file that cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// This line is no message; the next one may be.
+    /// A line is not a valid message. Reading can continue with the next line.
     #[error("{file}, line {line}: {why}: {text}")]
     Line {
-        /// In which file.
+        /// The file's name.
         file: String,
-        /// Which, from 1.
+        /// The line number, counting from 1.
         line: u64,
-        /// How it begins.
+        /// The start of the line.
         text: String,
-        /// What is wrong.
+        /// The reason why the line was rejected.
         why: Why,
     },
-    /// The file cannot be read any further.
+    /// An I/O error prevents reading the rest of the file.
     #[error("{file}: cannot be read: {source}")]
     File {
-        /// Which.
+        /// The file's name.
         file: String,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
 }
 
-/// The nick and the text of one line, without its end.
+/// Parses one line, given without its line ending, into the nickname and the text.
 ///
 /// # Errors
-/// When the chat would not take it.
+/// Fails if the line is not a message, or if the chat would reject its nickname or text.
 pub fn parse_line(line: &str) -> Result<(&str, &str), Why> {
     match form_of(line)? {
         Form::Said(Said { nick, text, .. }) => check(nick, text).map(|()| (nick, text)),
@@ -104,7 +106,7 @@ pub fn parse_line(line: &str) -> Result<(&str, &str), Why> {
     }
 }
 
-/// Whether the chat takes this.
+/// Checks that the chat would accept this nickname and text.
 fn check(nick: &str, text: &str) -> Result<(), Why> {
     match () {
         () if !is_name(nick) => Err(Why::Nick),
@@ -114,7 +116,7 @@ fn check(nick: &str, text: &str) -> Result<(), Why> {
     }
 }
 
-/// A line that is no message.
+/// A line that could not be parsed as a message.
 struct Unread {
     line: u64,
     text: String,
@@ -127,8 +129,8 @@ impl Unread {
     }
 }
 
-/// The messages of one log. A line that is none is an error in its place, and reading goes on
-/// behind it.
+/// An iterator over the messages of one log. An invalid line yields an error, and iteration then
+/// continues with the next line.
 pub struct LogLines<R> {
     reader: R,
     file: String,
@@ -136,7 +138,8 @@ pub struct LogLines<R> {
     is_over: bool,
     days: Days,
     twelve_hours: TwelveHours,
-    /// The last message of a transcript of ours: its text may go on.
+    /// When reading the output of `outvote chat history`, the current message, whose text may
+    /// continue on the next line.
     entry: Option<TranscriptMessage>,
     is_transcript: bool,
     said: Option<Message>,
@@ -147,8 +150,8 @@ pub struct LogLines<R> {
 }
 
 impl<R: BufRead> LogLines<R> {
-    /// Reads `reader`; `file` names it in errors. `day` is when the first line was said, where no
-    /// line tells it.
+    /// Creates an iterator over `reader`. `file` is the name used in errors, and `day` is the date
+    /// of the first line unless the log itself gives one.
     pub fn new(reader: R, file: impl Into<String>, day: Option<LogDay>) -> Self {
         let mut days = Days::default();
         days.begin(day);
@@ -171,40 +174,42 @@ impl<R: BufRead> LogLines<R> {
         }
     }
 
-    /// If the log's clock has twelve hours, its first line is from after noon.
+    /// Declares that the first line is from after noon, in case the log uses a 12-hour clock.
     #[must_use]
     pub fn beginning_after_noon(mut self) -> Self {
         self.twelve_hours.begin_after_noon();
         self
     }
 
-    /// What the times so far are if the log's clock has twelve hours. Messages come with those of
-    /// a 24-hour clock.
+    /// Returns the 12-hour interpretation of the timestamps read so far. The iterator itself always
+    /// assumes a 24-hour clock.
     #[must_use]
     pub const fn twelve_hours(&self) -> &TwelveHours {
         &self.twelve_hours
     }
 
-    /// The file's name.
+    /// Returns the file name that is used in errors.
     #[must_use]
     pub fn file(&self) -> &str {
         &self.file
     }
 
-    /// Lines so far that no person said: who came and went, notices, days.
+    /// Returns the number of non-message lines so far, such as joins, parts, notices and date
+    /// headers.
     #[must_use]
     pub const fn events(&self) -> u64 {
         self.events
     }
 
-    /// The first line so far that is no UTF-8 and was taken for Windows-1252.
+    /// Returns the number of the first line so far that was not UTF-8 and was decoded as
+    /// Windows-1252.
     #[must_use]
     pub const fn first_guessed(&self) -> Option<u64> {
         self.guessed
     }
 
-    /// The next line's bytes without its end; `None` at the end of the file. What exceeds the bound
-    /// is not kept.
+    /// Reads the next line without its line ending, or returns `None` at the end of the file. An
+    /// overlong line is truncated just beyond the limit.
     fn take_line(&mut self) -> std::io::Result<Option<Vec<u8>>> {
         let mut line = Vec::new();
         loop {
@@ -218,7 +223,7 @@ impl<R: BufRead> LogLines<R> {
             let (used, is_return) = (piece.len(), end.is_some_and(|end| buffer[end] == b'\r'));
             self.reader.consume(used + usize::from(end.is_some()));
             if end.is_some() {
-                // Ends of lines are LF, CR LF, or CR alone.
+                // A line can end with LF, CR LF or CR alone.
                 if is_return && self.reader.fill_buf()?.first() == Some(&b'\n') {
                     self.reader.consume(1);
                 }
@@ -227,7 +232,7 @@ impl<R: BufRead> LogLines<R> {
         }
     }
 
-    /// Puts what a line says into `ready`.
+    /// Parses one line, and queues the resulting messages or errors in `ready`.
     fn read(&mut self, bytes: &[u8]) {
         let (line, is_guess) = text_of(bytes);
         if bytes.len() > MAX_LINE_BYTES {
@@ -262,10 +267,10 @@ impl<R: BufRead> LogLines<R> {
         }
     }
 
-    /// No further line belongs to the last message of a transcript.
+    /// Finishes the current multi-line message of a transcript, and queues it.
     fn end_entry(&mut self) {
         match self.entry.take() {
-            // The place of a message that was taken away, or that could not be read.
+            // Skip the placeholders for deleted and unreadable messages.
             Some(TranscriptMessage { text, .. })
                 if text == "(deleted)" || text.starts_with("(deleted by ") || text == UNKNOWN_KIND =>
             {
@@ -295,13 +300,13 @@ impl<R: BufRead> LogLines<R> {
                 self.twelve_hours.begin_day(day);
             }
             Ok(Form::Event) => self.events += 1,
-            // Copied from a page: its blanks do not break.
+            // A log that was copied from a web page may contain non-breaking spaces.
             Err(Why::Form) if line.contains('\u{a0}') => self.read_log(&line.replace('\u{a0}', " ")),
             Err(why) => self.ready.push_back(Err(Unread::new(self.line, line, why))),
         }
     }
 
-    /// The last message, so often again.
+    /// Queues `times` copies of the previous message.
     fn say_again(&mut self, times: usize, text: &str) {
         let Some(said) = &self.said else { return };
         let again = Message { line: self.line, ..said.clone() };
@@ -314,7 +319,8 @@ impl<R: BufRead> LogLines<R> {
     }
 
     fn say(&mut self, time: LogTime, nick: &str, text: String, line: u64) {
-        // A transcript names each day, also where the next line is older.
+        // A transcript has a header for every date, so a backward jump in time does not imply a new
+        // day.
         let time = if self.is_transcript { self.days.now(time) } else { self.days.date(time) };
         let message = match check(nick, &text) {
             Ok(()) => Ok(Message { nick: nick.into(), text, time, line, file: None }),

@@ -1,12 +1,13 @@
-//! When something was said, as its log has it: by the writer's clock, often without a date.
+//! Parses the timestamps in logs. They are in the local time of the log's writer, and often lack a
+//! date.
 
 use outvote_types::WallTime;
 use std::fmt::{Display, Formatter};
 use std::str::FromStr;
 use time::{Date, Month, OffsetDateTime};
 
-/// The months, as they are shown, and as clients write them that speak English, German, French,
-/// Spanish, Italian, Portuguese, Dutch, Polish, Russian or a Scandinavian language.
+/// For each month, its display name and its abbreviations in English, German, French, Spanish,
+/// Italian, Portuguese, Dutch, Polish, Russian and the Scandinavian languages.
 const MONTHS: [(&str, &str); 12] = [
     ("Jan", "jan janv ene gen sty \u{44f}\u{43d}\u{432}"),
     ("Feb", "feb f\u{e9}vr fev lut \u{444}\u{435}\u{432}"),
@@ -21,37 +22,37 @@ const MONTHS: [(&str, &str); 12] = [
     ("Nov", "nov lis \u{43d}\u{43e}\u{44f}"),
     ("Dec", "dec dez d\u{e9}c dic des gru \u{434}\u{435}\u{43a}"),
 ];
-/// Years that the name of a log may mean. IRC is from 1988.
+/// The years that are accepted in a log's file name. IRC was created in 1988.
 const YEARS: std::ops::Range<i32> = 1988..2100;
-/// Stands for a year that is not known, and has every day that there is.
+/// The stand-in for an unknown year. It is a leap year, so that 29 February is valid.
 const LEAP_YEAR: i32 = 2000;
 
-/// A day of a log. Some clients write no year.
+/// A date in a log. The year is optional, because some IRC clients omit it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogDay {
     /// The year, if it is known.
     pub year: Option<i32>,
-    /// The month, from 1.
+    /// The month, from 1 to 12.
     pub month: u8,
     /// The day of the month, from 1.
     pub day: u8,
 }
 
-/// The time that a log shows beside a message.
+/// The timestamp of a message in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogTime {
-    /// The day, if it is known.
+    /// The date, if it is known.
     pub day: Option<LogDay>,
     /// The hour, from 0 to 23.
     pub hour: u8,
-    /// The minute.
+    /// The minute, from 0 to 59.
     pub minute: u8,
     /// The second, if the log has it.
     pub second: Option<u8>,
 }
 
 impl LogDay {
-    /// A day that exists.
+    /// Returns the date, or `None` if it does not exist in the calendar.
     pub(super) fn new(year: Option<i32>, month: u8, day: u8) -> Option<Self> {
         let date = Date::from_calendar_date(year.unwrap_or(LEAP_YEAR), Month::try_from(month).ok()?, day);
         date.is_ok().then_some(Self { year, month, day })
@@ -61,7 +62,7 @@ impl LogDay {
         Self { year: Some(date.year()), month: date.month().into(), day: date.day() }
     }
 
-    /// The day after this one.
+    /// Returns the following day.
     pub(super) fn next(self) -> Option<Self> {
         let month = Month::try_from(self.month).ok()?;
         let date = Date::from_calendar_date(self.year.unwrap_or(LEAP_YEAR), month, self.day).ok()?;
@@ -69,7 +70,7 @@ impl LogDay {
         Some(Self { year: self.year.and(next.year), ..next })
     }
 
-    /// `2026-12-14` at the beginning of a text, and what follows.
+    /// Parses a leading date such as `2026-12-14`, and returns it with the remaining text.
     fn read_iso(text: &str) -> Option<(Self, &str)> {
         let (century, rest) = two_digits(text)?;
         let (year, rest) = two_digits(rest)?;
@@ -78,7 +79,7 @@ impl LogDay {
         Some((Self::new(Some(i32::from(century) * 100 + i32::from(year)), month, day)?, rest))
     }
 
-    /// `Dec 14` at the beginning of a text, and what follows.
+    /// Parses a leading date such as `Dec 14`, and returns it with the remaining text.
     fn read_month(text: &str) -> Option<(Self, &str)> {
         let (name, rest) = text.split_once(' ')?;
         let rest = rest.trim_start_matches(' ');
@@ -86,7 +87,7 @@ impl LogDay {
         Some((Self::new(None, month_named(name)?, rest[..end].parse().ok()?)?, &rest[end..]))
     }
 
-    /// The day that may stand before a time, and what follows.
+    /// Parses the optional date before a time of day, and returns it with the remaining text.
     fn read_before_time(text: &str) -> Option<(Option<Self>, &str)> {
         match (Self::read_iso(text), Self::read_month(text)) {
             (Some((day, rest)), _) => Some((Some(day), rest.strip_prefix([' ', 'T'])?)),
@@ -95,8 +96,8 @@ impl LogDay {
         }
     }
 
-    /// The day that a line names, as in `--- Day changed Tue Dec 15 2026` or `--- 2026-12-15 (UTC)
-    /// ---`.
+    /// Finds the date in a header line such as `--- Day changed Tue Dec 15 2026` or `--- 2026-12-15
+    /// (UTC) ---`.
     pub(super) fn named_in(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split_whitespace().collect();
         if let Some((day, _)) = words.iter().find_map(|word| Self::read_iso(word)) {
@@ -105,7 +106,7 @@ impl LogDay {
         let number = |word: &&str| word.trim_end_matches([',', '.']).parse::<u8>().ok();
         let (month, day) = words.iter().enumerate().find_map(|(at, word)| {
             let month = month_named(word)?;
-            // The day stands behind the month, or before it.
+            // The day of the month can follow or precede the month's name.
             let behind = words.get(at + 1).and_then(number);
             Some((month, behind.or_else(|| words.get(at.checked_sub(1)?).and_then(number))?))
         })?;
@@ -114,8 +115,8 @@ impl LogDay {
         Self::new(year, month, day)
     }
 
-    /// The day that the name of a log tells, as `2026-12-14.log` and `#garden_20261214.log` do. A
-    /// name with two days tells none.
+    /// Extracts the date from a file name such as `2026-12-14.log` or `#garden_20261214.log`.
+    /// Returns `None` if the name contains two different dates.
     #[must_use]
     pub fn of_file_name(name: &str) -> Option<Self> {
         let numbers: Vec<&str> = name.split(|character: char| !character.is_ascii_digit()).collect();
@@ -134,7 +135,7 @@ impl LogDay {
         days.next().filter(|first| days.all(|day| day == *first))
     }
 
-    /// Whether both may be the same day.
+    /// Returns true if the two dates are equal, ignoring the year if either lacks one.
     fn agrees(self, other: Self) -> bool {
         (self.month, self.day) == (other.month, other.day) && agree(self.year, other.year, i32::eq)
     }
@@ -161,7 +162,8 @@ impl Display for LogDay {
 }
 
 impl LogTime {
-    /// The time of day, UTC, of an agreed time in microseconds since the Unix epoch.
+    /// Converts a block's timestamp, in microseconds since the Unix epoch, to a date and time in
+    /// UTC.
     #[must_use]
     pub fn of_agreed(time_us: u64) -> Self {
         let seconds = i64::try_from(time_us / 1_000_000).unwrap_or(i64::MAX);
@@ -170,8 +172,8 @@ impl LogTime {
         Self { day, hour: time.hour(), minute: time.minute(), second: Some(time.second()) }
     }
 
-    /// As a time of its own, in UTC like all that the chat shows. None where the log does not tell
-    /// the whole day. Of a minute without seconds it is the beginning.
+    /// Converts the timestamp to an absolute time, treating it as UTC like all times that the chat
+    /// shows. Missing seconds count as zero. Returns `None` unless the full date is known.
     #[must_use]
     pub fn as_wall(self) -> Option<WallTime> {
         let day = self.day?;
@@ -181,24 +183,24 @@ impl LogTime {
         Some(WallTime(seconds * 1_000_000))
     }
 
-    /// The time that a message brought along as a field. A whole minute may stand for any second of
-    /// it.
+    /// Converts an imported message's `said` field to a log timestamp. Zero seconds are treated as
+    /// unknown, because the original log may have had only minutes.
     #[must_use]
     pub fn of_said(said_us: u64) -> Self {
         let time = Self::of_agreed(said_us);
         Self { second: time.second.filter(|second| *second > 0), ..time }
     }
 
-    /// A time at the beginning of a text, such as `20:01`, `Dec 14 20:01:07` or
-    /// `2026-12-14T20:01:07+0100`, and what follows. The zone is read over: the time stays what the
-    /// log's writer saw.
+    /// Parses a leading timestamp such as `20:01`, `Dec 14 20:01:07` or `2026-12-14T20:01:07+0100`,
+    /// and returns it with the remaining text. The time zone is ignored, so the result is the local
+    /// time of the log's writer.
     pub(super) fn read(text: &str) -> Option<(Self, &str)> {
         let (day, rest) = LogDay::read_before_time(text)?;
         let (hour, rest) = two_digits(rest)?;
         Self::read_minutes(day, hour, rest)
     }
 
-    /// The same for a time such as `8:01 PM` or `08:01:07am`.
+    /// Like `read`, but for a 12-hour timestamp such as `8:01 PM` or `08:01:07am`.
     pub(super) fn read_am_pm(text: &str) -> Option<(Self, &str)> {
         let (day, rest) = LogDay::read_before_time(text)?;
         let (digits, rest) = rest.split_at(rest.bytes().take(2).take_while(u8::is_ascii_digit).count());
@@ -206,11 +208,12 @@ impl LogTime {
         let (time, rest) = Self::read_minutes(day, hour % 12, rest)?;
         let (half, rest) = rest.strip_prefix([' ', '\u{202f}']).unwrap_or(rest).split_at_checked(2)?;
         let hours = [("am", 0), ("pm", 12)].iter().find(|(mark, _)| half.eq_ignore_ascii_case(mark))?.1;
-        // Otherwise it begins a nick, as in `08:01 amy: hello`.
+        // Require a delimiter, since "am" could also be the start of a nickname, as in `08:01 amy:
+        // hello`.
         rest.starts_with([']', ')', ' ', '\t']).then_some((Self { hour: time.hour + hours, ..time }, rest))
     }
 
-    /// What follows the hour.
+    /// Parses the minutes and the optional seconds that follow the hour.
     fn read_minutes(day: Option<LogDay>, hour: u8, rest: &str) -> Option<(Self, &str)> {
         let (minute, rest) = two_digits(rest.strip_prefix(':')?)?;
         let (second, rest) = match rest.strip_prefix(':').and_then(two_digits) {
@@ -221,12 +224,13 @@ impl LogTime {
         is_time.then_some((Self { day, hour, minute, second }, rest))
     }
 
-    /// Minutes since midnight.
+    /// Returns the number of minutes since midnight.
     pub(super) fn minutes(self) -> u16 {
         u16::from(self.hour) * 60 + u16::from(self.minute)
     }
 
-    /// Whether both may be the same moment: what only one of them tells is no difference.
+    /// Returns true if the two timestamps could be the same moment. Parts that only one of them has
+    /// are ignored.
     pub(super) fn agrees(self, other: Self) -> bool {
         self.minutes() == other.minutes()
             && agree(self.second, other.second, u8::eq)
@@ -271,7 +275,7 @@ fn two_digits(text: &str) -> Option<(u8, &str)> {
     is_number.then(|| digits.parse().ok()).flatten().map(|number| (number, rest))
 }
 
-/// Without `.123`.
+/// Skips a leading fraction of a second, such as `.123`.
 fn without_fraction(text: &str) -> &str {
     match text.strip_prefix('.') {
         Some(rest) if rest.starts_with(|next: char| next.is_ascii_digit()) => {
@@ -281,7 +285,7 @@ fn without_fraction(text: &str) -> &str {
     }
 }
 
-/// Without `Z`, `+0100` or `+01:00`.
+/// Skips a leading time zone, such as `Z`, `+0100` or `+01:00`.
 fn without_zone(text: &str) -> &str {
     if let Some(rest) = text.strip_prefix('Z') {
         return rest;

@@ -9,7 +9,7 @@ use crate::operation::MAX_TEXT_BYTES;
 /// is too long becomes several consecutive messages.
 ///
 /// # Errors
-/// If the sender has no usable name.
+/// Fails if the sender has no usable name.
 pub fn messenger_messages(sender: &str, text: &str, time: LogTime, line: u64) -> Result<Vec<Message>, Why> {
     let name = composed(sender.replace(char::is_control, " ").trim());
     let nick = name[..name.floor_char_boundary(MAX_NAME_BYTES)].trim_end();

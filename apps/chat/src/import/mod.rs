@@ -1,10 +1,12 @@
 //! Importing messages from IRC logs, WhatsApp exports and the output of `outvote chat history`.
 //!
-//! [`Format`] recognises a file, and [`WhatsAppChat`] reads WhatsApp's export.
-//! [`LogLines`] reads a log, [`Posted`] leaves out what stands in the room already, and
-//! [`ImportPlan`] groups the rest into envelopes of one ordering session in which every operation
-//! is signed by its author's own key. Where those keys are kept is the caller's business; no key is
-//! ever derived from a nick, since everybody who knows the nick would know the key.
+//! [`Format`] detects a file's format. [`WhatsAppChat`] reads a WhatsApp export, and [`LogLines`]
+//! reads a log. [`Posted`] filters out the messages that are already in the room. [`ImportPlan`]
+//! packs the rest into multi-operation requests ("envelopes") for a single client session, with
+//! each operation signed by its own author's key.
+//!
+//! The caller generates and stores those keys. A key is never derived from a nickname, because
+//! anybody who knows the nickname could then compute the key.
 
 mod days;
 mod decode;

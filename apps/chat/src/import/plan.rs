@@ -1,4 +1,5 @@
-//! Many messages of many people, as envelopes of one ordering session.
+//! Packs the messages of many users into multi-operation requests, which a single client session
+//! submits.
 
 use super::lines::{LoggedFile, Message};
 use super::stamp::stamped;
@@ -9,52 +10,51 @@ use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
 use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, PublicKey};
 use std::collections::BTreeSet;
 
-/// Bytes of an envelope around its operations, rounded up.
+/// An upper bound on a request's size in bytes, excluding its operations.
 const ENVELOPE_BYTES: usize = 256;
-/// Bytes of an operation around its payload: the author's key and signature, lengths and flags,
-/// rounded up.
+/// An upper bound on the per-operation overhead in bytes: the author's key and signature, lengths
+/// and flags.
 const OPERATION_BYTES: usize = 128;
 
-/// From where a message came.
+/// The location of a message in the imported files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Origin {
-    /// Which of the files that were planned, from 0.
+    /// The index of the file, in the order in which files were added to the plan.
     pub file: usize,
-    /// The line in it, from 1.
+    /// The line number in that file, counting from 1.
     pub line: u64,
 }
 
-/// One operation and who is to sign it.
+/// An unsigned operation of an import, and the user who must sign it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlannedOperation {
-    /// The nick whose key signs it.
+    /// The nickname of the user whose key signs the operation.
     pub nick: String,
-    /// What it does: takes a name, opens the room, lets somebody in, or says something.
+    /// The operation, such as a registration, a room creation, an invitation or a post.
     pub operation: ChatOperation,
-    /// The message's place; `None` for what is no message.
+    /// The location of the imported message, or `None` if the operation does not post a message.
     pub origin: Option<Origin>,
 }
 
-/// Operations that travel under one nonce.
+/// A multi-operation request: operations that are submitted together under one nonce.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Envelope {
-    /// In the order in which they are executed.
+    /// The operations, in order of execution.
     pub operations: Vec<PlannedOperation>,
 }
 
 impl Envelope {
-    /// Whether it opens the room.
+    /// Returns true if the request contains the operation that creates the room.
     #[must_use]
     pub fn opens_room(&self) -> bool {
         self.operations.iter().any(|planned| matches!(planned.operation, ChatOperation::CreateRoom { .. }))
     }
 
-    /// The operations, each signed by its author's own key for this place in this session. Each
-    /// signature covers session, nonce and index, so the session that orders them can neither move
-    /// nor repeat one.
+    /// Signs each operation with its author's key. A signature covers the session, the nonce and
+    /// the operation's index, so the submitting session cannot reorder or replay an operation.
     ///
     /// # Errors
-    /// The nick for which `signer` has no key.
+    /// Fails if `signer` has no key for a nickname. The error is that nickname.
     pub fn sign<'k, S: Sign + ?Sized + 'k>(
         &self,
         clients: &Domain,
@@ -74,28 +74,29 @@ impl Envelope {
     }
 }
 
-/// Everything that an import sends, in order: first the registrations of people who have no name
-/// yet, then the room if there is none and who is let in, then all messages in the order in which
-/// they were planned.
+/// The operations of an import, in order: registering new users, then creating the room if
+/// necessary and inviting users, and finally posting the messages in the order in which they were
+/// added.
 #[derive(Clone, Debug)]
 pub struct ImportPlan {
     room: String,
     operations_max: usize,
-    /// Whether the chat knows a message's own time as a field: since the second rules.
+    /// True if the chat supports a field for a message's original time, as it does from rules
+    /// version 2 on.
     has_fields: bool,
-    /// Who signs everything, where nicks do not become people.
+    /// The user who posts all messages, if nicknames are not registered as separate users.
     importer: Option<String>,
     seen: BTreeSet<String>,
     new_nicks: Vec<String>,
-    /// What opens the room, and lets people in.
+    /// The operations that create the room and invite users.
     opening: Vec<PlannedOperation>,
     posts: Vec<PlannedOperation>,
     files: usize,
 }
 
 impl ImportPlan {
-    /// A plan for one room, with at most `operations_max` operations in an envelope. `registered`
-    /// are the nicks whose keys have their name already.
+    /// Creates a plan for one room, with at most `operations_max` operations per request.
+    /// `registered` lists the nicknames that are already registered.
     #[must_use]
     pub fn new(room: &str, operations_max: usize, registered: impl IntoIterator<Item = String>) -> Self {
         Self {
@@ -111,26 +112,28 @@ impl ImportPlan {
         }
     }
 
-    /// Keeps the time of each message beside its text, and not in it, where its log tells the whole
-    /// of it. That takes a chat of the second rules.
+    /// Stores each message's original time in a field instead of prefixing it to the text, if the
+    /// log has the full date. Requires rules version 2 or later.
     pub fn keep_times_as_fields(&mut self) {
         self.has_fields = true;
     }
 
-    /// Has this person, who is registered, post all lines, each with its nick.
+    /// Makes one registered user post all messages, each labelled with its original sender's
+    /// nickname.
     pub fn post_as(&mut self, importer: &str) {
         self.seen.insert(importer.into());
         self.importer = Some(importer.into());
     }
 
-    /// What is to be posted, as the bytes of its operations.
+    /// Returns the encoded operation of each message that will be posted.
     #[must_use]
     pub fn payloads(&self) -> Vec<Vec<u8>> {
         let messages = self.posts.iter().filter(|planned| planned.origin.is_some());
         messages.map(|planned| planned.operation.encode()).collect()
     }
 
-    /// Leaves out one message with these bytes, and the pieces of its file.
+    /// Removes the first message whose encoded operation equals `payload`, together with the upload
+    /// of its file.
     pub fn leave_out(&mut self, payload: &[u8]) {
         if let Some(at) = self.posts.iter().position(|planned| planned.operation.encode() == payload) {
             let before = self.posts[..at].iter().rposition(|planned| planned.origin.is_some());
@@ -138,14 +141,15 @@ impl ImportPlan {
         }
     }
 
-    /// Opens the room first, for everybody. It belongs to `owner`.
+    /// Creates the room before posting, as a public room owned by `owner`.
     pub fn open_room(&mut self, owner: &str) {
         self.introduce(owner);
         let operation = ChatOperation::CreateRoom { room: self.room.clone(), access: Access::Public };
         self.opening.push(PlannedOperation { nick: owner.into(), operation, origin: None });
     }
 
-    /// Lets these people into the room before anybody speaks. `inviter` looks after it.
+    /// Invites these users before any message is posted. `inviter` must be a moderator or an owner
+    /// of the room.
     pub fn invite(&mut self, inviter: &str, people: impl IntoIterator<Item = PublicKey>) {
         self.opening.extend(people.into_iter().map(|member| {
             let operation = ChatOperation::Invite { room: self.room.clone(), member };
@@ -159,7 +163,7 @@ impl ImportPlan {
         }
     }
 
-    /// Adds the messages of the next file, in its order.
+    /// Appends the messages of another file to the plan, keeping their order.
     pub fn add_file(&mut self, messages: impl IntoIterator<Item = Message>) {
         let file = self.files;
         self.files += 1;
@@ -189,7 +193,7 @@ impl ImportPlan {
         }
     }
 
-    /// Stores the pieces of a file before its message is posted.
+    /// Adds the operations that upload a file, which must precede the file's message.
     fn store(&mut self, nick: &str, sent: &LoggedFile) {
         let (file, size) = (sent.about.file, sent.about.size);
         for (piece, number) in sent.bytes.chunks(PIECE_BYTES).zip(0u16..) {
@@ -199,21 +203,21 @@ impl ImportPlan {
         }
     }
 
-    /// The nicks that are to be registered, in the order in which they first spoke: each needs a
-    /// fresh key.
+    /// Returns the nicknames that must be registered, in order of first appearance. Each needs a
+    /// newly generated key.
     #[must_use]
     pub fn new_nicks(&self) -> &[String] {
         &self.new_nicks
     }
 
-    /// The messages that are to be posted.
+    /// Returns the number of messages that will be posted.
     #[must_use]
     pub fn messages(&self) -> usize {
         self.posts.iter().filter(|planned| planned.origin.is_some()).count()
     }
 
-    /// The envelopes, in the order in which one session must send them. A registration never shares
-    /// an envelope with a post.
+    /// Packs the plan into requests, which a single session must submit in this order.
+    /// Registrations and posts never share a request.
     pub fn envelopes(self) -> impl Iterator<Item = Envelope> {
         let operations_max = self.operations_max;
         let registrations = self.new_nicks.into_iter().map(|nick| {
@@ -227,7 +231,7 @@ impl ImportPlan {
     }
 }
 
-/// Fills one envelope after the other.
+/// An iterator that greedily packs operations into requests, within the count and size limits.
 struct Packed<I: Iterator<Item = PlannedOperation>> {
     operations: std::iter::Peekable<I>,
     operations_max: usize,
@@ -249,7 +253,7 @@ impl<I: Iterator<Item = PlannedOperation>> Iterator for Packed<I> {
     }
 }
 
-/// Bytes of an operation in its envelope, rounded up.
+/// Returns an upper bound on the bytes that an operation occupies in a request.
 fn cost(planned: &PlannedOperation) -> usize {
     let text = match &planned.operation {
         ChatOperation::Post { room, text } => room.len() + text.len(),

@@ -1,4 +1,4 @@
-//! What stands in a room already, so that no import says it again.
+//! Deduplicates an import against the messages that are already in the room.
 
 use super::decode::without_formatting;
 use super::forms::without_signs;
@@ -9,32 +9,34 @@ use crate::names::composed;
 use crate::terminal::{escape, restore_escaped};
 use std::collections::BTreeMap;
 
-/// What is added to a name that somebody else has.
+/// The start of the suffix for an imported nickname that another user already has, as in `oak
+/// (log)`.
 const LOG_NAME: &str = " (log";
 
-/// What stands between a nick and who brought its line in, as in `oak (via ada)`.
+/// The separator between an imported nickname and the importer's name, as in `oak (via ada)`.
 pub(crate) const VIA: &str = " (via ";
 
-/// When a message of the room was said, as far as that is known.
+/// The best known time of a message that is already in the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum When {
-    /// By the log that it came from.
+    /// The message was imported with this timestamp from its log.
     Log(LogTime),
-    /// By the agreed time: it was said here.
+    /// The message was written in this chat, and has its block's timestamp.
     Here(LogTime),
-    /// It was imported without its time.
+    /// The message was imported without a timestamp.
     Unknown,
 }
 
 #[derive(Debug)]
 struct Line {
     when: When,
-    /// The log that has this line, too: the number of the last one that does.
+    /// The number of the last log that matched this message. It prevents one log from matching the
+    /// message twice.
     log: usize,
 }
 
-/// The messages of a room, to be compared with logs. A message is known by its time, nick and text,
-/// and by how often a log has it.
+/// An index of a room's messages, for detecting duplicates in logs. Messages are matched by time,
+/// nickname and text. If a log repeats a message, each repetition needs its own match.
 #[derive(Debug, Default)]
 pub struct Posted {
     lines: BTreeMap<(String, String), Vec<Line>>,
@@ -42,8 +44,8 @@ pub struct Posted {
 }
 
 impl Posted {
-    /// Adds a message of the room. `is_import` says that its author's key was made by an import,
-    /// which once kept no times.
+    /// Adds an existing message of the room. `is_import` is true if an import created the author's
+    /// key. Early imports stored no timestamps, so such a message may lack its original time.
     pub fn add(&mut self, author: &str, text: &str, time_us: u64, is_import: bool) {
         let (when, text) = match read_stamp(text) {
             Some((time, text)) => (When::Log(time), text),
@@ -53,7 +55,7 @@ impl Posted {
         self.push(author, text, when);
     }
 
-    /// Adds a message that brought its time along.
+    /// Adds an existing message that has its original time in the `said` field.
     pub fn add_said(&mut self, author: &str, text: &str, said_us: u64) {
         self.push(author, text, When::Log(LogTime::of_said(said_us)));
     }
@@ -62,15 +64,15 @@ impl Posted {
         self.lines.entry(key(author, text)).or_default().push(Line { when, log: 0 });
     }
 
-    /// The messages of one log that do not stand in the room yet. They count as standing there for
-    /// the next log.
+    /// Returns the messages of one log that are not yet in the room. They are added to the index,
+    /// so later logs are deduplicated against them too.
     pub fn new_of(&mut self, messages: Vec<Message>) -> Vec<Message> {
         self.log += 1;
         messages.into_iter().filter(|message| !self.has(message, fit)).collect()
     }
 
-    /// The same for a log whose clock has twelve hours. An earlier import may have taken its times
-    /// as they are written.
+    /// Like `new_of`, but for a log with a 12-hour clock. An earlier import may have misread its
+    /// times as 24-hour times, so a difference of twelve hours still matches.
     pub fn new_of_twelve_hours(&mut self, messages: Vec<Message>) -> Vec<Message> {
         self.log += 1;
         messages.into_iter().filter(|message| !self.has(message, fit_on_dial)).collect()
@@ -79,7 +81,7 @@ impl Posted {
     fn has(&mut self, message: &Message, fit: fn(When, LogTime) -> Option<u8>) -> bool {
         let (log, time) = (self.log, message.time);
         let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
-        // Each line of the room stands for one of the log: the one that fits best.
+        // Match each line of the log to the closest unused message in the room.
         let free = lines.iter_mut().filter(|line| line.log < log);
         let best = free.filter_map(|line| Some((fit(line.when, time)?, line))).max_by_key(|(fit, _)| *fit);
         match best {
@@ -95,24 +97,26 @@ impl Posted {
     }
 }
 
-/// How well a line of the room fits a time of a log; `None` where it is another one.
+/// Scores how well an existing message's time matches a log's timestamp. Higher is better, and
+/// `None` means no match.
 fn fit(when: When, time: LogTime) -> Option<u8> {
     match when {
         When::Log(said) if said == time => Some(3),
         When::Log(said) => said.agrees(time).then_some(2),
-        // Only a log that tells the day can be one of this room.
+        // A message written in this chat can only match a log line that has a date.
         When::Here(said) => (time.day.is_some() && said.agrees(time)).then_some(1),
         When::Unknown => Some(0),
     }
 }
 
-/// The same, where the line of the room may have the other half of the day.
+/// Like `fit`, but also accepts an imported message whose time differs by twelve hours.
 fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
     let other_half = LogTime { hour: (time.hour + 12) % 24, ..time };
     fit(when, time).or_else(|| matches!(when, When::Log(said) if said.agrees(other_half)).then_some(0))
 }
 
-/// Person and text, without what editors, terminals and earlier imports change.
+/// Normalises a sender and a text for comparison, by removing the changes that editors, terminals
+/// and earlier imports make.
 fn key(name: &str, text: &str) -> (String, String) {
     let text = without_formatting(restore_escaped(text).into_owned());
     let text: Vec<_> = text.lines().map(|line| escape(line.trim_end())).collect();
@@ -122,8 +126,8 @@ fn key(name: &str, text: &str) -> (String, String) {
     )
 }
 
-/// A text without what `chat history` says about it: ` (to message 3)`, ` (edited)`, and the signs
-/// below it, as in ` [+1 2]`.
+/// Strips the annotations that `chat history` appends to a text: ` (to message 3)`, ` (edited)`,
+/// and reactions such as ` [+1 2]`.
 fn without_remarks(text: &str) -> &str {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let answer = || {
@@ -140,7 +144,8 @@ fn without_remarks(text: &str) -> &str {
     }
 }
 
-/// A name for somebody of a log whose nick is taken: `oak (log)`, then `oak (log 2)` and so on.
+/// Returns an alternative name for an imported user whose nickname is taken: `oak (log)`, then `oak
+/// (log 2)` and so on.
 #[must_use]
 pub fn log_name(nick: &str, attempt: u32) -> String {
     let nick = nick_of(nick);
@@ -150,14 +155,14 @@ pub fn log_name(nick: &str, attempt: u32) -> String {
     nick[..end].to_string() + &ending
 }
 
-/// The nick in `oak (via ada)`; any other name as it is.
+/// Returns `oak` for `oak (via ada)`, and any other name unchanged.
 #[must_use]
 pub fn without_importer(name: &str) -> &str {
     let parts = name.strip_suffix(')').and_then(|name| name.split_once(VIA));
     parts.map(|(nick, _)| nick).filter(|nick| crate::names::is_name(nick)).unwrap_or(name)
 }
 
-/// The nick in such a name; any other name as it is.
+/// Returns `oak` for `oak (log)` or `oak (log 2)`, and any other name unchanged.
 fn nick_of(name: &str) -> &str {
     let parts = name.strip_suffix(')').and_then(|name| name.rsplit_once(LOG_NAME));
     parts

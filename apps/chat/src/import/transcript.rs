@@ -1,56 +1,61 @@
-//! What `outvote chat history` prints: `HH:MM name: text` below a line that names the day, and each
-//! further line of a text below the first. Remarks about a message have a line of their own.
+//! The transcript format that `outvote chat history` prints. A date header is followed by lines of
+//! the form `HH:MM name: text`. Continuation lines are indented to align with the text, and a
+//! message's annotations have a separate line.
 
 use super::log_time::{LogDay, LogTime};
 
-/// A message, whose text may go on in the next lines.
+/// A message of a transcript, whose text may continue on the following lines.
 #[derive(Debug)]
 pub(super) struct TranscriptMessage {
     pub(super) time: LogTime,
     pub(super) name: String,
     pub(super) text: String,
-    /// The line where it begins, from 1.
+    /// The number of the message's first line, counting from 1.
     pub(super) line: u64,
-    /// Blanks before each further line.
+    /// The number of spaces by which continuation lines are indented.
     indent: usize,
-    /// Empty lines since the last one; those behind the end of the text are none of its.
+    /// The number of empty lines since the last line of text. They belong to the message only if
+    /// more text follows.
     gaps: usize,
 }
 
-/// Marks the days of agreed times, and of times that a log had.
+/// The suffixes of date headers: one for the chat's own timestamps, and one for imported
+/// timestamps.
 const AGREED: &str = " (UTC)";
 const FROM_A_LOG: &str = ", from a log";
 
-/// Begins the line below a message that says what it answers, and which signs it got. The lines of
-/// a text are indented further, so none passes for it.
+/// The prefix of the annotation line below a message, which shows its reply target and reactions.
+/// Continuation lines are indented further, so message text cannot imitate it.
 pub const REMARKS_MARK: &str = "  ~ ";
 
-/// The line above the messages of a day, such as `--- 2026-12-14 (UTC) ---`.
+/// Formats the date header above a day's messages, such as `--- 2026-12-14 (UTC) ---`.
 #[must_use]
 pub fn agreed_heading(day: LogDay) -> String {
     format!("--- {day}{AGREED} ---")
 }
 
-/// The line above messages that were said elsewhere, such as `--- 2004-12-25, from a log ---`.
+/// Formats the date header above imported messages, such as `--- 2004-12-25, from a log ---`.
 #[must_use]
 pub fn log_heading(day: Option<LogDay>) -> String {
     let day = day.map_or_else(|| "day unknown".into(), |day| day.to_string());
     format!("--- {day}{FROM_A_LOG} ---")
 }
 
-/// The day of such a line, if it is one.
+/// Parses a date header. Returns `None` for any other line, and `Some(None)` if the header's date
+/// is unknown.
 pub(super) fn read_heading(line: &str) -> Option<Option<LogDay>> {
     let heading = line.strip_prefix("--- ")?.strip_suffix(" ---")?;
     let day = heading.strip_suffix(AGREED).or_else(|| heading.strip_suffix(FROM_A_LOG))?;
     Some(LogDay::named_in(day))
 }
 
-/// Whether a line tells what changed for somebody, as `20:01 (ada joined)` does.
+/// Returns true if the line is a system notice, such as `20:01 (ada joined)`.
 pub(super) fn is_note(line: &str) -> bool {
     LogTime::read(without_number(line)).is_some_and(|(_, rest)| rest.starts_with(" (") && rest.ends_with(')'))
 }
 
-/// A line without the number that a terminal shows before a message, as in `#12 20:01 ada: hello`.
+/// Strips the message number that the command-line client shows at the start of a line, as in `#12
+/// 20:01 ada: hello`.
 fn without_number(line: &str) -> &str {
     let number = line.strip_prefix('#').and_then(|line| line.split_once(' '));
     let number = number.filter(|(number, _)| number.bytes().all(|byte| byte.is_ascii_digit()));
@@ -58,7 +63,7 @@ fn without_number(line: &str) -> &str {
 }
 
 impl TranscriptMessage {
-    /// The first line of a message.
+    /// Parses the first line of a message.
     pub(super) fn read(line: &str, number: u64) -> Option<Self> {
         let (time, rest) = LogTime::read(without_number(line))?;
         let (name, text) = rest.strip_prefix(' ')?.split_once(": ")?;
@@ -66,7 +71,7 @@ impl TranscriptMessage {
         Some(Self { time, name: unescape(name), text: text.into(), line: number, indent, gaps: 0 })
     }
 
-    /// Takes a further line, if it is one.
+    /// Consumes `line` and returns true if it continues this message. Returns false otherwise.
     pub(super) fn goes_on(&mut self, line: &str) -> bool {
         if line.is_empty() {
             self.gaps += 1;
@@ -85,7 +90,7 @@ impl TranscriptMessage {
     }
 }
 
-/// A name as it is, with the characters that a terminal shows as `\u{..}`.
+/// Restores the characters in a name that were escaped as `\u{..}` for the terminal.
 fn unescape(name: &str) -> String {
     let (mut plain, mut rest) = (String::with_capacity(name.len()), name);
     while let Some((before, after)) = rest.split_once("\\u{") {

@@ -1,59 +1,63 @@
-//! Logs whose clock has twelve hours, and does not say which half of the day it is.
+//! Detects and interprets logs that use a 12-hour clock without AM or PM.
 //!
-//! Only the whole of a log shows that: no hour is above 12, and 12:59 is followed by 01:00, or
-//! 11:59 by 00:00. So each log is dated both ways while it is read.
+//! Only the log as a whole reveals such a clock: no hour exceeds 12, and 12:59 is followed by
+//! 01:00, or 11:59 by 00:00. The reader therefore computes both the 12-hour and the 24-hour
+//! interpretation of every log.
 
 use super::days::{BACK_MAX, Days, HALF_A_DAY};
 use super::lines::Message;
 use super::log_time::{LogDay, LogTime};
 use std::collections::BTreeMap;
 
-/// A clock that falls by so many minutes went round, with a pause of three hours at most.
+/// A backward jump of at least this many minutes shows that a 12-hour clock wrapped around,
+/// allowing for up to three hours of silence.
 const ROUND_MIN: u16 = 9 * 60;
-/// Lines come late by so many minutes at most, across noon or midnight.
+/// A line can be logged up to this many minutes out of order across noon or midnight.
 const LATE_MAX: u16 = 5;
 
-/// Where the clock of a log falls back that has no hour above 12.
+/// A backward jump of the time, in a log that has no hour above 12.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClockTurn {
-    /// The line, from 1.
+    /// The number of the line after the jump, counting from 1.
     pub line: u64,
-    /// Whether it went round there. Otherwise the next line may as well be of another day.
+    /// True if the jump clearly shows a 12-hour clock wrapping around. Otherwise the line could
+    /// also be from a later day.
     pub is_evident: bool,
 }
 
-/// The times of a log if its clock has twelve hours.
+/// The interpretation of a log's timestamps under the assumption of a 12-hour clock.
 #[derive(Debug, Default)]
 pub struct TwelveHours {
     days: Days,
     is_after_noon: bool,
-    /// The last time as it was written, and what it means.
+    /// The previous timestamp, both as written and as interpreted.
     last: Option<(LogTime, LogTime)>,
-    /// By line.
+    /// The interpreted timestamps, by line number.
     times: BTreeMap<u64, LogTime>,
     turn: Option<ClockTurn>,
-    /// Whether the hours 0 and 12 were seen: a dial has one of them.
+    /// Whether the hours 0 and 12 have occurred. A 12-hour clock uses only one of them.
     has_hours: [bool; 2],
     is_ruled_out: bool,
 }
 
 impl TwelveHours {
-    /// Whether the log can have such a clock at all.
+    /// Returns true if the lines so far are consistent with a 12-hour clock.
     #[must_use]
     pub const fn is_possible(&self) -> bool {
         !self.is_ruled_out
     }
 
-    /// The first sign of such a clock; an evident one before any other.
+    /// Returns the first backward jump that suggests a 12-hour clock, preferring a conclusive one.
     #[must_use]
     pub fn turn(&self) -> Option<ClockTurn> {
         self.turn.filter(|_| self.is_possible())
     }
 
-    /// Gives the log's messages the times that they have by such a clock.
+    /// Replaces the messages' timestamps with their 12-hour interpretation.
     pub fn apply(&self, messages: &mut [Message]) {
         for message in messages {
-            // A line that repeats another one has that one's time.
+            // A "message repeated" line has no timestamp here, so it takes that of the previous
+            // line.
             if let Some((_, time)) = self.times.range(..=message.line).next_back() {
                 message.time = *time;
             }
@@ -64,7 +68,7 @@ impl TwelveHours {
         self.is_after_noon = true;
     }
 
-    /// A line names the day of those below it, which begins at midnight.
+    /// Handles a date header. The following lines are assumed to start before noon.
     pub(super) fn begin_day(&mut self, day: Option<LogDay>) {
         self.days.begin(day);
         if self.last.take().is_some() {
@@ -77,7 +81,7 @@ impl TwelveHours {
         self.times.clear();
     }
 
-    /// Takes the time that the next message was written with.
+    /// Processes the timestamp of the next message, as written in the log.
     pub(super) fn take(&mut self, written: LogTime, line: u64) {
         self.has_hours[0] |= written.hour == 0;
         self.has_hours[1] |= written.hour == 12;

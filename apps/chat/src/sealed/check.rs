@@ -1,6 +1,7 @@
-//! What a client believes about a sealed room: only what its members signed.
+//! A client's verification of an encrypted room's key rotations. The client trusts only data that
+//! the room's members have signed.
 //!
-//! `vectors/rosters.json` holds the page to the same outcomes.
+//! The web app implements the same checks, and both are tested against `vectors/rosters.json`.
 
 use super::keys::RoomKey;
 use super::roster::{Roster, RotationHeader, readers_digest, room_digits};
@@ -14,41 +15,44 @@ use outvote_crypto::KeyPair;
 use outvote_types::{Blob, Digest, PublicKey, WallTime};
 use std::collections::BTreeMap;
 
-/// A rotation that was checked.
+/// A key rotation that the client has verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CheckedKey {
-    /// What messages name it by.
+    /// The rotation's ID, which encrypted messages use to identify their room key.
     pub id: Digest,
-    /// What the room key must match.
+    /// The hash that the room key must match.
     pub commitment: Digest,
-    /// Who made it.
+    /// The user who generated the room key.
     pub person: PublicKey,
-    /// The index of the room's next entry at the time, by the replicas' word.
+    /// The index of the room's next entry at the time of the rotation. It comes from the replicas
+    /// and is not signed.
     pub index: u64,
 }
 
-/// All rotations of a room so far, checked in order. A client keeps it between runs.
+/// The verified history of a room's key rotations. Clients persist it between runs.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Checked {
     room: String,
     keys: Vec<CheckedKey>,
     members: Members,
-    /// For each person: from which rotation on they had which list, or no seat.
+    /// Each user's membership history, as pairs of a rotation number and the user's device list
+    /// from that rotation on. `None` means that the user left the room.
     stays: BTreeMap<PublicKey, Vec<(u64, Option<u32>)>>,
 }
 
-/// What a writer does next.
+/// The next step for a client that wants to send an encrypted message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Look {
-    /// There are rotations to take first.
+    /// The client must first fetch and verify newer rotations.
     More,
-    /// The key is outdated.
+    /// The room key is outdated, so the client must rotate it.
     Rotate,
-    /// The key of the rotation with this id is good.
+    /// The client can encrypt with the key of the rotation that has this ID.
     Write(Digest),
 }
 
-/// The roster of the next rotation, checked, with encryption keys that their devices vouch for.
+/// The verified recipients of the next key rotation: the roster, and encryption keys that their
+/// devices have authenticated.
 #[derive(Clone, Debug)]
 pub struct Plan {
     room: String,
@@ -58,62 +62,64 @@ pub struct Plan {
 }
 
 impl Checked {
-    /// Nothing is known of this room. Its name is the one that replicas store.
+    /// Creates an empty history for a room. The name must be spelled as the replicas store it.
     #[must_use]
     pub fn new(room: impl Into<String>) -> Self {
         Self { room: room.into(), keys: Vec::new(), members: Members::default(), stays: BTreeMap::new() }
     }
 
-    /// The number of the newest rotation; 0 if there is none.
+    /// Returns the number of the newest verified rotation, or 0 if there is none.
     #[must_use]
     pub const fn number(&self) -> u64 {
         self.keys.len() as u64
     }
 
-    /// Its id; zeros if there is none.
+    /// Returns the ID of the newest verified rotation, or zeros if there is none.
     #[must_use]
     pub fn id(&self) -> Digest {
         self.keys.last().map_or(Digest::ZERO, |key| key.id)
     }
 
-    /// Its roster.
+    /// Returns the roster of the newest verified rotation.
     #[must_use]
     pub const fn roster(&self) -> &Roster {
         &self.members.roster
     }
 
-    /// The rotation of this number.
+    /// Returns the verified rotation with this number.
     #[must_use]
     pub fn key(&self, number: u64) -> Option<&CheckedKey> {
         self.keys.get(usize::try_from(number.checked_sub(1)?).ok()?)
     }
 
-    /// The number of the rotation with this id.
+    /// Returns the number of the verified rotation with this ID.
     #[must_use]
     pub fn number_of(&self, id: &Digest) -> Option<u64> {
         self.keys.iter().rposition(|key| key.id == *id).map(|at| at as u64 + 1)
     }
 
-    /// Returns true if one of the two chains of rotations continues the other.
+    /// Returns true if one of the two histories is a prefix of the other.
     #[must_use]
     pub fn agrees_with(&self, other: &Self) -> bool {
         self.keys.iter().zip(&other.keys).next_back().is_none_or(|(own, other)| own.id == other.id)
     }
 
-    /// K12: what members compare. They are equal for all who were told the same.
+    /// K12: returns the room's safety number, which members compare. It is equal for all members
+    /// who have verified the same rotations.
     #[must_use]
     pub fn digits(&self) -> String {
         room_digits(&self.id())
     }
 
-    /// K1: takes the next rotation.
+    /// K1: verifies the next rotation and appends it to the history.
     ///
     /// # Errors
-    /// See [`Stop`]. Nothing changes then.
+    /// Fails, leaving the history unchanged, if the rotation cannot be verified; see [`Stop`].
     pub fn take(&mut self, rotation: &Rotation, chains: &Chains) -> Result<(), Stop> {
         let Rotation { step, person, device, commitment, signature, index, .. } = rotation;
         let members = self.members.after(step, (&self.room, self.number(), self.id()), chains)?;
-        // The author knows the key, so a seat on the roster before is not enough.
+        // The author knows the new key, so they must be on the new roster and not merely on the
+        // previous one.
         let seat = members.roster.seat(person);
         require(seat.is_some_and(|seat| is_device(chains, person, seat.list, device)), Lie::Author)?;
         let (room, previous, roster) = (self.room.as_str(), self.id(), members.roster.digest());
@@ -129,17 +135,19 @@ impl Checked {
         Ok(())
     }
 
-    /// What to do before a line is sealed, by a fresh answer (K4) and this device's clock.
+    /// Decides what the client must do before it encrypts a message, based on a fresh room status
+    /// (K4) and this device's clock.
     ///
     /// # Errors
-    /// See [`Stop`].
+    /// Fails if the status is older than the verified history or contradicts it; see [`Stop`].
     pub fn look(&self, seal: &Seal, now: WallTime, chains: &Chains) -> Result<Look, Stop> {
         let Some(key) = self.key(seal.number) else { return Ok(Look::More) };
         require(key.id == seal.id, Lie::Fork)?;
         if seal.number < self.number() {
             return Err(Stop::Behind(Vec::new()));
         }
-        // What this device knows of a lost phone, no answer takes back.
+        // If this device knows that a key on the roster was revoked, treat the room key as outdated
+        // whatever the replicas say.
         let is_struck = self.roster().seats.iter().any(|seat| {
             let listed =
                 chains.get(&seat.person).and_then(|chain| chain.keys_at(chain.number().max(seat.list)));
@@ -150,10 +158,11 @@ impl Checked {
         Ok(if is_outdated { Look::Rotate } else { Look::Write(key.id) })
     }
 
-    /// K1, K6: checks for whom the next key would be wrapped.
+    /// K1, K6: verifies the roster and the encryption keys for which the next room key would be
+    /// wrapped.
     ///
     /// # Errors
-    /// See [`Stop`].
+    /// Fails if the roster or an encryption key cannot be verified; see [`Stop`].
     pub fn plan(&self, next: &NextRoster, chains: &Chains) -> Result<Plan, Stop> {
         if next.number != self.number() {
             return Err(Stop::Behind(Vec::new()));
@@ -178,8 +187,8 @@ impl Checked {
         Ok(Plan { room: self.room.clone(), previous: self.id(), members, readers: next.readers.clone() })
     }
 
-    /// K10: whether this device could write for this person under the key of that number. A no may
-    /// come of lists that are not the newest.
+    /// K10: returns true if `device` was allowed to write as `person` under the room key with this
+    /// number. A false result can also mean that the client's device lists are out of date.
     #[must_use]
     pub fn vouches(&self, number: u64, person: &PublicKey, device: &PublicKey, chains: &Chains) -> bool {
         let stay = self.stays.get(person).and_then(|stays| stays.iter().rfind(|(from, _)| *from <= number));
@@ -188,23 +197,24 @@ impl Checked {
         (*list..=newest).any(|list| is_device(chains, person, list, device))
     }
 
-    /// K3: a room that this person opened has its first key from them.
+    /// K3: checks that `person`, who created the room, also generated its first key.
     ///
     /// # Errors
-    /// When it has one from somebody else.
+    /// Fails if another user generated the first key.
     pub fn check_founder(&self, person: &PublicKey) -> Result<(), Stop> {
         require(self.keys.first().is_none_or(|key| key.person == *person), Lie::Inviter)
     }
 }
 
 impl Plan {
-    /// Who is in the room now.
+    /// Returns the room's current, verified roster.
     #[must_use]
     pub const fn roster(&self) -> &Roster {
         &self.members.roster
     }
 
-    /// Each key that is awake, with its person's `first_key` and its encryption key.
+    /// Returns each device and recovery code that has an encryption key, as its signing key, its
+    /// user's `first_key` and its encryption key.
     pub fn readers(&self) -> impl Iterator<Item = (PublicKey, u64, &[u8; 32])> {
         let seats = self.roster().seats.iter();
         let keys = seats.flat_map(|seat| seat.keys.iter().map(|key| (*key, seat.first_key)));
@@ -221,17 +231,18 @@ impl Plan {
         readers.filter(move |((owner, _), _)| *owner == person).map(|((_, key), reader)| (key, reader))
     }
 
-    /// K3: the person whom a link names made it for this room. They signed the id of a rotation,
-    /// which proves all rosters up to there.
+    /// K3: checks that the inviter named in a link created that link for this room. The inviter's
+    /// signature covers a rotation's ID, and therefore authenticates all rosters up to that
+    /// rotation.
     ///
     /// # Errors
-    /// When nobody did, or somebody else.
+    /// Fails if no member created the link, or if a different member did.
     pub fn check_link(&self, link: &PublicKey, inviter: &PublicKey) -> Result<(), Stop> {
         require(self.members.maker_of(link) == Some(*inviter), Lie::Inviter)
     }
 
-    /// The rotation that brings this key, and its id. `None` if more readers are awake than
-    /// replicas ever name.
+    /// Builds the `RotateKey` operation that introduces `key`, and returns it with the rotation's
+    /// ID. Returns `None` if there are more recipients than honest replicas ever list.
     #[must_use]
     pub fn rotate(&self, device: &KeyPair, key: &RoomKey) -> Option<(Digest, ChatOperation)> {
         let (previous, roster, commitment) = (self.previous, self.roster().digest(), key.commitment().0);

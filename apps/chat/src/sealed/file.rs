@@ -1,4 +1,5 @@
-//! A file in a sealed room. It has a key of its own, which stands in its message.
+//! File encryption in encrypted rooms. Each file has its own key, which is stored in the file's
+//! encrypted message.
 
 use super::primitives::{GCM_TAG_BYTES, decrypt, encrypt, random};
 use crate::content::{Attachment, Content};
@@ -6,23 +7,24 @@ use crate::operation::MAX_FILE_BYTES;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::encode;
 
-/// Bytes of a file that can be sealed at most.
+/// The maximum size in bytes of a file before encryption.
 pub const MAX_SEALED_FILE_BYTES: usize = MAX_FILE_BYTES as usize - GCM_TAG_BYTES;
-/// Each key encrypts one file.
+/// A fixed nonce is safe, because each key encrypts only one file.
 const NONCE: [u8; 12] = [0; 12];
 
-/// The key of one file.
+/// The AES-256-GCM key of a single file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct FileKey(pub [u8; 32]);
 
 impl FileKey {
-    /// A new one, for one file and no other.
+    /// Generates a random key, which must be used for only one file.
     #[must_use]
     pub fn generate() -> Self {
         Self(random())
     }
 
-    /// What is stored in place of a file, longer by up to an eighth; `None` if it is too long.
+    /// Pads a file to hide its exact size, by up to an eighth or to a multiple of 256 bytes, and
+    /// encrypts it. Returns `None` if the file is too large.
     #[must_use]
     pub fn seal(&self, file: &[u8]) -> Option<Vec<u8>> {
         if file.len() > MAX_SEALED_FILE_BYTES {
@@ -34,7 +36,8 @@ impl FileKey {
         Some(encrypt(&self.0, NONCE, &[], plain))
     }
 
-    /// The file, of the size that its message says.
+    /// Decrypts a file and removes its padding. `size` is the original size, as stated in the
+    /// file's message.
     #[must_use]
     pub fn open(&self, stored: &[u8], size: u32) -> Option<Vec<u8>> {
         let (mut file, size) = (decrypt(&self.0, NONCE, &[], stored)?, usize::try_from(size).ok()?);
@@ -44,13 +47,14 @@ impl FileKey {
         })
     }
 
-    /// The message of a file, whose digest is that of what is stored. The key is its last field.
+    /// Encodes a file's message with this key as its last field. The digest in `file` must be that
+    /// of the ciphertext.
     #[must_use]
     pub fn content(&self, file: Attachment) -> Vec<u8> {
         [Content::File(file).encode(), encode(&Some(self))].concat()
     }
 
-    /// The key in a file's message, if it has one.
+    /// Extracts the file key from a file's message, if it has one.
     #[must_use]
     pub fn read(mut content: &[u8]) -> Option<Self> {
         match Content::deserialize(&mut content) {

@@ -1,59 +1,62 @@
-//! Room keys, and how they reach a device: wrapped in a rotation, or shared by a member later.
+//! Room keys and their distribution. A device receives a key either wrapped in a rotation, or
+//! shared later by another member.
 
 use super::primitives::{derive, hpke_open, hpke_seal, random, x25519_public};
 use outvote_types::Digest;
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// Bytes of a room key that is wrapped for one device.
+/// The size in bytes of a room key that is wrapped for one device.
 pub const WRAPPED_BYTES: usize = 80;
-/// Room keys that are shared at once at most: so many fit into one operation.
+/// The maximum number of room keys that fit into one `ShareKeys` operation.
 pub const MAX_SHARED_KEYS: usize = 1500;
 const SHARED_INFO: &[u8] = b"outvote shared keys";
 
-/// The secret half of a device's encryption key (X25519).
+/// A device's secret X25519 key, with which it decrypts room keys.
 #[derive(Clone)]
 pub struct DecryptionKey(Zeroizing<[u8; 32]>);
 
-/// The key of one rotation of a room. It encrypts nothing itself: each message has its own.
+/// The room key of one rotation. It is never used for encryption directly, but only to derive a
+/// separate key for each message.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RoomKey(Zeroizing<[u8; 32]>);
 
 impl DecryptionKey {
-    /// A new one.
+    /// Generates a random key.
     #[must_use]
     pub fn generate() -> Self {
         Self::from_secret(random())
     }
 
-    /// Every 32 bytes are one.
+    /// Creates a key from its secret bytes. Any 32 bytes are valid.
     #[must_use]
     pub fn from_secret(secret: [u8; 32]) -> Self {
         Self(Zeroizing::new(secret))
     }
 
-    /// What a device stores.
+    /// Returns the secret bytes, for storage on the device.
     #[must_use]
     pub fn secret(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// The public half, for which others encrypt.
+    /// Returns the public key, with which other devices encrypt for this one.
     #[must_use]
     pub fn encryption_key(&self) -> [u8; 32] {
         x25519_public(&self.0)
     }
 
-    /// The room key that was wrapped for this one in that rotation. K9: it may be another one than
-    /// the others got, until it is compared with the commitment.
+    /// Decrypts the room key that a rotation wrapped for this device. K9: the caller must compare
+    /// it with the rotation's commitment, because the author could have sent different keys to
+    /// different members.
     #[must_use]
     pub fn unwrap_key(&self, rotation: &Digest, wrapped: &[u8]) -> Option<RoomKey> {
         let bytes = hpke_open(&self.0, &wrapping_info(rotation), &[], wrapped)?;
         Some(RoomKey::from_secret(bytes.as_slice().try_into().ok()?))
     }
 
-    /// The room keys that were shared with this one, by their rotations' numbers. K9 holds for
-    /// them too.
+    /// Decrypts the room keys that a member shared with this device, each with its rotation number.
+    /// The caller must compare them with their commitments (K9).
     #[must_use]
     pub fn open_shared(&self, shared: &[u8]) -> Option<Vec<(u64, RoomKey)>> {
         let bytes = hpke_open(&self.0, SHARED_INFO, &[], shared)?;
@@ -63,32 +66,33 @@ impl DecryptionKey {
 }
 
 impl RoomKey {
-    /// A new one.
+    /// Generates a random room key.
     #[must_use]
     pub fn generate() -> Self {
         Self::from_secret(random())
     }
 
-    /// Every 32 bytes are one.
+    /// Creates a room key from its secret bytes. Any 32 bytes are valid.
     #[must_use]
     pub fn from_secret(secret: [u8; 32]) -> Self {
         Self(Zeroizing::new(secret))
     }
 
-    /// What a device stores.
+    /// Returns the secret bytes, for storage on the device.
     #[must_use]
     pub fn secret(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// What the rotation says of it, so that all members have the same.
+    /// Returns the hash of the key that its rotation publishes, so that all members can verify that
+    /// they have the same key.
     #[must_use]
     pub fn commitment(&self) -> Digest {
         Digest(derive(self.secret(), b"outvote commitment"))
     }
 
-    /// The key for one device alone. K6: an encryption key that is none gets random bytes, and
-    /// stops no room.
+    /// Encrypts the room key for one device. K6: if the device's encryption key is invalid, returns
+    /// random bytes, so that one broken key cannot block the room.
     #[must_use]
     pub fn wrap(&self, rotation: &Digest, encryption_key: &[u8; 32]) -> [u8; WRAPPED_BYTES] {
         let wrapped = hpke_seal(encryption_key, &wrapping_info(rotation), self.secret());
@@ -96,8 +100,8 @@ impl RoomKey {
     }
 }
 
-/// Room keys with their rotations' numbers, for one device alone. `None` if its encryption key is
-/// none, or if they are more than [`MAX_SHARED_KEYS`].
+/// Encrypts room keys and their rotation numbers for one device. Returns `None` if the device's
+/// encryption key is invalid, or if there are more than [`MAX_SHARED_KEYS`] keys.
 #[must_use]
 pub fn share(keys: &[(u64, RoomKey)], encryption_key: &[u8; 32]) -> Option<Vec<u8>> {
     let keys: Vec<_> = keys.iter().map(|(number, key)| (*number, key.secret())).collect();

@@ -1,4 +1,5 @@
-//! What is only ever said under seal: a room's title, one's own notes, and the proof in a report.
+//! Content that exists only in encrypted form: a room's title, the notes that synchronise a user's
+//! devices, and the proof in a report.
 
 use super::message::Secret;
 use crate::content::{Content, Reported};
@@ -9,32 +10,36 @@ use outvote_types::encode;
 
 pub(super) const TITLE_KIND: u8 = 6;
 pub(super) const NOTEBOOK_KIND: u8 = 7;
-/// A title line stands among so many entries behind a rotation.
+/// Clients look for the room's title among this many entries after a rotation.
 pub const TITLE_WITHIN: u32 = 20;
 
-/// How a sealed room is shown. Whoever rotates says it again, for those who came.
+/// The entry that sets an encrypted room's title. The author of each rotation posts it again, so
+/// that new members can read it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct TitleLine {
-    /// Rises with each renaming. The greatest counts, and of equal ones the last.
+    /// The title's version, which increases with each renaming. The highest version applies, and
+    /// the latest entry breaks a tie.
     pub number: u32,
-    /// What it says.
+    /// The room's title, symbol and colour.
     pub title: Title,
 }
 
 impl TitleLine {
-    /// The content.
+    /// Encodes the title as an entry's content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(&(TITLE_KIND, self))
     }
 
-    /// The content with one more byte, which says that the title is new: the page shows that.
+    /// Encodes the title with an extra byte that marks it as a renaming, for which the web app
+    /// shows a notice.
     #[must_use]
     pub fn renaming(&self) -> Vec<u8> {
         encode(&(TITLE_KIND, self, true))
     }
 
-    /// The title that a content is, if replicas would take it for an open room.
+    /// Decodes a title entry. Returns `None` for other content, and for a title that exceeds the
+    /// limits that replicas enforce in unencrypted rooms.
     #[must_use]
     pub fn read(content: &[u8]) -> Option<Self> {
         let line = Self::deserialize(&mut content.strip_prefix(&[TITLE_KIND])?).ok()?;
@@ -46,48 +51,50 @@ impl TitleLine {
     }
 }
 
-/// What one's devices tell each other in the notebook, the direct room with oneself.
+/// An update that a user's devices exchange through the notebook, which is the user's direct
+/// message room with themselves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
 pub enum Note {
-    /// How far a room was read. The furthest counts.
+    /// The read position in a room. The furthest position wins.
     Read {
-        /// Which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// The index behind the last entry that was seen.
+        /// The index of the first unread entry.
         next: u64,
     } = 0,
-    /// Of which messages one wants to be told. The last counts.
+    /// The notification preference for a room. The latest one wins.
     Wish {
-        /// In which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// 0: as usual, 1: of all, 2: of mentions, 3: of none.
+        /// Which messages cause a notification: 0 for the default, 1 for all, 2 for mentions only,
+        /// 3 for none.
         level: u8,
     } = 1,
-    /// What was begun and not sent. The last counts.
+    /// An unsent draft of a message. The latest one wins.
     Draft {
-        /// In which room.
+        /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
-        /// Empty once it is sent or given up.
+        /// The draft's text. It is empty once the draft has been sent or discarded.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         text: String,
-        /// The message that it answers.
+        /// The index of the message to which the draft replies.
         reply: Option<u64>,
     } = 2,
 }
 
 impl Note {
-    /// The content with these notes.
+    /// Encodes these notes as the content of one notebook entry.
     #[must_use]
     pub fn line(notes: &[Self]) -> Vec<u8> {
         encode(&(NOTEBOOK_KIND, notes))
     }
 
-    /// The notes in a content, up to the first that takes a newer program.
+    /// Decodes the notes in a notebook entry, stopping at the first one that needs a newer program.
     #[must_use]
     pub fn read(content: &[u8]) -> Vec<Self> {
         let counted = content.strip_prefix(&[NOTEBOOK_KIND]).and_then(<[u8]>::split_first_chunk);
@@ -97,14 +104,15 @@ impl Note {
 }
 
 impl Secret {
-    /// A text that reports the line whose secret this is. It stands behind the nick of an imported
-    /// text, which a report has none of.
+    /// Encodes a report of an encrypted message, including this secret so that the recipient can
+    /// decrypt and verify that message. The secret follows the optional nickname field, which is
+    /// absent in a report.
     #[must_use]
     pub fn report(&self, about: &Reported, text: impl Into<String>) -> Vec<u8> {
         [about.content(text), encode(&(None::<String>, Some(self)))].concat()
     }
 
-    /// The secret in a report, if it has one.
+    /// Extracts the reported message's secret from a report, if it has one.
     #[must_use]
     pub fn in_report(mut content: &[u8]) -> Option<Self> {
         let Ok(Content::Text { .. }) = Content::deserialize(&mut content) else { return None };

@@ -1,4 +1,5 @@
-//! A sealed line: the content of an ordinary `PostContent`, which only members can open.
+//! End-to-end encrypted messages. The ciphertext is the content of an ordinary `PostContent`
+//! operation, and only the room's members can decrypt it.
 
 use super::keys::RoomKey;
 use super::lines::{NOTEBOOK_KIND, TITLE_KIND};
@@ -11,43 +12,48 @@ use outvote_crypto::{Check, KeyPair, Verify as _};
 use outvote_types::{Digest, PublicKey, Signature};
 use zeroize::Zeroizing;
 
-/// Bytes of a content that can be sealed at most.
+/// The maximum size in bytes of a message's content before encryption.
 pub const MAX_SEALED_CONTENT_BYTES: usize = 17 * 1024;
-/// The kind of a sealed line that says something of its own.
+/// The kind byte of an encrypted standalone message.
 const SAID: u8 = 4;
-/// The kind of one that is about another line, or about the room.
+/// The kind byte of an encrypted edit, reaction, title or notebook entry.
 const ABOUT: u8 = 5;
-/// Tells this signature from all others that a device makes.
+/// The domain separation byte that distinguishes message signatures from a device's other
+/// signatures.
 const SIGNED_KIND: u8 = 22;
-/// Each key encrypts one line.
+/// A fixed nonce is safe, because each key encrypts only one message.
 const NONCE: [u8; 12] = [0; 12];
 
-/// A sealed line as everybody sees it.
+/// An encrypted message, parsed into its public header and its ciphertext.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sealed<'a> {
     kind: u8,
-    /// The id of the rotation under whose key it is.
+    /// The ID of the rotation whose room key encrypts the message.
     pub rotation: Digest,
-    /// What makes its key its own. K10: the same one counts once.
+    /// The random salt from which the message's own key is derived. K10: clients accept only one
+    /// message per salt.
     pub salt: [u8; 32],
     tag: &'a [u8; 32],
     encrypted: &'a [u8],
 }
 
-/// What opens one line and no other. Whoever is shown it can check text and author.
+/// The secret that decrypts exactly one message. Anybody who is given it can verify that message's
+/// text and author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Secret(pub [u8; 32]);
 
-/// What a sealed line says, under a signature that holds.
+/// A decrypted message whose signature is valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Opened {
-    /// Who signed. K10: whose device that is remains to be checked.
+    /// The device that signed the message. K10: the caller must still check that it belongs to the
+    /// message's author.
     pub device: PublicKey,
-    /// See [`crate::Content`].
+    /// The plaintext, which is an encoded [`crate::Content`].
     pub content: Vec<u8>,
 }
 
-/// The kind under which a content is sealed. Nobody seals a replica's note, or what is sealed.
+/// Returns the public kind byte for the encrypted form of this content. Returns `None` for empty
+/// content, system notices and content that is already encrypted.
 const fn outer_kind(content: &[u8]) -> Option<u8> {
     match content {
         [] | [SAID | ABOUT | FIRST_NOTE..=u8::MAX, ..] => None,
@@ -56,7 +62,7 @@ const fn outer_kind(content: &[u8]) -> Option<u8> {
     }
 }
 
-/// Sizes show in steps alone.
+/// Rounds a length up to its padded size, so that a ciphertext reveals only the approximate length.
 fn padded(length: usize) -> usize {
     if length <= 512 { length.next_power_of_two().max(64) } else { length.next_multiple_of(1024) }
 }
@@ -69,7 +75,8 @@ fn signed_bytes(rotation: &Digest, kind: u8, salt: &[u8; 32], content: &[u8]) ->
 }
 
 impl Secret {
-    /// The line's key, and the tag that commits to it: no ciphertext has two meanings.
+    /// Derives the message's key and a tag that commits to the key, so that a ciphertext cannot be
+    /// decrypted to two different messages.
     fn key_and_tag(&self, rotation: &Digest) -> (Zeroizing<[u8; 32]>, [u8; 32]) {
         let info = [b"outvote message".as_slice(), &rotation.0].concat();
         let both = Zeroizing::new(expand::<64>(&self.0, &info));
@@ -78,14 +85,15 @@ impl Secret {
 }
 
 impl RoomKey {
-    /// Seals a content under this key, which is that rotation's. `None` if it is too long, or
-    /// nothing that people say.
+    /// Signs and encrypts content under this room key, which must belong to `rotation`. Returns
+    /// `None` if the content is too long, or is of a kind that users cannot encrypt.
     #[must_use]
     pub fn seal(&self, rotation: &Digest, device: &KeyPair, content: &[u8]) -> Option<Vec<u8>> {
         self.seal_with_salt(rotation, device, content, random())
     }
 
-    /// The same for vectors. Two contents under one salt give both away.
+    /// Like `seal`, but with a given salt, for test vectors. Using the same salt for two messages
+    /// reveals both.
     #[doc(hidden)]
     #[must_use]
     pub fn seal_with_salt(
@@ -104,7 +112,7 @@ impl RoomKey {
         Some([&[kind][..], &rotation.0, &salt, &tag, &encrypt(&key, NONCE, &[kind], plain)].concat())
     }
 
-    /// The secret of a line that was sealed under this key.
+    /// Derives the secret of a message that was encrypted under this room key.
     #[must_use]
     pub fn secret_of(&self, line: &Sealed<'_>) -> Secret {
         Secret(extract(&line.salt, self.secret()))
@@ -112,18 +120,20 @@ impl RoomKey {
 }
 
 impl<'a> Sealed<'a> {
-    /// Whether a content is of a sealed kind, whole or not.
+    /// Returns true if the content starts with the kind byte of an encrypted message. The rest is
+    /// not validated.
     #[must_use]
     pub const fn is_kind_of(content: &[u8]) -> bool {
         matches!(content, [SAID | ABOUT, ..])
     }
 
-    /// Whether a content is of the sealed kind that is about another line, or about the room.
+    /// Returns true if the content is an encrypted edit, reaction, title or notebook entry.
     pub(crate) const fn is_about(content: &[u8]) -> bool {
         matches!(content, [ABOUT, ..])
     }
 
-    /// The sealed line that a content is, if it is one.
+    /// Parses an encrypted message's header, or returns `None` if the content is not an encrypted
+    /// message.
     #[must_use]
     pub fn read(content: &'a [u8]) -> Option<Self> {
         let (kind, rest) = content.split_first().filter(|_| Self::is_kind_of(content))?;
@@ -133,7 +143,8 @@ impl<'a> Sealed<'a> {
         Some(Self { kind: *kind, rotation: Digest(*rotation), salt: *salt, tag, encrypted })
     }
 
-    /// What it says; `None` if the secret is another line's, or the line is not as sealing made it.
+    /// Decrypts the message and verifies its signature. Returns `None` if the secret belongs to
+    /// another message, or if the message is malformed or was tampered with.
     #[must_use]
     pub fn open(&self, secret: &Secret) -> Option<Opened> {
         let (key, tag) = secret.key_and_tag(&self.rotation);

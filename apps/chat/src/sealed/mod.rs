@@ -1,7 +1,7 @@
-//! Sealed rooms as clients read and write them: what no replica can open.
+//! The client side of end-to-end encrypted ("sealed") rooms, which replicas cannot decrypt.
 //!
-//! The page has the same in `web/src/lib/sealed`, and `vectors/sealed.json` holds both to the same
-//! bytes.
+//! The web app has the same logic in `web/src/lib/sealed`, and both are tested against
+//! `vectors/sealed.json`.
 
 pub mod primitives;
 

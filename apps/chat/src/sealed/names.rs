@@ -1,4 +1,5 @@
-//! K13: the names that a client has verified, and the check of every other name against them.
+//! K13: remembers the user names that a client has verified, and checks all other names in
+//! responses against them.
 //!
 //! A name never changes and belongs to one person. So a response that gives a verified person
 //! another name, or a verified name to another person, is a lie.
@@ -11,10 +12,12 @@ use crate::views::{EntryView, PersonName, RoomSummary};
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 
-/// Shown for a person to whom the replicas have given somebody else's verified name.
+/// The name that is shown for a user to whom the replicas have attributed another user's verified
+/// name.
 pub const UNVERIFIED_NAME: &str = "(unverified)";
 
-/// The pairs of key and name from all rosters that a client has verified. The first pair wins.
+/// The pairs of key and name from all rosters that a client has verified. If two pairs conflict,
+/// the first is kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VerifiedNames {
     names: BTreeMap<PublicKey, String>,
@@ -66,7 +69,9 @@ impl VerifiedNames {
         }
     }
 
-    /// Replaces a false name. Returns true if it was false. An empty name claims nothing.
+    /// Replaces `name` with the user's verified name, or with a placeholder if it is another user's
+    /// verified name. Returns true if the name contradicted a verified one, which an empty name
+    /// never does.
     pub fn correct(&self, person: &PublicKey, name: &mut String) -> bool {
         let is_false = !name.is_empty() && self.contradicts(person, name);
         match self.name_of(person) {
@@ -77,8 +82,8 @@ impl VerifiedNames {
         is_false
     }
 
-    /// Corrects the author of an entry, and the person whom a replica's note is about. Returns true
-    /// if a name was false.
+    /// Corrects the name of an entry's author and, in a system notice, the name of the affected
+    /// user. Returns true if a name was false.
     pub fn correct_entry(&self, entry: &mut EntryView) -> bool {
         let mut is_false = self.correct(&entry.key, &mut entry.author);
         if let Some(Content::Changed { person, mut name, change, until }) = Content::read(&entry.content)

@@ -1,15 +1,16 @@
-//! The cryptography that sealing takes, each with its one set of parameters: HPKE from rustls, the
-//! rest from aws-lc. `vectors/primitives.json` holds them to the published vectors.
+//! The cryptographic primitives for encrypted rooms, each with fixed parameters. HPKE comes from
+//! rustls, and the rest from aws-lc. They are tested against the published vectors in
+//! `vectors/primitives.json`.
 
 use aws_lc_rs::{aead, agreement, hkdf, hmac, rand};
 use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{EncapsulatedSecret, Hpke as _, HpkePublicKey};
 use zeroize::Zeroizing;
 
-/// Bytes that AES-GCM adds.
+/// The size in bytes of the authentication tag that AES-GCM appends.
 pub const GCM_TAG_BYTES: usize = 16;
 
-/// Bytes from the system's randomness.
+/// Returns bytes from the system's secure random number generator.
 #[must_use]
 pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
@@ -17,14 +18,14 @@ pub fn random<const N: usize>() -> [u8; N] {
     bytes
 }
 
-/// HKDF-Extract with SHA-256.
+/// Computes HKDF-Extract with SHA-256.
 #[must_use]
 pub fn extract(salt: &[u8], secret: &[u8]) -> [u8; 32] {
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, salt), secret);
     std::array::from_fn(|at| tag.as_ref()[at])
 }
 
-/// HKDF-Expand with SHA-256.
+/// Computes HKDF-Expand with SHA-256.
 #[must_use]
 pub fn expand<const N: usize>(key: &[u8; 32], info: &[u8]) -> [u8; N] {
     struct Length(usize);
@@ -39,7 +40,7 @@ pub fn expand<const N: usize>(key: &[u8; 32], info: &[u8]) -> [u8; N] {
     bytes
 }
 
-/// HKDF-SHA-256 without a salt.
+/// Derives a 32-byte key with HKDF-SHA-256 and no salt.
 #[must_use]
 pub fn derive(secret: &[u8], info: &[u8]) -> [u8; 32] {
     expand(&Zeroizing::new(extract(&[], secret)), info)
@@ -52,7 +53,7 @@ fn cipher(key: &[u8; 32]) -> aead::LessSafeKey {
     aead::LessSafeKey::new(key)
 }
 
-/// AES-256-GCM. A key and a nonce must never meet twice.
+/// Encrypts with AES-256-GCM. A nonce must never be reused with the same key.
 #[must_use]
 pub fn encrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], mut plain: Vec<u8>) -> Vec<u8> {
     let nonce = aead::Nonce::assume_unique_for_key(nonce);
@@ -61,7 +62,7 @@ pub fn encrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], mut plain: Vec<u8>)
     plain
 }
 
-/// The reverse of [`encrypt`]; `None` if anything was changed.
+/// Decrypts the output of [`encrypt`]. Returns `None` if authentication fails.
 #[must_use]
 pub fn decrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
     let (nonce, mut bytes) = (aead::Nonce::assume_unique_for_key(nonce), encrypted.to_vec());
@@ -77,7 +78,7 @@ fn x25519_key(secret: &[u8; 32]) -> agreement::PrivateKey {
     key
 }
 
-/// The public half of an X25519 key.
+/// Returns the X25519 public key for a secret key.
 #[must_use]
 pub fn x25519_public(secret: &[u8; 32]) -> [u8; 32] {
     let Ok(public) = x25519_key(secret).compute_public_key() else {
@@ -86,21 +87,23 @@ pub fn x25519_public(secret: &[u8; 32]) -> [u8; 32] {
     std::array::from_fn(|at| public.as_ref()[at])
 }
 
-/// What two X25519 keys agree on, as HPKE computes it inside; `None` for a key of small order.
+/// Computes the X25519 shared secret, as HPKE does internally. Returns `None` for a public key of
+/// small order.
 #[must_use]
 pub fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> Option<Vec<u8>> {
     let public = agreement::UnparsedPublicKey::new(&agreement::X25519, public);
     agreement::agree(&x25519_key(secret), public, (), |shared| Ok(shared.to_vec())).ok()
 }
 
-/// HPKE in base mode: the encapsulated key, then the ciphertext. `None` for a key of small order.
+/// Encrypts with HPKE in base mode, and returns the encapsulated key followed by the ciphertext.
+/// Returns `None` for a public key of small order.
 #[must_use]
 pub fn hpke_seal(public: &[u8; 32], info: &[u8], plain: &[u8]) -> Option<Vec<u8>> {
     let (encapsulated, encrypted) = SUITE.seal(info, &[], plain, &HpkePublicKey(public.to_vec())).ok()?;
     Some([encapsulated.0, encrypted].concat())
 }
 
-/// The reverse of [`hpke_seal`], whose associated `data` is empty.
+/// Decrypts an HPKE message. For the output of [`hpke_seal`], the associated `data` must be empty.
 #[must_use]
 pub fn hpke_open(secret: &[u8; 32], info: &[u8], data: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let (encapsulated, encrypted) = sealed.split_at_checked(32)?;

@@ -1,27 +1,29 @@
-//! Why replicas refuse something in a sealed room.
+//! The reasons why replicas reject an operation in an encrypted room.
 
-/// The sentences name no room: refusals stand in blocks.
+/// A rejection by the rules about encrypted rooms. The messages never name the room, because
+/// rejections are public in blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SealRefusal {
-    /// The operation is for sealed rooms.
+    /// The operation requires an encrypted room, and this room is not encrypted.
     #[error("this room is not sealed: its owner has to seal it first")]
     NotSealed,
-    /// It would show a text to replicas, or let somebody in without a signature.
+    /// The operation would reveal plain text to replicas, or add a member without a signed
+    /// admission.
     #[error("this room is sealed, and takes nothing that machines can read: use a newer program")]
     TextNotSealed,
-    /// The room needs a rotation, or has a newer one.
+    /// The room key must be rotated, or has already been replaced by a newer key.
     #[error("the room's key is outdated: get or make a new one, and try again")]
     KeyOutdated,
-    /// The operation names another rotation or roster than the newest.
+    /// The operation refers to a rotation or a roster that is no longer current.
     #[error("the room has changed meanwhile: look at it and try again")]
     RosterChanged,
-    /// Somebody would get keys from before their time.
+    /// The operation involves room keys that are older than a user is allowed to have.
     #[error("that part of the room's past is not yours to read or to give: leave it out")]
     NotTheirHistory,
 }
 
 impl SealRefusal {
-    /// The stable word for programs.
+    /// Returns the stable, machine-readable error code.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {

@@ -1,5 +1,5 @@
-//! Who is in a sealed room, and the digests and signatures that bind a room key to that.
-//! Replicas and clients compute them alike.
+//! The roster (member list) of an encrypted room, and the digests and signatures that bind a room
+//! key to it. Replicas and clients share this code.
 
 use crate::rules::upgrade::VERIFIER;
 use crate::signed_operation::SignedOperation;
@@ -7,58 +7,60 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::{Check, Verify as _};
 use outvote_types::{Digest, PublicKey, Signature};
 
-/// Keys for which one rotation wraps the room key at most.
+/// The maximum number of devices and recovery codes for which one rotation wraps the room key.
 pub const MAX_READERS: usize = 800;
-/// Bytes of a room key that is wrapped for one reader.
+/// The size in bytes of a room key that is wrapped for one recipient.
 pub const WRAPPED_KEY_BYTES: usize = 80;
-/// Bytes of the room keys that one operation shares at most.
+/// The maximum size in bytes of the encrypted room keys in one `ShareKeys` operation.
 pub const MAX_SHARE_BYTES: usize = 60 * 1024;
-/// The `first_key` of an invitation that gives no history.
+/// The `first_key` value of an invitation that grants no access to earlier messages.
 pub const FROM_NOW_ON: u64 = 0;
-/// The kind of the replicas' note that a room is sealed from here on. It has no fields.
+/// The kind byte of the system notice that marks where a room became encrypted. The notice has no
+/// fields.
 pub const SEALED_NOTE: u8 = 132;
-/// What stands between the id and the commitment in what a rotation's author signs.
+/// The domain separation byte between the ID and the commitment in a rotation's signed bytes.
 const ROTATION_KIND: u8 = 23;
 
-/// A person on a roster.
+/// A roster entry: one member of an encrypted room, with that member's devices.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Seat {
-    /// Who.
+    /// The member's public key.
     pub person: PublicKey,
-    /// Their name.
+    /// The member's name.
     #[borsh(deserialize_with = "outvote_types::bounded::text")]
     pub name: String,
-    /// The number of the oldest room key that they may have.
+    /// The number of the oldest room key that the member is allowed to have.
     pub first_key: u64,
-    /// The number of their list of devices.
+    /// The number of the member's device list that this entry reflects.
     pub list: u32,
-    /// The devices and recovery codes of that list, ascending.
+    /// The devices and recovery codes on that list, in ascending order.
     pub keys: Vec<PublicKey>,
 }
 
-/// Who is in a room, and which invitation links lead there.
+/// The members of an encrypted room, and its valid invitation links.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Roster {
-    /// Ascending by person.
+    /// The members, in ascending order of public key.
     pub seats: Vec<Seat>,
-    /// The keys of the links, ascending.
+    /// The public keys of the invitation links, in ascending order.
     pub links: Vec<PublicKey>,
 }
 
 impl Roster {
-    /// What a rotation names it by.
+    /// Returns the digest with which a rotation refers to this roster.
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest::of_canonical(self)
     }
 
-    /// The seat of this person.
+    /// Returns a user's roster entry, or `None` if the user is not a member.
     #[must_use]
     pub fn seat(&self, person: &PublicKey) -> Option<&Seat> {
         self.seats.binary_search_by_key(person, |seat| seat.person).ok().map(|at| &self.seats[at])
     }
 
-    /// What has to be said to get from this roster to the next one.
+    /// Computes the difference from this roster to `next`, and attaches the admissions that justify
+    /// it.
     #[must_use]
     pub fn step_to(&self, next: &Self, admissions: Vec<Admission>) -> Step {
         let people = self.seats.iter().map(|seat| seat.person);
@@ -71,53 +73,56 @@ impl Roster {
     }
 }
 
-/// A signed `Admit`, `CreateTicket` or `RedeemTicket`.
+/// A signed `Admit`, `CreateTicket` or `RedeemTicket` operation, which authorises adding a user or
+/// a link to a roster.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Admission {
-    /// The operation.
+    /// The operation with its author's signature.
     pub signed: SignedOperation,
-    /// Whose device signed it; of a `RedeemTicket`, the guest.
+    /// The user whose device signed the operation. For `RedeemTicket`, which the link's key signs,
+    /// it is the guest.
     pub person: PublicKey,
-    /// The number of that person's list at the time.
+    /// The number of that user's device list at the time of the operation.
     pub list: u32,
 }
 
-/// From one roster to the next.
+/// The difference between two consecutive rosters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Step {
-    /// All who came in between, in order, also those who left again.
+    /// All admissions between the two rosters, in order, including those of users who have left
+    /// again.
     pub admissions: Vec<Admission>,
-    /// The people who have no seat any more.
+    /// The users who are no longer members.
     pub gone: Vec<PublicKey>,
-    /// The seats that are new or changed.
+    /// The roster entries that are new or have changed.
     pub seats: Vec<Seat>,
-    /// All links of the next roster.
+    /// The complete list of invitation links in the new roster.
     pub links: Vec<PublicKey>,
 }
 
-/// All that a rotation's id covers.
+/// The fields from which a rotation's ID is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct RotationHeader<'a> {
-    /// The device that made the key.
+    /// The device that generated the room key.
     pub device: PublicKey,
-    /// For which room.
+    /// The room's name.
     pub room: &'a str,
-    /// The id of the rotation before; zeros for the first.
+    /// The ID of the previous rotation, or zeros for the first rotation.
     pub previous: Digest,
-    /// See [`Roster::digest`].
+    /// The digest of the new roster; see [`Roster::digest`].
     pub roster: Digest,
-    /// What tells the room key from any other.
+    /// A hash of the room key, with which recipients verify the key.
     pub commitment: [u8; 32],
 }
 
 impl RotationHeader<'_> {
-    /// What messages and the next rotation name it by.
+    /// Returns the rotation's ID, to which messages and the next rotation refer.
     #[must_use]
     pub fn id(&self) -> Digest {
         Digest::of_prefixed(b"outvote rotation", self)
     }
 
-    /// What the device signs. Nothing in it depends on the cluster.
+    /// Returns the bytes that the device signs. They do not depend on the cluster's ID.
     #[must_use]
     pub fn signing_bytes(&self) -> [u8; 65] {
         let mut bytes = [ROTATION_KIND; 65];
@@ -126,7 +131,7 @@ impl RotationHeader<'_> {
         bytes
     }
 
-    /// Whether this is the device's signature.
+    /// Returns true if `signature` is the device's valid signature on this header.
     #[must_use]
     pub fn is_signed(&self, signature: Signature) -> bool {
         let check = Check { key: self.device, bytes: self.signing_bytes(), signature };
@@ -134,26 +139,30 @@ impl RotationHeader<'_> {
     }
 }
 
-/// What `RotateKey` names the encryption keys by for which it wraps, zeros included.
+/// Returns the digest of the recipients' encryption keys for `RotateKey`, including the zeros for
+/// devices that have no key.
 #[must_use]
 pub fn readers_digest(readers: &[[u8; 32]]) -> Digest {
     Digest::of(readers.as_flattened())
 }
 
-/// The `previous` of a `RedeemTicket` into a sealed room. It names the person too: the signature
-/// names a device alone, which anybody could put on a list of their own.
+/// Computes the `previous` field of a `RedeemTicket` for an encrypted room. It covers the user as
+/// well as the rotation, because the signature identifies only a device, and anybody could put that
+/// device on their own list.
 #[must_use]
 pub fn guest_mark(newest: &Digest, person: &PublicKey, list: u32) -> Digest {
     Digest::of_prefixed(b"outvote guest", &(newest, person, list))
 }
 
-/// Whether this is a name that clients draw for a new sealed room: 32 hexadecimal digits.
+/// Returns true if the name has the form that clients generate randomly for a new encrypted room:
+/// 32 hexadecimal digits.
 #[must_use]
 pub fn is_drawn_name(room: &str) -> bool {
     room.len() == 32 && room.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
 }
 
-/// K12: the twenty digits of a rotation's id that members compare, in groups of five.
+/// K12: formats a rotation's ID as the room's safety number, which members compare: twenty digits
+/// in groups of five.
 #[must_use]
 pub fn room_digits(id: &Digest) -> String {
     let group = |bytes: &[u8]| bytes.iter().fold(0_u64, |value, byte| value << 8 | u64::from(*byte));

@@ -1,4 +1,5 @@
-//! K1: a roster grows only by signatures of keys that are on it.
+//! K1: verifies changes to a roster. A user can be added only with a signature that traces back to
+//! an existing member.
 
 use super::roster::{Admission, FROM_NOW_ON, Roster, Seat, Step, guest_mark, is_drawn_name};
 use crate::devices::Chain;
@@ -10,58 +11,61 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The checked lists of devices (K2), by person.
+/// The verified device lists (K2) of each user.
 pub type Chains = BTreeMap<PublicKey, Chain>;
 
-/// Why a check does not go on.
+/// The reason why a client's verification cannot proceed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Stop {
-    /// The answer and what this device knows are of different moments. Fetch the lists of these
-    /// people, and ask again. It happens on ordinary days, and is no reason to warn.
+    /// The response and the client's own data are from different points in time. Fetch these users'
+    /// device lists and retry. This is normal, and needs no warning.
     #[error("the machines were not equally far when they answered: try again")]
     Behind(Vec<PublicKey>),
-    /// No honest replica says this. Stop writing, and warn.
+    /// No honest replica would send this response. Stop writing to the room and warn the user.
     #[error("{}", .0.in_words())]
     Lie(Lie),
 }
 
-/// What is wrong with a roster.
+/// The kind of forgery that a client detected in a roster or a rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lie {
-    /// A signature does not hold.
+    /// A signature is invalid.
     Signature,
-    /// An admission is of another room or rotation, or for another guest.
+    /// An admission was signed for a different room, rotation or guest.
     Replayed,
-    /// The signer of an admission is not in the room.
+    /// The signer of an admission is not a member of the room.
     Stranger,
-    /// The signer of an admission is no device of its person.
+    /// The key that signed an admission is not a device of the stated user.
     Device,
-    /// A list is older than one that the room had.
+    /// A user's device list is older than one that the room has already seen.
     OldList,
-    /// Somebody would get more history than their inviter has, or than they were given.
+    /// A user would get more history than their inviter has, or different history from what was
+    /// granted.
     History,
-    /// A link is not open, or was made twice.
+    /// An invitation link is not valid, or was created twice.
     Link,
-    /// More people came by a link than it was for.
+    /// An invitation link admitted more people than it was created for.
     UsedUp,
-    /// Somebody has a seat whom nobody let in.
+    /// The roster contains a user whom nobody admitted.
     Uninvited,
     /// A name changed, appears twice, or contradicts a verified name.
     Name,
-    /// A seat has other keys than its list.
+    /// The keys in a roster entry differ from those on the user's device list.
     Keys,
-    /// The author of a rotation is no device on its roster.
+    /// The author of a rotation is not a device on that rotation's roster.
     Author,
-    /// A direct room has other people than its two, or a new room more than its founder.
+    /// A direct message room has members other than its two users, or a new room starts with more
+    /// members than its creator.
     Founders,
-    /// The replicas name another rotation than the one that this device took.
+    /// The replicas report a different rotation from the one that this device verified under the
+    /// same number.
     Fork,
-    /// The room is not the one that the inviter, or this person, signed for.
+    /// The room is not the one that the inviter, or this user as its creator, signed for.
     Inviter,
 }
 
 impl Lie {
-    /// A stable word for programs.
+    /// Returns a stable, machine-readable code for this kind of forgery.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
@@ -83,7 +87,7 @@ impl Lie {
         }
     }
 
-    /// The warning.
+    /// Returns the warning to show to the user.
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {
@@ -99,19 +103,22 @@ pub(super) fn require(holds: bool, lie: Lie) -> Result<(), Stop> {
     if holds || planted::is_on(lie.code()) { Ok(()) } else { Err(Stop::Lie(lie)) }
 }
 
-/// The devices and codes of a list. List 0 needs no proof: it is the person's own key.
+/// Returns the devices and recovery codes on a verified device list. List 0 needs no verification,
+/// because it contains only the user's own key.
 fn listed<'a>(chains: &'a Chains, person: &'a PublicKey, list: u32) -> Option<&'a [PublicKey]> {
     if list == 0 { Some(std::slice::from_ref(person)) } else { chains.get(person)?.keys_at(list) }
 }
 
-/// Recovery codes read, and sign nothing for a room.
+/// Returns true if `key` is a device on the given list. Recovery codes are excluded, because they
+/// may read a room but not sign anything for it.
 pub(super) fn is_device(chains: &Chains, person: &PublicKey, list: u32, key: &PublicKey) -> bool {
     let is_code = chains.get(person).and_then(|chain| chain.key(key)).is_some_and(|known| known.is_code);
     listed(chains, person, list).is_some_and(|keys| keys.contains(key)) && !is_code
 }
 
 impl Step {
-    /// The people whose lists have to be fetched before this step can be checked.
+    /// Returns the users whose device lists must be fetched before this roster change can be
+    /// verified.
     #[must_use]
     pub fn lacking(&self, chains: &Chains) -> Vec<PublicKey> {
         let signers = self.admissions.iter().map(|admission| (admission.person, admission.list));
@@ -121,7 +128,7 @@ impl Step {
     }
 }
 
-/// An invitation link that a member signed.
+/// A verified invitation link, with the guests who have used it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct Link {
     maker: PublicKey,
@@ -130,20 +137,21 @@ struct Link {
     guests: BTreeSet<PublicKey>,
 }
 
-/// A roster, and all links that ever led to it.
+/// A verified roster, together with every invitation link that was ever created for the room.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Members {
     pub(super) roster: Roster,
     made: BTreeMap<PublicKey, Link>,
 }
 
-/// Who may have a seat, as admissions are taken one after the other.
+/// Tracks which users may appear on the next roster while its admissions are verified in order.
 struct Coming<'a> {
     room: &'a str,
-    /// The number and the id of the newest rotation.
+    /// The number and the ID of the newest rotation.
     newest: (u64, Digest),
     chains: &'a Chains,
-    /// Each person's `first_key`, and the oldest of their lists that counts.
+    /// For each admitted user, their `first_key` and the lowest acceptable number of their device
+    /// list.
     may: BTreeMap<PublicKey, (u64, u32)>,
     open: BTreeSet<PublicKey>,
     made: BTreeMap<PublicKey, Link>,
@@ -154,7 +162,8 @@ impl Members {
         self.made.get(link).map(|link| link.maker)
     }
 
-    /// The members after this step from the newest rotation of a room.
+    /// Verifies a roster change that follows the room's newest rotation, and returns the resulting
+    /// members.
     pub(super) fn after(
         &self,
         step: &Step,
@@ -188,7 +197,8 @@ impl Members {
     }
 }
 
-/// K3: the name of a direct room proves its people, and a new room begins with its founder alone.
+/// K3: checks the roster against the room's name. A direct message room's name is derived from its
+/// users, and a room with a random ID as its name must start with a single member.
 fn fits_name(room: &str, number: u64, seats: &[Seat]) -> bool {
     match seats {
         [one] if is_direct(room) => direct_name(&one.person, &one.person) == room,
@@ -228,7 +238,8 @@ impl Coming<'_> {
         Ok(())
     }
 
-    /// Roles are left to the replicas: any member could pass the key on anyway.
+    /// Checks that an admission was signed by a member's device, for this room and rotation. Roles
+    /// are not checked, because any member could leak the key anyway.
     fn check_inviter(&self, by: &Admission, named: (&str, Digest), first_key: u64) -> Result<(), Stop> {
         require(named == (self.room, self.newest.1), Lie::Replayed)?;
         let may = self.may.get(&by.person).copied();
@@ -245,7 +256,8 @@ impl Coming<'_> {
         self.may.insert(person, (first_key, oldest_list));
     }
 
-    /// Nobody signed for the first roster but its author, whom the members can see.
+    /// Checks a roster entry against the admissions. The first roster has no admissions: only its
+    /// author signs it, and members can see who that was.
     fn check(&self, seat: &Seat) -> Result<(), Stop> {
         let may = if self.newest.0 == 0 { Some((1, 0)) } else { self.may.get(&seat.person).copied() };
         require(may.is_some(), Lie::Uninvited)?;

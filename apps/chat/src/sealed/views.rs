@@ -1,86 +1,89 @@
-//! What members are told about the keys of a sealed room.
+//! The types in responses about an encrypted room's keys.
 
 use super::roster::{Step, WRAPPED_KEY_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, Signature};
 
-/// How a sealed room stands.
+/// The current encryption status of a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Seal {
-    /// Which room, as it was asked for.
+    /// The room's name, as spelled in the query.
     pub room: String,
-    /// The number of the newest rotation. They count from 1.
+    /// The number of the newest rotation, counting from 1.
     pub number: u64,
-    /// Its id.
+    /// The ID of the newest rotation.
     pub id: Digest,
-    /// Whether the next writer has to rotate.
+    /// True if the room key must be rotated before the next message.
     pub is_outdated: bool,
-    /// When the key's seven days end, microseconds since the Unix epoch. The chat's own time stands
-    /// still while nothing happens, so writers compare their clock too.
+    /// When the room key becomes seven days old and expires, in microseconds since the Unix epoch.
+    /// Clients also compare it with their own clock, because the chat's time does not advance while
+    /// the chat is idle.
     pub until_us: u64,
-    /// The index of the note that the room is sealed.
+    /// The index of the notice that marks where the room became encrypted.
     pub since: u64,
-    /// The number of the oldest key that the asker may have; 0 for the key of a link.
+    /// The number of the oldest room key that the caller may have. It is 0 if the caller is an
+    /// invitation link.
     pub first_key: u64,
-    /// Rises with each `RequestKeys`.
+    /// The number of `RequestKeys` operations so far, from which clients detect new requests.
     pub requests: u64,
-    /// Rises with each `ShareKeys`.
+    /// The number of `ShareKeys` operations so far, from which clients detect new shares.
     pub shares: u64,
 }
 
-/// A room key, as the log has it.
+/// A key rotation as the replicas store it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Rotation {
-    /// How its roster came from the one before.
+    /// The changes from the previous rotation's roster.
     pub step: Step,
-    /// Who made the key.
+    /// The user who generated the room key.
     pub person: PublicKey,
-    /// On which device.
+    /// The device that generated the room key.
     pub device: PublicKey,
-    /// What tells the key from any other.
+    /// A hash of the room key, with which recipients verify the key.
     pub commitment: [u8; 32],
-    /// See [`super::RotationHeader::signing_bytes`].
+    /// The device's signature over [`super::RotationHeader::signing_bytes`].
     pub signature: Signature,
-    /// The index of the room's next entry at the time.
+    /// The index of the room's next entry at the time of the rotation.
     pub index: u64,
-    /// The agreed time, microseconds since the Unix epoch.
+    /// The block's timestamp, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The key, if it was wrapped for the reader who was asked for.
+    /// The room key as wrapped for the query's `reader`, if that key was among the recipients.
     pub wrapped: Option<[u8; WRAPPED_KEY_BYTES]>,
 }
 
-/// What the next rotation of a room has to name.
+/// The roster and encryption keys that a room's next rotation must refer to.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct NextRoster {
-    /// The number of the newest rotation; 0 if the room is not sealed.
+    /// The number of the newest rotation, or 0 if the room is not encrypted yet.
     pub number: u64,
-    /// From that one's roster to today's.
+    /// The changes from the newest rotation's roster to the current members.
     pub step: Step,
-    /// The encryption key of each key of each seat. Nothing is wrapped for zeros.
+    /// The encryption key of each device and recovery code, in roster order. No key is wrapped for
+    /// an all-zero entry.
     pub readers: Vec<[u8; 32]>,
 }
 
 /// Room keys that a member encrypted for one device or recovery code.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Share {
-    /// Its place among all shares of the room, from 1.
+    /// The share's number among all shares in the room, counting from 1.
     pub number: u64,
-    /// The keys.
+    /// The encrypted room keys.
     #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
     pub sealed: Vec<u8>,
 }
 
-/// Room keys that a device asked for and did not get yet.
+/// A device's outstanding request for a range of room keys.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct KeyRequest {
-    /// Who asks.
+    /// The user who requested the keys.
     pub person: PublicKey,
-    /// For which device.
+    /// The device that needs the keys.
     pub device: PublicKey,
-    /// The number of the oldest key.
+    /// The number of the oldest missing key.
     pub first: u64,
-    /// That of the newest.
+    /// The number of the newest missing key.
     pub last: u64,
-    /// When, microseconds since the Unix epoch.
+    /// When the request was made, in microseconds since the Unix epoch.
     pub time_us: u64,
 }

@@ -1,4 +1,5 @@
-//! A room as people read it: messages with their replies, reactions, edits and deletions.
+//! Folds a room's entries into the timeline that users see: messages with their replies, reactions,
+//! edits and deletions applied.
 
 use crate::content::{Attachment, Change, Content, Nick, Reported};
 use crate::sealed::Sealed;
@@ -7,25 +8,27 @@ use outvote_types::PublicKey;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// An own message may be edited for so long.
+/// How long after posting a message its author can edit it.
 const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
-/// Bytes of a reaction's symbol at most: a longer one is not shown. Unicode's longest emoji has 35.
+/// The maximum length of a reaction's symbol in bytes. Longer symbols are not shown. Unicode's
+/// longest emoji has 35 bytes.
 pub const MAX_SYMBOL_BYTES: usize = 64;
-/// Entries that are kept for each line that is: itself, and what was said about it.
+/// How many entries are retained per retained item, on average: the item itself plus its edits and
+/// reactions.
 const ABOUT_EACH: usize = 10;
 
-/// A line of a room.
+/// An item that is displayed in a room's timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Item {
-    /// Somebody said something.
+    /// A message from a user.
     Message(Box<MessageItem>),
-    /// Something changed for somebody.
+    /// A notice about a change to a user's membership, role or restrictions.
     Change(ChangeItem),
 }
 
 impl Item {
-    /// Its place in the room.
+    /// Returns the index of the item's entry in the room.
     #[must_use]
     pub fn index(&self) -> u64 {
         match self {
@@ -35,84 +38,86 @@ impl Item {
     }
 }
 
-/// A message with everything that was said about it since.
+/// A message with all later edits, reactions and deletions applied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct MessageItem {
-    /// Its place in the room.
+    /// The message's index in the room.
     pub index: u64,
-    /// The block that holds it.
+    /// The sequence number of the block that contains the message.
     pub sequence: u64,
-    /// Its place among that block's results: with `sequence`, what its receipt is asked by.
+    /// The position among that block's results. `sequence` and `position` identify the message's
+    /// receipt.
     pub position: u32,
     /// The author's name.
     pub author: String,
     /// The author's key.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The agreed time.
+    /// The block's timestamp, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// When it was said elsewhere, if it was brought in.
+    /// For an imported message, the time at which it was originally sent.
     pub said_us: Option<u64>,
-    /// Who said it there, if not the author: the author's word.
+    /// For an imported message, the original sender's nickname. This is the author's unverified
+    /// claim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nick: Option<String>,
-    /// What it says now; of a file what was said with it.
+    /// The current text, after any edits. For a file, it is the caption.
     pub text: String,
-    /// What it said before it was edited.
+    /// The original text, if the message was edited.
     pub first_text: Option<String>,
-    /// Whether it was edited.
+    /// True if the message was edited.
     pub is_edited: bool,
-    /// Whether it was taken away: then nothing is left of it.
+    /// True if the message was deleted, in which case its content fields are empty.
     pub is_deleted: bool,
-    /// By whom, if that is known.
+    /// The name of the user who deleted the message, if known.
     pub deleted_by: Option<String>,
-    /// The message that it answers.
+    /// The index of the message to which this one replies.
     pub reply: Option<u64>,
-    /// The message that it reports to those who look after a room.
+    /// The message that this one reports to a room's moderators.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reported: Option<Reported>,
-    /// The file that it brings.
+    /// The attached file.
     #[serde(serialize_with = "file")]
     pub file: Option<Attachment>,
-    /// The signs under it.
+    /// The reactions to the message.
     pub reactions: Vec<ReactionItem>,
-    /// Whom it names, also by an edit.
+    /// The users whom the message or its edits mention.
     #[serde(serialize_with = "keys")]
     pub notify: Vec<PublicKey>,
-    /// Whether it takes a newer program to read it.
+    /// True if the message has a format that only a newer program can read.
     pub is_unknown: bool,
 }
 
-/// A sign and the people who gave it, in the order in which they did.
+/// A reaction symbol and the users who reacted with it, in the order in which they reacted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ReactionItem {
-    /// The sign.
+    /// The reaction's symbol, usually an emoji.
     pub symbol: String,
-    /// Whose.
+    /// The public keys of the users who reacted.
     #[serde(serialize_with = "keys")]
     pub keys: Vec<PublicKey>,
 }
 
-/// Something changed for somebody.
+/// A notice about a change to a user's membership, role or restrictions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ChangeItem {
-    /// Its place in the room.
+    /// The notice's index in the room.
     pub index: u64,
-    /// Who did it.
+    /// The name of the user who made the change.
     pub author: String,
-    /// Whose key that is.
+    /// The public key of the user who made the change.
     #[serde(serialize_with = "hex_key")]
     pub key: PublicKey,
-    /// The agreed time.
+    /// The block's timestamp, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// For whom.
+    /// The affected user's public key.
     #[serde(serialize_with = "hex_key")]
     pub person: PublicKey,
-    /// Whose name that is.
+    /// The affected user's name.
     pub name: String,
-    /// What.
+    /// The kind of change.
     pub change: Change,
-    /// Until when, where that is said.
+    /// When a mute or ban ends. It is 0 if the restriction was lifted, and for other changes.
     pub until_us: u64,
 }
 
@@ -137,32 +142,33 @@ fn file<S: Serializer>(file: &Option<Attachment>, serializer: S) -> Result<S::Ok
     Serialize::serialize(&shown, serializer)
 }
 
-/// An entry as it came, read.
+/// A received entry together with its decoded content.
 #[derive(Clone, Debug)]
 struct Line {
     entry: EntryView,
-    /// `None` if it takes a newer program.
+    /// `None` if the entry was deleted or needs a newer program.
     content: Option<Content>,
 }
 
 impl Line {
-    /// Whether it is one of its own, and not said about another.
+    /// Returns true if the entry is displayed as its own item, rather than modifying another entry.
     fn is_shown(&self) -> bool {
         matches!(self.content, Some(Content::Changed { .. })) || self.entry.is_message()
     }
 }
 
-/// The entries of a room that are known, in whichever order they came, and what they come to.
+/// The entries of a room that a client has received, in any order, from which it computes the
+/// displayed items.
 #[derive(Clone, Debug, Default)]
 pub struct Timeline {
     lines: BTreeMap<u64, Line>,
-    /// Which entries say something about another one.
+    /// Maps an entry's index to the indices of the edits, reactions and deletions that refer to it.
     about: BTreeMap<u64, BTreeSet<u64>>,
 }
 
 impl Timeline {
-    /// Takes an entry, also one that came before: nothing counts twice, and what was hidden once
-    /// stays hidden.
+    /// Adds an entry. Adding the same entry again is idempotent, and an entry that was seen as
+    /// deleted stays deleted.
     pub fn take(&mut self, entry: EntryView) {
         let index = entry.index;
         let was_hidden = self.lines.get(&index).is_some_and(|line| line.entry.hidden);
@@ -176,20 +182,20 @@ impl Timeline {
         self.lines.insert(index, Line { entry, content });
     }
 
-    /// Whether the entry with this index is known.
+    /// Returns true if the entry with this index has been received.
     #[must_use]
     pub fn has(&self, index: u64) -> bool {
         self.lines.contains_key(&index)
     }
 
-    /// The smallest and the largest index that is known.
+    /// Returns the lowest and highest index among the received entries.
     #[must_use]
     pub fn span(&self) -> Option<(u64, u64)> {
         Some((*self.lines.first_key_value()?.0, *self.lines.last_key_value()?.0))
     }
 
-    /// Forgets all but the latest lines that are shown. What was said about them since stays with
-    /// them, up to ten times as many entries in all.
+    /// Drops all but the latest `most` displayed items. Their edits and reactions are kept, up to
+    /// ten times `most` entries in total.
     pub fn keep_latest(&mut self, most: usize) {
         if self.lines.len() <= most {
             return;
@@ -205,12 +211,13 @@ impl Timeline {
         });
     }
 
-    /// The lines, by index.
+    /// Returns the displayed items, in order of index.
     pub fn items(&self) -> impl DoubleEndedIterator<Item = Item> + '_ {
         self.lines.values().filter_map(|line| self.show(line))
     }
 
-    /// The line with this index, if that is one of its own.
+    /// Returns the item with this index, or `None` if the entry is unknown or only modifies another
+    /// entry.
     #[must_use]
     pub fn item(&self, index: u64) -> Option<Item> {
         self.show(self.lines.get(&index)?)
@@ -284,7 +291,8 @@ impl Timeline {
         message
     }
 
-    /// What stands about an entry and was not taken away itself, by index.
+    /// Returns the edits, reactions and deletions that refer to an entry and are not themselves
+    /// deleted, in order of index.
     fn said_about(&self, index: u64) -> impl Iterator<Item = &Line> {
         let about = self.about.get(&index).into_iter().flatten();
         about.filter_map(|index| self.lines.get(index)).filter(|line| {
@@ -294,7 +302,8 @@ impl Timeline {
         })
     }
 
-    /// G16: the author's last edit counts. A file may lose its words, and a text may not.
+    /// G16: applies the author's edits, of which the last one wins. An edit may empty a file's
+    /// caption, but not a text message.
     fn edit(&self, message: &mut MessageItem, may_be_empty: bool) {
         for Line { entry, content } in self.said_about(message.index) {
             let is_in_time = entry.time_us <= message.time_us.saturating_add(EDITABLE_US);
@@ -312,7 +321,8 @@ impl Timeline {
         }
     }
 
-    /// G15: of each person and sign the last word counts. A sign is shown in its fullest form.
+    /// G15: collects the reactions to a message. For each user and symbol, the latest entry wins.
+    /// Among equivalent spellings of a symbol, the longest is shown.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
         for Line { entry, content } in self.said_about(index) {
@@ -340,7 +350,8 @@ impl Timeline {
     }
 }
 
-/// A sign without the selectors that ask for colour or for none: keyboards differ in them.
+/// Strips the variation selectors for text or emoji style from a symbol, because keyboards differ
+/// in whether they add them.
 fn plain_sign(symbol: &str) -> String {
     symbol.replace(['\u{fe0e}', '\u{fe0f}'], "")
 }
@@ -351,13 +362,13 @@ pub fn is_about_another(entry: &EntryView) -> bool {
     Sealed::is_about(&entry.content) || subject_of(entry).is_some()
 }
 
-/// The index of the entry that a decrypted edit, reaction or deletion refers to.
+/// Returns the index of the entry that a decrypted edit, reaction or deletion refers to.
 #[must_use]
 pub fn subject_of(entry: &EntryView) -> Option<u64> {
     if entry.is_message() { None } else { subject(&Content::read(&entry.content)?) }
 }
 
-/// The entry that a content is about.
+/// Returns the index of the entry that an edit, a reaction or a deletion refers to.
 const fn subject(content: &Content) -> Option<u64> {
     match content {
         Content::Edit { index, .. } | Content::Reaction { index, .. } | Content::Hidden { index } => {

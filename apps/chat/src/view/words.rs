@@ -1,16 +1,17 @@
-//! A message as one text, as a terminal and a transcript have it.
+//! Renders a message as plain text, for the command-line client and for transcripts.
 
 use super::timeline::MessageItem;
 use crate::import::VIA;
 use crate::terminal::{escape, escape_name};
 
-/// Characters of a message that an answer repeats at most.
+/// The maximum number of characters that a reply quotes from the original message.
 const QUOTED: usize = 60;
-/// Stands for a message that this program cannot read.
+/// The placeholder for a message that this program cannot decode.
 pub(crate) const UNKNOWN_KIND: &str = "(this takes a newer version of this program)";
 
 impl MessageItem {
-    /// Who said it. A nick never stands alone, since its author may write any.
+    /// Returns the sender's name for display. An imported nickname is always shown with the
+    /// importer's name, because the importer can choose any nickname.
     #[must_use]
     pub fn speaker(&self) -> String {
         match &self.nick {
@@ -19,7 +20,7 @@ impl MessageItem {
         }
     }
 
-    /// The text, with the name of the file that it goes with.
+    /// Returns the message's text, preceded by the name of the attached file if there is one.
     #[must_use]
     pub fn said(&self) -> String {
         match &self.file {
@@ -28,7 +29,7 @@ impl MessageItem {
         }
     }
 
-    /// Who said it, and how it begins: what an answer to it shows.
+    /// Returns the sender and the start of the text, as quoted in a reply to this message.
     #[must_use]
     pub fn quoted(&self) -> String {
         let said = if self.is_deleted || self.is_unknown { self.in_words() } else { self.said() };
@@ -38,7 +39,8 @@ impl MessageItem {
         format!("{}: {}{rest}", escape_name(&self.speaker()), escape(&quoted))
     }
 
-    /// What was said, with what there is to say about it.
+    /// Returns the text followed by its annotations, or a placeholder if the message is deleted or
+    /// unreadable.
     #[must_use]
     pub fn in_words(&self) -> String {
         if self.is_deleted {
@@ -54,7 +56,7 @@ impl MessageItem {
         if remarks.is_empty() { self.said() } else { format!("{} {remarks}", self.said()) }
     }
 
-    /// What there is to say about it, such as `(to message 3) (edited) [👍 2]`.
+    /// Returns the message's annotations, such as `(to message 3) (edited) [👍 2]`.
     #[must_use]
     pub fn remarks(&self) -> String {
         let reply = self.reply.map(|reply| format!("(to message {reply})"));

@@ -13,11 +13,11 @@ const YEARS: std::ops::Range<i32> = 2009..2100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DateOrder {
-    /// `14/12/26`
+    /// Day, month, year, as in `14/12/26`.
     DayFirst,
-    /// `12/14/26`
+    /// Month, day, year, as in `12/14/26`.
     MonthFirst,
-    /// `2026/12/14`
+    /// Year, month, day, as in `2026/12/14`.
     YearFirst,
 }
 
@@ -45,7 +45,7 @@ impl DateOrder {
         }
     }
 
-    /// The day of a header, if that day exists.
+    /// Interprets a header's date in this order, and returns `None` if no such date exists.
     pub(super) fn day(self, header: &Header<'_>) -> Option<LogDay> {
         let [year, month, day] = match (self, header.date) {
             (Self::DayFirst, [day, month, year])
@@ -64,7 +64,8 @@ impl DateOrder {
     /// Finds the order in which the most dates exist and the fewest go back in time.
     ///
     /// # Errors
-    /// The position of a header that has two equally plausible meanings.
+    /// Fails if two orders are equally plausible. The error is the index of the first ambiguous
+    /// header.
     pub(super) fn detect(headers: &[&Header<'_>]) -> Result<Self, usize> {
         let faults = |order: Self| {
             let days: Vec<_> = headers.iter().filter_map(|header| order.day(header)).map(sort_key).collect();

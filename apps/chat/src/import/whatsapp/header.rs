@@ -165,8 +165,8 @@ fn split_numbers(stamp: &str) -> Option<(Vec<u16>, Vec<String>)> {
     (5..=6).contains(&numbers.len()).then_some((numbers, gaps))
 }
 
-/// The words around the date and the time, without fillers, joined as in [`PERIODS`]. `None` if
-/// they contain characters that no timestamp has.
+/// Joins the words around the date and the time into the form used in [`PERIODS`], dropping filler
+/// words. Returns `None` if they contain characters that cannot occur in a timestamp.
 fn period_word(gaps: &[&String]) -> Option<String> {
     let is_allowed = |character: char| {
         !character.is_ascii() || character.is_ascii_alphabetic() || " .,-".contains(character)

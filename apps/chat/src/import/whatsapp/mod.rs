@@ -66,7 +66,7 @@ impl WhatsAppChat {
     /// Reads an export. `file` names it in errors, and `order` overrides the detected date order.
     ///
     /// # Errors
-    /// If the date order is ambiguous, or there are more than `messages_max` messages.
+    /// Fails if the date order is ambiguous, or if there are more than `messages_max` messages.
     pub fn read(
         bytes: &[u8],
         file: &str,
@@ -87,7 +87,7 @@ impl WhatsAppChat {
             chat.add_unreadable(file, number, line, Why::Form);
         }
         if chat.quoted_lines.len() > entries.len() {
-            // More likely two exports were joined than that most lines are quotations.
+            // Most lines are unlikely to be quotations, so two exports were probably concatenated.
             let line = chat.quoted_lines[0];
             chat.add_unreadable(file, line, "most timestamps differ in format from the first", Why::Form);
         }
@@ -206,7 +206,8 @@ fn detect_order(entries: &[Entry<'_>]) -> Result<DateOrder, WhatsAppError> {
     })
 }
 
-/// The sender of the first line, if all of that sender's lines are generated.
+/// Infers the group's name. It is the sender of the first line, provided that WhatsApp generated
+/// all of that sender's lines.
 fn group_name<'t>(entries: &[Entry<'t>], text: &str) -> Option<&'t str> {
     let sender = |entry: &Entry<'t>| entry.header.sender_and_text().map(|(sender, _)| sender);
     let first = sender(entries.first()?)?;
