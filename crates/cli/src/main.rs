@@ -36,7 +36,8 @@ use std::process::ExitCode;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Honest machines outvote the liars: a replicated group chat, and the engine below it.
+/// Honest machines outvote the liars: a Byzantine fault tolerant replication engine with a group
+/// chat.
 #[derive(Debug, Parser)]
 #[command(
     name = "outvote",
@@ -46,77 +47,77 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
     after_help = "Example: outvote            (four replicas and the chat on http://127.0.0.1:4000)\n         outvote status     (in another terminal: who leads, who lags, who lied)"
 )]
 struct Arguments {
-    /// How results are printed: for people or for programs.
+    /// The output format.
     #[arg(long, global = true, value_enum, default_value_t = Output::Text)]
     output: Output,
 
-    /// What to do; without it, the demo runs.
+    /// The command to run. Defaults to `demo`.
     #[command(subcommand)]
     command: Option<Command>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Runs four replicas and the page on this machine (the default).
+    /// Runs four replicas and the web app on this machine (the default).
     Demo(commands::demo::Demo),
-    /// The group chat from a terminal.
+    /// Reads and writes the group chat from the command line.
     #[command(after_help = "Example: outvote chat register ada && outvote chat send lobby hello")]
     Chat(outvote_chat_terminal::Chat),
     Join(commands::join::Join),
-    /// The cluster as seen from here.
+    /// Shows which replica leads, and which replicas are behind, offline or lying.
     Status(commands::status::Status),
-    /// Says which mode and how many replicas suit you, and what they cost here.
+    /// Recommends a mode and a number of replicas, and measures their cost on this machine.
     Advise(commands::advise::Advise),
     Doctor(commands::doctor::Doctor),
     #[cfg(feature = "demo")]
     Traitor(commands::traitor::Traitor),
-    /// Makes one replica's home with fresh keys and prints its public part.
+    /// Creates a replica directory with new keys, and prints its public identity.
     Init(commands::init::Init),
-    /// Makes a committee from the public parts of its members, and changes them later.
+    /// Creates, shows or changes the committee: the set of replicas that vote.
     #[command(
         subcommand,
         after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
     )]
     Committee(commands::committee::Committee),
     Start(commands::start::Start),
-    /// A replica's configuration: checked, shown, explained.
+    /// Checks, shows or explains a replica's configuration.
     #[command(subcommand, after_help = "Example: outvote config explain batch.count_max")]
     Config(commands::config::Config),
-    /// Proofs that something was agreed, checked with no network.
+    /// Fetches or verifies receipts, which prove offline that an operation was committed.
     #[command(
         subcommand,
         after_help = "Example: outvote receipt verify morning.json --committee committee.toml"
     )]
     Receipt(commands::receipt::Receipt),
-    /// Proofs that a replica lied.
+    /// Lists, shows or verifies proofs that a replica lied.
     #[command(subcommand, after_help = "Example: outvote evidence list")]
     Evidence(commands::evidence::Evidence),
-    /// The key-value application, on a cluster started with `--app kv`.
+    /// Reads and writes the key-value store of a cluster started with `--app kv`.
     #[command(subcommand, after_help = "Example: outvote kv put colour green && outvote kv get colour")]
     Kv(commands::kv::Kv),
-    /// A stopped cluster's state in a file, for other replicas to go on from.
+    /// Saves a stopped cluster's state in a file, from which a new cluster can start.
     #[command(subcommand, after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot")]
     Snapshot(commands::snapshot::Snapshot),
     Testnet(commands::testnet::Testnet),
 
     // The laboratory. Clap knows one list of commands; `with_laboratory` shows these in one of
     // their own.
-    /// Runs whole clusters with faults and liars in a simulation.
+    /// Simulates whole clusters with faults and liars.
     #[command(hide = true)]
     Sim(commands::laboratory::Sim),
-    /// Plays all short games of two instances behind one key, or drawn longer ones.
+    /// Simulates two replicas that share one key, under changing network partitions.
     #[command(hide = true)]
     Twins(commands::laboratory::Twins),
-    /// Plays games with liars that change a field of what they say now and then.
+    /// Simulates liars that occasionally alter a field in their messages.
     #[command(hide = true)]
     Mutate(commands::laboratory::Mutate),
-    /// Measures a cluster of real processes on this machine.
+    /// Measures the throughput and latency of a cluster of real processes on this machine.
     #[command(hide = true)]
     Bench(commands::laboratory::Bench),
-    /// Measures how a cluster grows: members, payload, batch, clients, history.
+    /// Measures how performance scales with replicas, payload, batch size, clients and history.
     #[command(hide = true)]
     Growth(commands::laboratory::GrowthCommand),
-    /// Measures what users lose while somebody attacks.
+    /// Measures how much attacks slow down honest users.
     #[cfg(feature = "demo")]
     #[command(hide = true)]
     Attack(commands::laboratory::Attack),

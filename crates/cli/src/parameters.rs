@@ -7,16 +7,16 @@ use outvote_types::Parameters;
 #[derive(Clone, Copy, Debug, Args)]
 #[command(next_help_heading = "Agreed by all members")]
 pub(crate) struct Agreed {
-    /// Blocks between two checkpoints.
+    /// The number of blocks between checkpoints, at which replicas sign a hash of their state.
     #[arg(long, value_name = "BLOCKS", default_value_t = Parameters::default().checkpoint_interval)]
     checkpoint_interval: u64,
-    /// Bytes of blocks that bring a checkpoint before the interval ends.
+    /// Takes a checkpoint early once the blocks since the last one total this many bytes.
     #[arg(long, value_name = "BYTES", default_value_t = Parameters::default().checkpoint_bytes)]
     checkpoint_bytes: u64,
-    /// Leaders take turns after so many blocks; 0 for never.
+    /// Changes the leader after this many blocks. 0 turns this off.
     #[arg(long, value_name = "BLOCKS", default_value_t = Parameters::default().tenure_blocks)]
     tenure_blocks: u64,
-    /// Leaders take turns so long after their first work; 0 for never.
+    /// Changes the leader this many milliseconds after it first had work to do. 0 turns this off.
     #[arg(long, value_name = "MILLISECONDS", default_value_t = Parameters::default().tenure_ms)]
     tenure_ms: u64,
 }

@@ -6,9 +6,9 @@ use outvote_types::Mode;
 /// The kind of trust among the replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Trust {
-    /// Any of them may lie: the others outvote it. At least four.
+    /// Tolerates replicas that lie or crash. Needs at least four replicas.
     Byzantine,
-    /// They may crash, and each of them is believed. One or more.
+    /// Tolerates only crashes, so you must trust every replica. Works with one or more replicas.
     Federated,
 }
 

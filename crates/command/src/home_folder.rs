@@ -31,7 +31,7 @@ const KEPT_BY_COMMANDS: &str = "client/committee.toml";
 /// The folder to work on.
 #[derive(Clone, Debug, Args)]
 pub struct HomeFolder {
-    /// A replica's home, or the folder of a demo or a trial network.
+    /// A replica directory, or the directory of a demo or test network.
     #[arg(long, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     pub home: PathBuf,
 }

@@ -12,10 +12,10 @@ use std::time::Duration;
 /// How results are printed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Output {
-    /// For people.
+    /// Readable text.
     #[default]
     Text,
-    /// One JSON value.
+    /// JSON, for scripts.
     Json,
 }
 

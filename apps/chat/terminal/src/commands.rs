@@ -13,7 +13,7 @@ use outvote_command::output::Output;
 use std::path::PathBuf;
 use std::pin::Pin;
 
-/// The group chat from a terminal.
+/// Reads and writes the group chat from the command line.
 #[derive(Debug, Args)]
 pub struct Chat {
     #[command(flatten)]

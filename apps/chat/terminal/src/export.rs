@@ -26,12 +26,13 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat export garden -o garden --receipts")]
 pub(super) struct Export {
-    /// Which room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     room: String,
-    /// The folder, which must not be there yet; called as the room unless told otherwise.
+    /// The directory to create, which must not exist yet. Defaults to the room's name.
     #[arg(short = 'o', long = "to", value_name = "FOLDER")]
     to: Option<PathBuf>,
-    /// Adds the receipt of each message: proofs for anybody that it stands where it stands.
+    /// Also saves each message's receipt, which proves offline that the replicas committed the
+    /// message.
     #[arg(long)]
     receipts: bool,
 }

@@ -22,15 +22,15 @@ const NAMES_TRIED: u32 = 1000;
 const STEM_BYTES_MAX: usize = 200;
 const ENDING_BYTES_MAX: usize = 20;
 
-/// Keeps the file or picture of a message on this machine.
+/// Downloads the file or picture attached to a message.
 ///
-/// Its bytes are compared with the digest in the message.
+/// The download is verified against the hash in the message.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat fetch lobby 12 -o cat.jpg")]
 pub(super) struct Fetch {
     #[command(flatten)]
     of: MessageArgs,
-    /// Where to write it; in this folder, under the name that it came with, unless told otherwise.
+    /// The path to write. Defaults to the file's own name, in the current directory.
     #[arg(short = 'o', long = "to", value_name = "FILE")]
     to: Option<PathBuf>,
 }

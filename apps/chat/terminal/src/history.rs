@@ -19,12 +19,12 @@ use std::io::{ErrorKind, Write as _, stdout};
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat history lobby --limit 20 --output json")]
 pub(super) struct History {
-    /// Which room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     room: String,
-    /// At most so many messages, the latest ones.
+    /// The maximum number of messages to show. The most recent ones are selected.
     #[arg(long, default_value_t = 100)]
     limit: u64,
-    /// Only messages of blocks before this one.
+    /// Shows only messages that were committed before the block with this number.
     #[arg(long, value_name = "SEQUENCE")]
     before: Option<u64>,
 }

@@ -29,55 +29,56 @@ use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Makes a link into a room, or lets somebody into an invite-only one.
+/// Creates an invitation link to a room, or invites an existing user to a private room.
 ///
-/// Without a name it makes a link, which lets so many people in. New people come into the chat by
-/// one, mostly into the lobby.
+/// Without a name, this prints a link that admits a limited number of people. New users need such a
+/// link to join the chat, usually a link to the lobby.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat invite lobby\n         outvote chat invite plans ben\n         \
     outvote chat invite plans --people 5 --for 7d --label 'For the hut'"
 )]
 pub(super) struct Invite {
-    /// Which room.
+    /// The room to invite people to.
     room: String,
-    /// Whom: a registered name, or a public key in hexadecimal.
+    /// The person to invite: a registered name, or a public key in hexadecimal. Omit it to create a
+    /// link.
     #[arg(value_name = "NAME|KEY")]
     person: Option<String>,
-    /// For how many people a link is.
+    /// How many people can join through the link.
     #[arg(long, value_name = "COUNT", default_value_t = 5, conflicts_with = "person",
         value_parser = value_parser!(u16).range(1..=i64::from(MAX_GUESTS)))]
     people: u16,
-    /// For how long it works: a number with m, h or d.
+    /// How long the link works, in minutes, hours or days, such as 30m, 2h or 7d.
     #[arg(long = "for", value_name = "TIME", default_value = "7d", conflicts_with = "person", value_parser = duration)]
     time: Duration,
-    /// What it is for. Those who look after the room see it.
+    /// A note on what the link is for. The room's owners and moderators can see it.
     #[arg(long, value_name = "TEXT", default_value = "", conflicts_with = "person")]
     label: String,
     /// The web address that the link leads to. Defaults to that of your own replica (the first
     /// entry of `network.http_hosts`), or to the one in the link that you joined with.
     #[arg(long, value_name = "URL", conflicts_with = "person", value_parser = web_url)]
     page: Option<String>,
-    /// In a sealed room they also read all that you can read there; otherwise what is said from now
-    /// on.
+    /// In an encrypted room, also shares the earlier messages that you can read. By default, new
+    /// members can read only messages sent after they join.
     #[arg(long)]
     history: bool,
 }
 
 /// Lists the invitation links to a room.
 ///
-/// Each stands there with its key, who came by it, and how long it still works. Moderators see all
-/// of them, others their own.
+/// Shows each link's key, who joined through it, and when it expires. Moderators see all links, and
+/// other members see only their own.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat invitations plans")]
 pub(super) struct Invitations {
-    /// Which room.
+    /// The room whose links to list.
     room: String,
 }
 
-/// Ends an invitation link.
+/// Revokes an invitation link.
 ///
-/// Who came by it stays.
+/// People who already joined through the link keep their access.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat withdraw https://chat.example.org/#0123...")]
 pub(super) struct Withdraw {

@@ -16,9 +16,10 @@ use outvote_command::failure::Failure;
 use outvote_command::time_words::span;
 use serde_json::json;
 
-/// Lists who is in a room, and who is banned from it.
+/// Lists the members of a room, and the people who are banned from it.
 ///
-/// Each stands there with the key. In a public room others may write, too.
+/// Each person is shown with their public key. In a public room, people who are not members can
+/// also write.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat members lobby")]
 pub(super) struct Members {
@@ -40,9 +41,9 @@ pub(super) struct Remove {
 /// Somebody in a room.
 #[derive(Debug, Args)]
 pub(super) struct PersonArgs {
-    /// Which room.
+    /// The room.
     pub(super) room: String,
-    /// Whom: a registered name, or a public key in hexadecimal.
+    /// The person: a registered name, or a public key in hexadecimal.
     #[arg(value_name = "NAME|KEY")]
     pub(super) person: String,
 }

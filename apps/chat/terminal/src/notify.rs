@@ -14,28 +14,28 @@ use std::collections::BTreeMap;
 /// In a room of so many people each message is meant for all of them.
 const SMALL_ROOM: u64 = 20;
 
-/// Says of which messages in a room `chat tui` tells while you look elsewhere.
+/// Shows or sets which messages in a room trigger a notification in `chat tui`.
 ///
-/// Unless told otherwise these are all in your direct rooms and in your rooms of up to 20 people,
-/// and elsewhere the ones that name you. The terminal must be able to show notifications, or ring
-/// (`chat tui --bell`).
+/// By default, you are notified of every direct message and of every message in your rooms of up to
+/// 20 people. In other rooms, you are notified only when you are mentioned. Your terminal must
+/// support notifications; otherwise use `chat tui --bell`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat notify lobby always")]
 pub(super) struct Notify {
-    /// Which room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     room: String,
-    /// Of which messages; without it the command says how it is.
+    /// The new setting. Omit it to show the current setting.
     level: Option<Level>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Level {
-    /// Of each.
+    /// Notify me of every message.
     Always,
-    /// Of those that name you.
+    /// Notify me only of messages that mention me.
     Mentions,
-    /// Of none.
+    /// Never notify me.
     Never,
 }
 

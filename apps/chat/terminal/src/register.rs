@@ -21,17 +21,17 @@ use tokio::time::sleep;
 const LOOKS: u32 = 20;
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// Takes a name: makes a key for it here and registers it, for ever.
+/// Creates a key on this computer and permanently registers a name for it.
 ///
-/// The first who asks for a name has it. Outside demonstrations this works in the home of one of
-/// the chat's machines, or of somebody who may invite to the lobby. Everybody else comes by a link:
-/// `outvote chat join LINK --as NAME`.
+/// A name belongs to the first person who registers it. Except in a demo, this works only in a
+/// replica directory, or in the directory of somebody who may invite people to the lobby. Everybody
+/// else needs an invitation link: `outvote chat join LINK --as NAME`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat register ada\nThe key stays in client/identities/ada.key of the home: everybody who has that file is ada."
 )]
 pub(super) struct Register {
-    /// The name.
+    /// The name to register. It cannot be changed later.
     name: String,
 }
 

@@ -17,27 +17,27 @@ use outvote_command::failure::Failure;
 use outvote_types::BoundedVec;
 use std::collections::BTreeMap;
 
-/// Gives a room that you look after a title, a sign or a colour.
+/// Changes the title, icon or colour of a room that you own or moderate.
 ///
-/// What you leave out stays as it is. Commands go on taking the room's name.
+/// Anything that you omit stays unchanged. Commands still accept the room's original name.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat rename plans 'Thursday climbing' --sign T --colour green",
     group = ArgGroup::new("change").required(true).multiple(true)
 )]
 pub(super) struct Rename {
-    /// Which room.
+    /// The room to change.
     room: String,
-    /// What people see in place of its name.
+    /// The new title, which is displayed instead of the room's name.
     #[arg(group = "change")]
     title: Option<String>,
-    /// One letter or emoji: the room's picture.
+    /// The room's icon: one letter or emoji.
     #[arg(long, group = "change", value_parser = sign)]
     sign: Option<String>,
-    /// The colour behind the sign.
+    /// The background colour of the icon.
     #[arg(long, group = "change", value_enum)]
     colour: Option<Colour>,
-    /// Takes title, sign and colour away first.
+    /// Clears the title, icon and colour before applying the other arguments.
     #[arg(long, group = "change")]
     reset: bool,
 }

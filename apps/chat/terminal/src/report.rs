@@ -24,15 +24,15 @@ use serde_json::json;
 /// Characters of the reported text that the report repeats.
 const QUOTED: usize = 200;
 
-/// Shows a message to those who look after its room.
+/// Reports a message to the owners and moderators of its room.
 ///
-/// They read it in their direct rooms with you.
+/// They receive the report as a direct message from you.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat report lobby 12 'sells watches'")]
 pub(super) struct Report {
     #[command(flatten)]
     about: MessageArgs,
-    /// What is wrong with it.
+    /// Your reason for reporting the message.
     text: Option<String>,
 }
 

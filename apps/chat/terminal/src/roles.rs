@@ -19,7 +19,7 @@ use std::time::Duration;
 pub(super) struct Role {
     #[command(flatten)]
     somebody: PersonArgs,
-    /// What they are from now on.
+    /// The person's new role.
     role: Rank,
 }
 
@@ -30,9 +30,10 @@ enum Rank {
     Owner,
 }
 
-/// Stops somebody from writing in a room for a time.
+/// Stops somebody from writing in a room for a limited time.
 ///
-/// Everybody in the room sees that. To hear less of a room yourself, use `outvote chat notify`.
+/// Everybody in the room can see that the person is muted. To get fewer notifications from a room
+/// yourself, use `outvote chat notify`.
 #[derive(Debug, Args)]
 #[command(visible_alias = "stop-writing", after_help = "Example: outvote chat mute plans ben --for 2h")]
 pub(super) struct Mute {
@@ -40,7 +41,7 @@ pub(super) struct Mute {
     limit: Limit,
 }
 
-/// Puts somebody out of a room, and keeps them out for a time.
+/// Removes somebody from a room and stops them from returning for a limited time.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat ban plans ben --for 7d")]
 pub(super) struct Ban {
@@ -52,21 +53,22 @@ pub(super) struct Ban {
 struct Limit {
     #[command(flatten)]
     somebody: PersonArgs,
-    /// For how long: a number with m, h or d.
+    /// How long the restriction lasts, in minutes, hours or days, such as 30m, 2h or 7d.
     #[arg(long = "for", value_name = "TIME", default_value = "1d", value_parser = duration)]
     time: Duration,
-    /// Ends it now.
+    /// Lifts the restriction now.
     #[arg(long)]
     off: bool,
 }
 
-/// Asks for a room whose owners are gone.
+/// Claims ownership of a room whose owners have been inactive for 30 days.
 ///
-/// They did nothing for 30 days. The member with the best right who asks within a week gets it.
+/// Run the command again a week after the first claim. The room then goes to one of the members who
+/// claimed it: moderators come first, and then the longest-standing member.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat claim plans")]
 pub(super) struct Claim {
-    /// Which room.
+    /// The room to claim.
     room: String,
 }
 

@@ -23,34 +23,35 @@ use std::collections::BTreeMap;
 /// Characters of a room's latest message that are listed at most.
 const LATEST_CHARACTERS: usize = 40;
 
-/// Lists the rooms, that with the latest message first.
+/// Lists the rooms, starting with the most recently active.
 ///
-/// These are the public ones, the invite-only ones you are in, and your direct ones.
+/// The list contains all public rooms, the private rooms that you are in, and your direct messages.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat rooms")]
 pub(super) struct Rooms {}
 
-/// Opens a room.
+/// Creates a room, which is public unless you pass --invite-only.
 ///
-/// If it is open already and yours, nothing is left to do.
+/// If you already own such a room, the command succeeds without changing anything.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat create plans --invite-only")]
 pub(super) struct Create {
-    /// Its name.
+    /// The name of the new room.
     room: String,
-    /// Only whom you invite may read and write there. It is sealed: no machine can read it, or its
-    /// name.
+    /// Creates a private room that only invited people can read and write. It is end-to-end
+    /// encrypted, so the replicas cannot read its messages or its name.
     #[arg(long)]
     invite_only: bool,
 }
 
-/// Enters a public room's list of members, or a closed room by a link.
+/// Joins a public room by its name, or any room with an invitation link.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat join lobby\n         outvote chat join 'https://chat.example.org/#0123...'"
 )]
 pub(super) struct Join {
-    /// Which room, or the whole link. A new name behind --as gets a key here.
+    /// The room's name, or the whole invitation link. With a link, new users choose a name with
+    /// --as, and a key is created for it.
     pub(super) room: String,
 }
 
@@ -61,7 +62,7 @@ pub(super) struct Join {
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat leave lobby")]
 pub(super) struct Leave {
-    /// Which room.
+    /// The room to leave.
     room: String,
     /// Does not ask for confirmation. Without a terminal, nothing is asked anyway.
     #[arg(long)]

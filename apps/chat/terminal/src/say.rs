@@ -24,9 +24,9 @@ const DIRECT_SHOWN: u64 = 20;
 /// A message that stands in a room.
 #[derive(Debug, Args)]
 pub(super) struct MessageArgs {
-    /// Where: a room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     pub(super) room: String,
-    /// Which message: its number, as `chat history` shows it.
+    /// The message's number, as shown by `outvote chat history`.
     #[arg(value_parser = number)]
     pub(super) message: u64,
 }
@@ -44,45 +44,45 @@ fn sign(text: &str) -> Result<String, String> {
     sign.ok_or_else(|| "a sign is one picture or a short word; `outvote chat reply` says more".into())
 }
 
-/// Answers a message.
+/// Replies to a message.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat reply lobby 12 'so do I'")]
 pub(super) struct Reply {
     #[command(flatten)]
     to: MessageArgs,
-    /// What.
+    /// The text of your reply.
     text: String,
 }
 
-/// Puts a sign under a message, or takes it away.
+/// Adds a reaction to a message, or removes your reaction.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat react lobby 12 👍")]
 pub(super) struct React {
     #[command(flatten)]
     to: MessageArgs,
-    /// Which sign.
+    /// The reaction: an emoji or a short word.
     #[arg(value_parser = sign)]
     sign: String,
-    /// Takes it away again.
+    /// Removes the reaction instead of adding it.
     #[arg(long)]
     off: bool,
 }
 
-/// Gives a message of yours another text, within a day.
+/// Edits one of your messages, up to a day after you sent it.
 ///
-/// The first one can still be seen (`outvote chat show`).
+/// The original text remains visible with `outvote chat show`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat edit lobby 12 'good evening'")]
 pub(super) struct Edit {
     #[command(flatten)]
     old: MessageArgs,
-    /// Its text from now on.
+    /// The new text.
     text: String,
 }
 
-/// Deletes a message of yours, or anybody's where you are a moderator.
+/// Deletes one of your messages, or anybody's message in a room that you moderate.
 ///
-/// Copies that others made stay theirs.
+/// This cannot delete copies that other people have already made.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat delete lobby 12")]
 pub(super) struct Delete {
@@ -90,18 +90,18 @@ pub(super) struct Delete {
     old: MessageArgs,
 }
 
-/// Talks to somebody alone.
+/// Sends a direct message to somebody, or shows your recent direct messages with them.
 ///
-/// It opens your direct room with them, and says something there or shows what was said. With
-/// yourself it is a notebook.
+/// The conversation is created if it does not exist yet. You can keep notes by sending direct
+/// messages to yourself.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat direct ben 'lunch?'\n\
     All other commands know the same room as @ben.")]
 pub(super) struct Direct {
-    /// With whom.
+    /// The other person's name.
     #[arg(value_name = "NAME")]
     person: String,
-    /// What to say; without it the latest messages are shown.
+    /// The message to send. Omit it to show the latest messages.
     text: Option<String>,
 }
 

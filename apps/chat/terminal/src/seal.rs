@@ -10,39 +10,39 @@ use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
 use outvote_command::failure::Failure;
 use serde_json::json;
 
-/// Makes an older invite-only room of yours unreadable for the machines.
+/// Turns on end-to-end encryption for an older private room that you own.
 ///
-/// From then on only its members can read what is said there; what was said before stays as it is.
-/// Its invitation links end, and members need this version or a newer one. New invite-only rooms
-/// and direct messages are sealed by themselves.
+/// Only members can read new messages afterwards. Earlier messages stay unencrypted. The room's
+/// invitation links stop working, and members need this version of Outvote or a newer one. New
+/// private rooms and direct messages are encrypted automatically.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat seal plans")]
 pub(super) struct Seal {
-    /// Which room.
+    /// The room to encrypt.
     room: String,
 }
 
-/// Shows twenty digits that prove who can read a sealed room.
+/// Shows an encrypted room's safety number: 20 digits for checking who can read the room.
 ///
-/// Compare them with another member, face to face or on the phone. If they are equal, no machine
-/// has slipped a reader in or kept a removal from either of you.
+/// Compare the digits with another member in person or by phone. If they match, no replica has
+/// secretly added a reader or hidden a member's removal from either of you.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat digits plans")]
 pub(super) struct Digits {
-    /// Which room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     room: String,
 }
 
-/// Opens a new room with the people of a sealed one.
+/// Creates a new encrypted room with the same title and members as an existing one.
 ///
-/// It has the same title and none of the messages. This is the way on when the machines lie about a
-/// room, or when somebody cannot be put out.
+/// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
+/// remove somebody from it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat go-on plans --without mallory")]
 pub(super) struct GoOn {
-    /// Which room.
+    /// The encrypted room to replace.
     room: String,
-    /// Who is not invited; may be given several times.
+    /// A member to leave out of the new room. Can be given several times.
     #[arg(long, value_name = "NAME")]
     without: Vec<String>,
 }

@@ -15,30 +15,31 @@ use serde_json::json;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Says something in a room, or sends a file or picture.
+/// Sends a message, file or picture to a room.
 ///
-/// Who is named as @NAME hears of it. Without a room, it sends what still waits for an agreement.
+/// Write @NAME in the text to notify somebody. Without arguments, the command retries earlier
+/// messages that the replicas have not confirmed yet.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat send lobby 'good morning' --receipt morning.json\n         \
     outvote chat send @ben 'our cat' --file cat.jpg\n         \
     make 2>&1 | tail | outvote chat send builds -")]
 pub(super) struct Send {
-    /// Where: a room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME to send a direct message to that person.
     room: Option<String>,
-    /// What: any text in quotes, also one that begins with a dash. `-` takes it from standard
-    /// input.
+    /// The message, in quotes. It may begin with a dash. Pass `-` to read it from standard input.
     text: Option<String>,
     /// What somebody wrote behind it, who forgot the quotes.
     #[arg(hide = true)]
     more: Vec<String>,
-    /// Sends this file or picture, of 1 MiB at most; the text goes with it. A photo loses what the
-    /// camera wrote into it, such as the place where it was taken.
+    /// Attaches a file or picture of up to 1 MiB. Metadata such as the location is removed from
+    /// JPEG, PNG and WebP pictures.
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
-    /// Sends this file byte for byte, also a photo with the place where it was taken.
+    /// Attaches a file unchanged, including metadata such as the place where a photo was taken.
     #[arg(long, value_name = "PATH", conflicts_with = "file")]
     original: Option<PathBuf>,
-    /// Keeps the receipt in this file: a proof for anybody that the message stands where it stands.
+    /// Saves the message's receipt in this file. A receipt proves offline that the replicas
+    /// committed the message.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
 }

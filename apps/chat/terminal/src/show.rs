@@ -38,7 +38,8 @@ const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas h
 pub(super) struct Show {
     #[command(flatten)]
     what: MessageArgs,
-    /// Keeps its receipt in this file: a proof for anybody that the message stands where it stands.
+    /// Saves the message's receipt in this file. A receipt proves offline that the replicas
+    /// committed the message.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
     /// Searches the whole rest of a long room for edits and reactions, which takes longer. By

@@ -34,7 +34,8 @@ pub(super) struct Who {
     /// to `outvote-chat` if that exists and no demo is running here, and otherwise `outvote-demo`.
     #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
     pub(super) home: Option<PathBuf>,
-    /// Under which of the names registered here; the last registered one unless told otherwise.
+    /// The name to act as, if this directory has several. Defaults to the most recently registered
+    /// name.
     #[arg(id = "as", long = "as", value_name = "NAME", global = true)]
     pub(super) name: Option<String>,
 }

@@ -20,15 +20,15 @@ const KNOWN_MAX: usize = 10_000;
 /// How long a cluster that does not answer is given before it is asked again.
 const AWAY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Shows what is said in a room as it comes, until Ctrl-C.
+/// Shows new messages in a room as they arrive, until you press Ctrl-C.
 ///
-/// In JSON each message is an object on a line of its own.
+/// With --output json, each message is printed as one JSON object per line.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tail lobby")]
 pub(super) struct Tail {
-    /// Which room, or @NAME for your direct room with somebody.
+    /// The room, or @NAME for your direct messages with that person.
     room: String,
-    /// So many earlier messages first.
+    /// How many earlier messages to show first.
     #[arg(long, default_value_t = 10)]
     limit: u64,
 }

@@ -15,25 +15,26 @@ use std::io::IsTerminal as _;
 /// Round trips above this are no network's.
 const APART_MS_MAX: u32 = 60_000;
 
-/// Says which mode and how many replicas suit you, what they survive, and what they cost here.
+/// Recommends a mode and a number of replicas, explains which faults they tolerate, and measures
+/// them here.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote advise                                    (asks a few questions)\n\
     \x20        outvote advise --trust mine --replicas 3 --no-measure")]
 pub(crate) struct Advise {
-    /// Whom you trust. In a terminal you are asked for what you leave out; elsewhere it is nobody,
-    /// 4 machines, 0 ms and 10 operations.
+    /// Whom you trust. In a terminal, the command asks for any option that you omit. In a script,
+    /// the defaults are nobody, 4 replicas (3 with any other trust), 0 ms and 10 writes per second.
     #[arg(long, value_enum)]
     trust: Option<Trusted>,
-    /// How many machines there are.
+    /// How many machines you have for replicas.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=128))]
     replicas: Option<u16>,
-    /// Milliseconds there and back between the machines, as `ping` shows them.
+    /// The round-trip time between the machines in milliseconds, as shown by `ping`.
     #[arg(long, value_parser = clap::value_parser!(u32).range(..=i64::from(APART_MS_MAX)))]
     apart_ms: Option<u32>,
-    /// Changes a second at the busiest time.
+    /// The peak number of writes per second that you expect.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     ops_per_s: Option<u32>,
-    /// Runs no cluster, and gives no figures. They take half a minute at most.
+    /// Skips the measurements, which otherwise run a local cluster for up to half a minute.
     #[arg(long)]
     no_measure: bool,
 }
@@ -41,11 +42,11 @@ pub(crate) struct Advise {
 /// Who runs the machines, and whether one of them may lie.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Trusted {
-    /// Nobody: any machine may lie, or be taken over.
+    /// Any machine may lie or be taken over by an attacker.
     Nobody,
-    /// Several people who trust each other and their machines.
+    /// The machines belong to several people who trust each other and each other's machines.
     Friends,
-    /// All machines are yours, or your company's, and none will lie.
+    /// All machines belong to you or your company, and none will lie.
     Mine,
 }
 

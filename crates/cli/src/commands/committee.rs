@@ -14,70 +14,75 @@ use clap::Subcommand;
 /// Work on a committee.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Committee {
-    /// Makes a committee file from the members' public parts.
+    /// Creates the committee file of a new cluster from its replicas' public identity files.
     Create(create::Create),
     Show(show::Show),
-    /// Proposes that a new machine takes a member's place, and says yes to that.
+    /// Proposes replacing a replica with a new one, and approves the change.
     #[command(after_help = "Example: outvote committee replace 3 eve.json")]
     Replace {
-        /// Who leaves, by the number that `outvote status` shows.
+        /// The number of the replica to replace, as shown by `outvote status`.
         id: u16,
-        /// What the new machine's `outvote init` printed, or a file that holds it.
+        /// The new replica's public identity: the output of its `outvote init`, or a file that
+        /// contains it.
         public_part: String,
-        /// The kind of trust afterwards; it stays unless told otherwise.
+        /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
         mode: Option<Trust>,
         #[command(flatten)]
         signing: Signing,
     },
-    /// Proposes that new machines become members, and says yes to that.
+    /// Proposes adding new replicas, and approves the change.
     #[command(after_help = "Example: outvote committee add dee.json --mode byzantine")]
     Add {
-        /// What each new machine's `outvote init` printed, or files that hold it.
+        /// Each new replica's public identity: the output of its `outvote init`, or a file that
+        /// contains it.
         #[arg(required = true)]
         public_parts: Vec<String>,
-        /// The kind of trust afterwards; it stays unless told otherwise.
+        /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
         mode: Option<Trust>,
         #[command(flatten)]
         signing: Signing,
     },
-    /// Proposes that members leave, and says yes to that.
+    /// Proposes removing replicas, and approves the change.
     #[command(after_help = "Example: outvote committee remove 4")]
     Remove {
-        /// Who leaves, by the numbers that `outvote status` shows.
+        /// The numbers of the replicas to remove, as shown by `outvote status`.
         #[arg(required = true)]
         ids: Vec<u16>,
-        /// The kind of trust afterwards; it stays unless told otherwise.
+        /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
         mode: Option<Trust>,
         #[command(flatten)]
         signing: Signing,
     },
-    /// Proposes another kind of trust among the same members, and says yes to that.
+    /// Proposes a different fault tolerance mode for the same replicas, and approves the change.
     #[command(after_help = "Example: outvote committee mode byzantine")]
     Mode {
-        /// The kind of trust afterwards.
+        /// The fault tolerance mode after the change.
         #[arg(value_enum)]
         mode: Trust,
         #[command(flatten)]
         signing: Signing,
     },
-    /// Shows a change that another member has proposed, and says yes to it.
+    /// Shows a membership change that another operator has proposed, and asks you to approve it.
     #[command(after_help = "Example: outvote committee approve 7c41")]
     Approve {
-        /// Its first digits, as `outvote committee show` lists them.
+        /// The change's ID, or at least its first four digits, as listed by `outvote committee
+        /// show`.
         #[arg(value_parser = change::digits)]
         change: String,
         #[command(flatten)]
         signing: Signing,
     },
-    /// Has the members stop counting this one's yes to a change.
+    /// Withdraws your approval of a membership change.
     ///
-    /// The signature is out, though: in a liar's hands it holds until the change lapses.
+    /// Honest replicas stop counting the approval. A lying replica could still use your signature
+    /// until the change expires.
     #[command(after_help = "Example: outvote committee withdraw 7c41")]
     Withdraw {
-        /// Its first digits, as `outvote committee show` lists them.
+        /// The change's ID, or at least its first four digits, as listed by `outvote committee
+        /// show`.
         #[arg(value_parser = change::digits)]
         change: String,
         #[command(flatten)]

@@ -15,15 +15,14 @@ use std::path::PathBuf;
 /// A replica's configuration.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Config {
-    /// Says whether the configuration can be used, and if not, which line is wrong and how to mend
-    /// it.
+    /// Checks the configuration file, and reports any invalid line and how to fix it.
     #[command(after_help = "Example: outvote config check --home ./outvote-demo/replica-0")]
     Check(Check),
-    /// Shows every setting in effect: the environment's, the file's, and the defaults of what both
-    /// leave out.
+    /// Shows the value of every setting, after combining environment variables, the file and the
+    /// defaults.
     #[command(after_help = "Example: outvote config show --home ./outvote-demo/replica-0 --output json")]
     Show(Show),
-    /// Says what each setting means and why its default is what it is.
+    /// Explains what each setting means, and the reason for its default.
     #[command(after_help = "Example: outvote config explain batch.count_max")]
     Explain(Explain),
 }
@@ -45,7 +44,7 @@ pub(crate) struct Show {
 /// Explains.
 #[derive(Debug, Args)]
 pub(crate) struct Explain {
-    /// Which setting, such as `batch.count_max`; all of them unless told.
+    /// The setting to explain, such as `batch.count_max`. Defaults to all settings.
     key: Option<String>,
 }
 

@@ -33,8 +33,7 @@ const LOBBY_PATIENCE: Duration = Duration::from_secs(10);
 /// How long the page may be waited for without a word.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
-/// Runs a cluster on this machine, each replica a process with its own keys and database, and the
-/// page on port 4000.
+/// Runs a cluster on this machine, with one process per replica and the web app on port 4000.
 #[derive(Debug, Default, Args)]
 #[command(
     after_help = "Example: outvote demo --home ./try --port 5000\nThe first run makes keys and folders; later runs resume the data."
@@ -42,26 +41,26 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 pub(crate) struct Demo {
     #[command(flatten)]
     folder: HomeFolder,
-    /// How many replicas. Unless told otherwise 4, with `--mode federated` 3, and in a home that is
-    /// there as many as it has.
+    /// The number of replicas. Defaults to 4, or 3 with `--mode federated`. An existing demo keeps
+    /// its number.
     #[arg(long)]
     replicas: Option<usize>,
-    /// The first replica's page; the others follow. Unless told otherwise 4000, and what it was
-    /// before in a home that is there.
+    /// The port of the first replica's web app. The other replicas use the following ports.
+    /// Defaults to 4000, or to an existing demo's previous port.
     #[arg(long)]
     port: Option<u16>,
-    /// The application; what ran here before unless told otherwise, and the chat in a new home.
+    /// The application to run. Defaults to the one that ran in this directory before, and otherwise
+    /// to the chat.
     #[arg(long, value_enum)]
     app: Option<App>,
-    /// Does not open the page by itself. That is done only where there is a desktop, for a person
-    /// at a terminal.
+    /// Does not open the web app in a browser. By default it opens if you run the demo in a
+    /// terminal on a desktop.
     #[arg(long)]
     no_open: bool,
-    /// The kind of trust among the replicas: byzantine unless told otherwise. A home that is there
-    /// keeps its own.
+    /// The fault tolerance mode. Defaults to byzantine. An existing demo keeps its mode.
     #[arg(long, value_enum)]
     mode: Option<Trust>,
-    /// A snapshot whose state a new home goes on from (`outvote snapshot save`).
+    /// Starts a new demo from this snapshot file, which `outvote snapshot save` creates.
     #[arg(long, value_name = "SNAPSHOT")]
     from: Option<PathBuf>,
 }

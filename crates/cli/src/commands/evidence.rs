@@ -27,11 +27,11 @@ pub(crate) enum Evidence {
     /// Lists the proofs that the replicas hold, including those from before a membership change.
     #[command(after_help = "Example: outvote evidence list")]
     List(List),
-    /// Shows one proof, with the signed bytes that make it one. Keep its output: `evidence verify`
-    /// takes it.
+    /// Shows one proof, including its signed bytes. Save the output to check it with `evidence
+    /// verify`.
     #[command(after_help = "Example: outvote evidence show 3fa9 --output json > proof.json")]
     Show(Show),
-    /// Checks a proof with no network. Exit code 0 if it proves a lie, 1 if not.
+    /// Verifies a proof offline. Exits with code 0 if it proves a lie, and 1 otherwise.
     #[command(after_help = "Example: outvote evidence verify proof.json --committee committee.toml")]
     Verify(Verify),
 }
@@ -48,7 +48,7 @@ pub(crate) struct List {
 pub(crate) struct Show {
     #[command(flatten)]
     folder: HomeFolder,
-    /// Its identity, or the beginning of it.
+    /// The proof's ID, or its first digits, as listed by `outvote evidence list`.
     id: String,
 }
 
@@ -57,9 +57,9 @@ pub(crate) struct Show {
 pub(crate) struct Verify {
     #[command(flatten)]
     folder: HomeFolder,
-    /// What `evidence show` printed, or the bytes in hexadecimal.
+    /// A file with the output of `evidence show`, or with the proof's bytes in hexadecimal.
     file: PathBuf,
-    /// The committee; that of --home unless told otherwise.
+    /// The committee file to verify against. Defaults to the one in the --home directory.
     #[arg(long)]
     committee: Option<PathBuf>,
 }

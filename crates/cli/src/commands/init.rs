@@ -26,7 +26,8 @@ const SHOWN_CHARACTERS: usize = 80;
 /// What the last field of a public part's line begins with.
 const RULES_FIELD: &str = "@rules=";
 
-/// Makes one replica's home with fresh keys, and prints its public part for `committee create`.
+/// Creates a replica directory with new keys, and prints its public identity for `committee
+/// create`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote init --home ./ada --address ada.example.org:4100 --output json > ada.json"
@@ -34,21 +35,21 @@ const RULES_FIELD: &str = "@rules=";
 pub(crate) struct Init {
     #[command(flatten)]
     folder: HomeFolder,
-    /// Where the other members and the clients reach this replica from outside, by name or by
-    /// number.
+    /// The host name or IP address, and the port, at which other replicas and clients can reach
+    /// this replica.
     #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
     address: Reached,
-    /// Where this replica itself listens; at that port on every address of this machine unless told
-    /// otherwise.
+    /// The local address to listen on. Defaults to all network interfaces, with the port of
+    /// --address.
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
-    /// Where this replica serves its page.
+    /// The local address at which this replica serves the web app.
     #[arg(long, default_value = "127.0.0.1:4000")]
     http: SocketAddr,
-    /// Whose machine this is: what the others call it.
+    /// A one-word name for this machine that others will see, usually its operator's name.
     #[arg(long, value_parser = owner)]
     name: Option<String>,
-    /// Makes nothing, and prints the public part of the home that is there once more.
+    /// Prints this replica's public identity again without generating new keys.
     #[arg(long, conflicts_with_all = ["listen", "http"])]
     again: bool,
 }

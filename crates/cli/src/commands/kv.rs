@@ -20,13 +20,14 @@ const NOT_OURS: &str = "bad-operation";
 /// The key-value application, on a cluster that was started with `--app kv`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Kv {
-    /// Stores a value.
+    /// Stores a value under a key.
     #[command(after_help = "Example: outvote kv put colour green")]
     Put(Put),
-    /// Shows a value.
+    /// Shows the value of a key.
     #[command(after_help = "Example: outvote kv get colour")]
     Get(Get),
-    /// Stores a value only if another one is there: compare and set. Exit code 3 if it is not.
+    /// Compare-and-set: stores a value only if the key has the expected value. Otherwise exits with
+    /// code 3.
     #[command(
         after_help = "Example: outvote kv cas colour --expect green blue\nWithout --expect nothing must be there; without a value the key is removed."
     )]
@@ -38,9 +39,9 @@ pub(crate) enum Kv {
 pub(crate) struct Put {
     #[command(flatten)]
     folder: HomeFolder,
-    /// The key.
+    /// The key to write.
     key: String,
-    /// The value.
+    /// The value to store.
     value: String,
 }
 
@@ -49,7 +50,7 @@ pub(crate) struct Put {
 pub(crate) struct Get {
     #[command(flatten)]
     folder: HomeFolder,
-    /// The key.
+    /// The key to read.
     key: String,
 }
 
@@ -58,12 +59,12 @@ pub(crate) struct Get {
 pub(crate) struct Cas {
     #[command(flatten)]
     folder: HomeFolder,
-    /// The key.
+    /// The key to change.
     key: String,
-    /// What must be there; without it, nothing.
+    /// The value that the key must have now. If omitted, the key must not exist.
     #[arg(long)]
     expect: Option<String>,
-    /// What shall be there; without it, nothing.
+    /// The new value. If omitted, the key is removed.
     value: Option<String>,
 }
 

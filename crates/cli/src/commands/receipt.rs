@@ -11,9 +11,10 @@ use clap::Subcommand;
 /// Proofs that something was agreed.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Receipt {
-    /// Checks a receipt with no network. Exit code 0 if it holds, 1 if not.
+    /// Verifies a receipt offline. Exits with code 0 if it is valid, and 1 otherwise.
     Verify(verify::Verify),
-    /// Fetches the receipt of anything by its place, which `chat history --output json` shows.
+    /// Fetches an operation's receipt by block and position, which `chat history --output json`
+    /// shows.
     Get(get::Get),
 }
 

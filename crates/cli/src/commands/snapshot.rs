@@ -16,11 +16,11 @@ use clap::Subcommand;
 pub(crate) enum Snapshot {
     Request(request::Request),
     Sign(sign::Sign),
-    /// Saves the state of a stopped cluster, signed by its replicas.
+    /// Saves the state of a stopped cluster in a file, signed by its replicas.
     Save(save::Save),
-    /// Checks a snapshot with no network. Exit code 0 if all of it holds, 1 if not.
+    /// Verifies a snapshot offline. Exits with code 0 if it is valid, and 1 otherwise.
     Verify(verify::Verify),
-    /// Gives a replica the state with which its cluster begins.
+    /// Loads the snapshot from which a cluster was created into one of its replica directories.
     Restore(restore::Restore),
 }
 

@@ -26,17 +26,19 @@ const OPEN_FILES_BESIDES: u64 = 3072;
 
 /// Runs one replica in the foreground.
 ///
-/// It prints the link that lets this machine's owner into the chat, until that is used. SIGINT
-/// (Ctrl-C) and SIGTERM end it.
+/// Prints the invitation link with which this replica's owner joins the chat, unless the link has
+/// been used. Stop the replica with Ctrl-C (SIGINT) or SIGTERM.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote start --home ./outvote-demo/replica-0")]
 pub(crate) struct Start {
     #[command(flatten)]
     folder: HomeFolder,
-    /// The application; what ran here before unless told otherwise, and the chat in a new home.
+    /// The application to run. Defaults to the one that ran in this directory before, and otherwise
+    /// to the chat.
     #[arg(long, value_enum)]
     app: Option<App>,
-    /// Starts although this replica's state went into a snapshot.
+    /// Starts even though this replica's state was saved in a snapshot, from which another cluster
+    /// may be running.
     #[arg(long)]
     anyway: bool,
     /// Stops when standard input ends, so that a supervisor's death is noticed.

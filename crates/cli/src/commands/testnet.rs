@@ -12,32 +12,33 @@ use outvote_crypto::shell::shell_word;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Makes the homes of a whole trial network on this machine; starts nothing.
+/// Creates the replica directories of a test network on this machine, without starting them.
 ///
-/// It is for trying out: one person holds all keys.
+/// Use this only for testing, because one person holds all the keys.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote testnet -n 4 -o ./net --starting-port 5000")]
 pub(crate) struct Testnet {
-    /// How many replicas; 4 unless told otherwise, and 3 with `--mode federated`.
+    /// The number of replicas. Defaults to 4, or 3 with `--mode federated`.
     #[arg(short = 'n', long)]
     replicas: Option<usize>,
-    /// The kind of trust among the replicas.
+    /// The fault tolerance mode of the cluster.
     #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
     mode: Trust,
-    /// The folder to make.
+    /// The directory to create.
     #[arg(short = 'o', long = "folder")]
     folder: PathBuf,
-    /// Replica i serves its page on this port + i, and listens for replicas and clients 100 above.
+    /// Replica i serves its web app on this port + i, and listens for replicas and clients on this
+    /// port + 100 + i.
     #[arg(long, default_value_t = 4000)]
     starting_port: u16,
-    /// The application; without it, whatever is started in these homes first, which may be a
-    /// program of your own.
+    /// The application to run. By default, this is decided by the first program that you start in
+    /// each directory, which may be your own.
     #[arg(long, value_enum)]
     app: Option<App>,
-    /// Lets `outvote traitor` make the replicas lie.
+    /// Allows `outvote traitor` to make the replicas lie.
     #[arg(long)]
     demo: bool,
-    /// A snapshot whose state the network goes on from (`outvote snapshot save`).
+    /// Starts the network from this snapshot file, which `outvote snapshot save` creates.
     #[arg(long, value_name = "SNAPSHOT")]
     from: Option<PathBuf>,
     #[command(flatten)]

@@ -14,15 +14,15 @@ use serde_json::json;
 
 /// Makes a running replica of a demo lie, or stop lying.
 ///
-/// It works where `outvote demo` or `outvote testnet --demo` made the cluster.
+/// This works only in clusters created by `outvote demo` or `outvote testnet --demo`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote traitor 2 equivocate\n         outvote traitor 2 honest")]
 pub(crate) struct Traitor {
     #[command(flatten)]
     folder: HomeFolder,
-    /// Which replica.
+    /// The replica's number, as shown by `outvote status`.
     id: u16,
-    /// How it behaves from now on.
+    /// The replica's new behaviour.
     #[arg(value_parser = behaviours())]
     behaviour: Behaviour,
 }

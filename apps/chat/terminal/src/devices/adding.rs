@@ -28,9 +28,10 @@ const OLDER_PROGRAM: &str = "the new device runs an older version of Outvote, wh
 const FORGED: &str = "the answer was forged or changed on its way, so no device was added. Either somebody else has \
     seen the code, or too many replicas are lying. Try again with a new code";
 
-/// Shows a code that adds another device to your name, and asks you to confirm that device.
+/// Shows a pairing code for adding another device to your name, then asks you to confirm that
+/// device.
 ///
-/// Answer with y, or with the six digits that the other device shows.
+/// To confirm, type y or the six digits that the other device shows.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices add --page https://chat.example.org")]
 pub(super) struct Add {

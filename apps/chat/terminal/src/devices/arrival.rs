@@ -18,7 +18,7 @@ use std::path::PathBuf;
 /// What a new device calls itself.
 #[derive(Debug, Args)]
 pub(super) struct Label {
-    /// What this device is called. Everybody in the chat can see it.
+    /// A name for this device, which everybody in the chat can see.
     #[arg(long, value_name = "TEXT", value_parser = short_enough)]
     label: Option<String>,
 }

@@ -24,11 +24,12 @@ const UNPROVEN: &str = "cannot verify that this code comes from your other devic
     probably runs an older version of Outvote: upgrade it (for a browser, the replica that serves its web app) and try \
     again. If it is up to date, too many replicas are lying";
 
-/// Adds this command-line client to your name, with the code that another of your devices shows.
+/// Adds this computer as a device of your existing name, using the pairing code from another
+/// device.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices join k7qm 2xwd 9htv")]
 pub(super) struct Join {
-    /// The 12 letters, or the link that contains them.
+    /// The 12-character code that `outvote chat devices add` shows, or the link that contains it.
     #[arg(required = true)]
     code: Vec<String>,
     #[command(flatten)]

@@ -31,11 +31,12 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// How often it asks for what was agreed on just now: slow replicas may not know it at once.
 const LOOKS: u32 = 50;
 
-/// Lists your devices and recovery codes, and adds or removes one.
+/// Lists your devices and recovery codes, or adds or removes one.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices")]
 pub(crate) struct Devices {
-    /// Lists those of somebody else. A receipt names the device that signed.
+    /// Lists another person's devices instead, for example to identify the device that signed a
+    /// receipt.
     #[arg(long, value_name = "NAME|KEY")]
     of: Option<String>,
     #[command(subcommand)]

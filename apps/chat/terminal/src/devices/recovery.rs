@@ -19,9 +19,10 @@ const NOT_YOURS: &str = "that is not your code: compare it with your paper. It h
 pub(super) const OLDER_CODE: &str = "Your recovery code was made by an older version of Outvote. It works, but it cannot \
     detect replicas that conspire to restore the wrong person. Replace it with `outvote chat devices code`.";
 
-/// Makes a recovery code, which brings back your name, rooms and messages when all else is lost.
+/// Creates a recovery code, which restores your name, rooms and messages if you lose all your
+/// devices.
 ///
-/// It is shown once and kept nowhere. It takes the place of the one that you had.
+/// The code is shown only once and is not stored anywhere. It replaces your previous code.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices code")]
 pub(super) struct Code {}
@@ -33,10 +34,11 @@ pub(super) struct Code {}
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat recover\n         outvote chat recover --alone < code.txt")]
 pub(crate) struct Recover {
-    /// Removes all other devices and codes, as after a theft.
+    /// Also removes all your other devices and recovery codes. Use this after a theft.
     #[arg(long)]
     alone: bool,
-    /// Ends this code for good, and shows a new one: for when somebody else may have seen it.
+    /// Cancels this code permanently and shows a new one. Use this if somebody else may have seen
+    /// the code.
     #[arg(long)]
     new_code: bool,
     #[command(flatten)]

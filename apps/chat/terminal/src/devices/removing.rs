@@ -15,13 +15,14 @@ use serde_json::json;
 /// Hexadecimal digits that name a key at least.
 const DIGITS_MIN: usize = 4;
 
-/// Removes devices or recovery codes: from then on they neither write nor read.
+/// Removes devices or recovery codes, so that they can no longer read or write as you.
 ///
-/// What a device has already received may stay on it.
+/// A removed device may keep the data that it has already received.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices remove 7f3a09c1")]
 pub(super) struct Remove {
-    /// Each by the digits that `outvote chat devices` shows, or by its label.
+    /// The devices or codes to remove. Give each one's label, or the digits that `outvote chat
+    /// devices` shows.
     #[arg(value_name = "DEVICE", required = true)]
     which: Vec<String>,
     /// Does not ask before removing this device or your recovery code.
@@ -29,13 +30,16 @@ pub(super) struct Remove {
     yes: bool,
 }
 
-/// Votes for keeping just these devices and codes. It counts once a second device does the same.
+/// Signs a recovery override, which keeps only the listed devices and codes. Run it on two devices.
 ///
-/// Two devices outvote a thief who has removed them, and end a younger recovery code at once.
+/// The override takes effect when a second device runs the same command. It works even if a thief
+/// has removed both devices, and it immediately cancels an unlisted recovery code that is newer
+/// than they are.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices vote 7f3a09c1 b20e44d8")]
 pub(super) struct Vote {
-    /// All that are to be listed, also removed ones, by their digits or labels.
+    /// The digits or labels of all devices and codes to keep. You can include ones that were
+    /// removed.
     #[arg(value_name = "DEVICE", required = true)]
     which: Vec<String>,
     /// Does not ask before leaving out this device or your recovery code.

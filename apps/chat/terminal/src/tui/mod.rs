@@ -39,17 +39,17 @@ const NEWS_MAX: Duration = Duration::from_secs(3);
 /// Keys and updates that wait for the screen at most.
 const QUEUE: usize = 256;
 
-/// The chat on the whole terminal: rooms, messages as they come, the replicas.
+/// Opens a full-screen view of the chat, with rooms, live messages and the replicas' status.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tui --as ada\n\
     Tab changes the room, PageUp and PageDown scroll, Enter sends, Alt-Enter begins a new line, Esc leaves.\n\
     What the other commands do is typed behind a slash, as in /reply 12 so do I. /help lists them.")]
 pub(super) struct Tui {
-    /// The room to begin with; that with the latest message unless told otherwise.
+    /// The room to open first. Defaults to the room with the most recent message.
     #[arg(long)]
     room: Option<String>,
-    /// Rings the terminal's bell when you are told of a message (`outvote chat notify` says of
-    /// which).
+    /// Also rings the terminal bell for each notification. Choose which messages notify you with
+    /// `outvote chat notify`.
     #[arg(long)]
     bell: bool,
 }

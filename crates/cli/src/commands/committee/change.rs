@@ -29,7 +29,7 @@ const NEEDS_SNAPSHOT: &str = "this cluster began from a snapshot and has no chec
 pub(crate) struct Signing {
     #[command(flatten)]
     folder: HomeFolder,
-    /// Signs without asking.
+    /// Signs without asking for confirmation. Required in scripts.
     #[arg(long)]
     yes: bool,
 }
@@ -286,16 +286,16 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
         .into())
 }
 
-/// Announces the new address of this member, or corrects the address of a proposed new machine.
+/// Announces this replica's new address, or corrects the address of a proposed new replica.
 ///
 /// For another port, also change `network.listen` in config/config.toml, and restart.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote committee address ada.example.net:4100")]
 pub(crate) struct Announce {
-    /// Where the others reach this replica from outside.
+    /// The address at which other replicas and clients can reach this replica.
     #[arg(value_name = "HOST:PORT", value_parser = Reached::parse)]
     address: Reached,
-    /// Where others reach its page; that stays unless told otherwise.
+    /// The address at which others can reach this replica's web app. Defaults to the current one.
     #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
     http: Option<Reached>,
     #[command(flatten)]

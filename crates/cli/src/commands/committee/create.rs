@@ -21,27 +21,27 @@ use std::io::{IsTerminal as _, stderr, stdin};
 use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 
-/// Makes a committee file; every member checks it and installs it as `config/committee.toml`.
+/// Creates a committee file, which every operator checks and installs as `config/committee.toml`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
 )]
 pub(crate) struct Create {
-    /// What each member's `outvote init` printed, or files that hold it, in the order in which they
-    /// lead.
+    /// Each replica's public identity: the output of its `outvote init`, or a file that contains
+    /// it. Replicas take turns as leader in this order.
     #[arg(required = true)]
     public_parts: Vec<String>,
-    /// The file to write.
+    /// The committee file to write. An existing file is never overwritten.
     #[arg(short = 'o', long = "file")]
     file: PathBuf,
-    /// The kind of trust among the members.
+    /// The fault tolerance mode of the cluster.
     #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
     mode: Trust,
-    /// Begins the chat with these rules, and not with the newest that all members know. With 1,
-    /// older programs can read the file.
+    /// The rules version with which the chat starts. Defaults to the newest version that all
+    /// replicas support. With 1, older programs can read the file.
     #[arg(long, value_name = "N")]
     rules: Option<NonZeroU16>,
-    /// Goes on from this snapshot, with its names, rooms and rules.
+    /// Starts the cluster from this snapshot, keeping its names, rooms and rules version.
     #[arg(long, value_name = "FILE", conflicts_with = "rules")]
     from: Option<PathBuf>,
     #[command(flatten)]

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// Digits of a name that must be compared: who holds old keys can try many committees.
 const NAME_DIGITS_MIN: usize = 32;
 
-/// Shows the present members, their committee's name to compare by telephone, and open changes.
+/// Shows the current replicas, the committee's digest and any pending membership changes.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote committee show --home ./ada")]
 pub(crate) struct Show {
@@ -67,20 +67,21 @@ fn in_words(shown: &Value, report: &Value) -> String {
     lines.join("\n")
 }
 
-/// Follows the proofs from the committee that is known here to the present one, and keeps that.
+/// Downloads the current committee, verifies every membership change since your copy, and saves it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote committee fetch --from eve.example.org:4100 -o committee.toml")]
 pub(crate) struct Fetch {
     #[command(flatten)]
     folder: HomeFolder,
-    /// Writes its file there, and not into the folder.
+    /// The file to write. By default, the committee is saved inside the --home directory.
     #[arg(short = 'o', long)]
     file: Option<PathBuf>,
-    /// A machine to ask besides the members that are known; it need not be trusted.
+    /// A replica to ask besides those in your committee file. It does not have to be trusted.
     #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
     from: Vec<Reached>,
-    /// Takes only the committee of this name, as a member's `outvote committee show` prints it.
-    /// Needed where nothing was heard of the cluster for 180 days.
+    /// Accepts only the committee with this digest. Ask an operator for the `committee` line of
+    /// `outvote committee show`. Required if this directory has had no contact with the cluster for
+    /// 180 days.
     #[arg(long, value_name = "NAME", value_parser = name)]
     committee: Option<String>,
 }

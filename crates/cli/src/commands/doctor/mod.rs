@@ -14,9 +14,9 @@ use outvote_chat::terminal::escape_name;
 use serde::Serialize;
 use serde_json::json;
 
-/// Says what is wrong and what to do, or that all is well.
+/// Checks keys, configuration, disk, peers and clocks, and suggests a fix for each problem.
 ///
-/// It changes nothing.
+/// The command only reports problems and does not change anything.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote doctor --home ./outvote-demo\nExit code 0 if all is well, 1 if something is not."

@@ -17,42 +17,43 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Measures what users lose while somebody attacks: each attack and its baseline in one run, on
-/// real processes.
+/// Measures how much each attack slows down honest users, compared with a baseline, on real
+/// processes.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote attack --list\n\
     \x20        outvote attack --quick --only mute,flood,F-L03\n\
     \x20        outvote attack --write docs --record target/nightly/attack.json   (the whole table and its page)")]
 pub(crate) struct Attack {
-    /// Names the attacks, what they do and what must be kept; measures nothing.
+    /// Lists the attacks and the share of throughput that must survive each, without running them.
     #[arg(long)]
     list: bool,
-    /// Only these attacks, by name or by row of the catalogue.
+    /// Runs only these attacks: a comma-separated list of names or fault IDs from --list.
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
-    /// How long each attack is; 6 unless told. Attacks whose detection counts take a minute unless
-    /// this is given.
+    /// The duration of each attack in seconds. Defaults to 6, or 60 for attacks that must be
+    /// detected (3 and 10 with --quick).
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: Option<u64>,
-    /// Baseline and attack so many times in turn; 2 unless told.
+    /// How many times to alternate between baseline and attack. Defaults to 2, or 1 with --quick.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=100))]
     rounds: Option<u64>,
-    /// One short round of each: rough figures in some minutes.
+    /// Runs one short round of each attack, which gives rough results in a few minutes.
     #[arg(long)]
     quick: bool,
-    /// Operations a second that users ask for; half of what the cluster can do unless told.
+    /// The honest users' load in operations per second. Defaults to half of the cluster's capacity.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     rate: Option<u32>,
-    /// How many replicas.
+    /// The number of replicas.
     #[arg(long, default_value_t = 4)]
     replicas: usize,
-    /// The first replica's page; the others' ports follow, and the links lie 100 above.
+    /// The first replica's HTTP port. The others use the following ports, and each replica's peer
+    /// port is 100 higher.
     #[arg(long, default_value_t = 25_000)]
     port: u16,
-    /// Writes the page `reference/attacks.md` and its charts into this folder.
+    /// Writes the report `reference/attacks.md` and its charts into this directory.
     #[arg(long, value_name = "FOLDER")]
     write: Option<PathBuf>,
-    /// Writes the result of each row into this file, as JSON.
+    /// Writes each attack's result to this file as JSON.
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
     /// Runs a crowd of liars that is told on standard input when to go and when to rest.

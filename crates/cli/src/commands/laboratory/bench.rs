@@ -36,7 +36,8 @@ const PHRASES: Phrases = Phrases {
 /// A day is the longest measurement.
 const SECONDS_MAX: u64 = 86_400;
 
-/// Measures throughput and latency of real processes: TLS, fsync, every answer checked.
+/// Measures the throughput and latency of real processes, with TLS, fsync and verification of every
+/// reply.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote bench --clients 256 --payload 256 --seconds 10 --output json\n\
     \x20        outvote bench --kill-leader 5       (SIGKILL of the leader to the next commit)\n\
@@ -44,104 +45,107 @@ const SECONDS_MAX: u64 = 86_400;
     \x20        outvote bench --idle 30             (what an idle cluster costs)\n\
     \x20        outvote bench --pages 500           (from send to seen, on pages that look at the chat)")]
 pub(crate) struct Bench {
-    /// Bytes of an operation.
+    /// The size of each operation in bytes.
     #[arg(long, default_value_t = 256)]
     payload: usize,
-    /// Clients, each with a signing key of its own; 64 unless told otherwise, and none with
-    /// --readers.
+    /// The number of writing clients, each with its own signing key. Defaults to 64, or to none
+    /// with --readers.
     #[arg(long)]
     clients: Option<usize>,
-    /// Requests of each client in flight (closed loop).
+    /// How many requests each client keeps in flight (closed loop).
     #[arg(long, default_value_t = 1)]
     in_flight: usize,
-    /// How long is measured.
+    /// The duration of the measurement in seconds.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=SECONDS_MAX))]
     seconds: u64,
-    /// How long the load runs before, in seconds.
+    /// How many seconds the load runs before the measurement starts.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(..=SECONDS_MAX))]
     warm_up: u64,
-    /// Requests in a batch at most, under load too; the replicas' default (50, more under load)
-    /// unless told.
+    /// A fixed limit on the requests per batch. Defaults to the replicas' own limit, which is 50
+    /// and grows under load.
     #[arg(long)]
     batch_max: Option<usize>,
-    /// Whether each operation is signed, or an envelope of several.
+    /// Whether clients sign each operation separately, or sign an envelope: a request with several
+    /// operations.
     #[arg(long, value_enum, default_value_t = Signed::Each)]
     signatures: Signed,
-    /// Operations in an envelope.
+    /// The number of operations per request with `--signatures envelope`.
     #[arg(long, default_value_t = 50)]
     envelope_ops: usize,
-    /// An open loop of so many operations a second; latency runs from the intended start.
+    /// Sends this many operations per second (open loop). Latency is measured from each operation's
+    /// scheduled start.
     #[arg(long)]
     rate: Option<u64>,
-    /// Sets of links to the replicas that the clients share; one for every 128 clients unless told
-    /// otherwise.
+    /// How many sets of connections to the replicas the clients share. Defaults to one per 128
+    /// clients.
     #[arg(long)]
     connections: Option<usize>,
-    /// A file whose lines are the operations' contents.
+    /// Uses the lines of this file as the operations' payloads.
     #[arg(long)]
     data: Option<PathBuf>,
-    /// Also samples what the processors do, by Linux's `perf`: verify, sign, hash, encode, copy,
-    /// and so on.
+    /// Also profiles the CPU with Linux `perf`, by kind of work: verifying, signing, hashing,
+    /// encoding, copying and so on.
     #[arg(long)]
     kinds: bool,
-    /// How many replicas; 4 unless told otherwise, and 3 with `--mode federated`.
+    /// The number of replicas. Defaults to 4, or 3 with `--mode federated`.
     #[arg(long)]
     replicas: Option<usize>,
-    /// Holds each replica to so many percent of a core, as if it had a machine of that size; the
-    /// clients are not held. It takes Linux's control groups, and the right to make some.
+    /// Limits each replica to this percentage of a CPU core, to imitate machines of that size.
+    /// Clients are not limited. Requires permission to create Linux cgroups.
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(10..=6400))]
     share: Option<u16>,
-    /// The first replica's page; the others' ports follow, and the links lie 100 above.
+    /// The first replica's HTTP port. The others use the following ports, and each replica's peer
+    /// port is 100 higher.
     #[arg(long, default_value_t = 24_000)]
     port: u16,
-    /// The kind of trust among the replicas.
+    /// The fault tolerance mode of the cluster.
     #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
     mode: Trust,
-    /// Kills the leader with SIGKILL so many times instead, and measures the time to the next
-    /// commit.
+    /// Measures failover instead: kills the leader with SIGKILL this many times (5 if no number is
+    /// given), and times the next commit.
     #[arg(long, value_name = "TIMES", num_args = 0..=1, default_missing_value = "5", conflicts_with_all = ["freeze_leader", "first_commit", "idle"], value_parser = clap::value_parser!(u16).range(1..))]
     kill_leader: Option<u16>,
-    /// The same with a leader that freezes (SIGSTOP): its connections stay open, and it says
-    /// nothing more.
+    /// Like --kill-leader, but freezes the leader with SIGSTOP, so that its connections stay open
+    /// while it sends nothing.
     #[arg(long, value_name = "TIMES", num_args = 0..=1, default_missing_value = "5", conflicts_with_all = ["first_commit", "idle"], value_parser = clap::value_parser!(u16).range(1..))]
     freeze_leader: Option<u16>,
-    /// Measures the time from an empty folder to the first commit instead.
+    /// Measures the time from an empty directory to the first commit instead.
     #[arg(long, conflicts_with = "idle")]
     first_commit: bool,
-    /// Measures what an idle cluster costs instead, for so many seconds.
+    /// Measures the resource usage of an idle cluster instead, for this many seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=SECONDS_MAX))]
     idle: Option<u64>,
-    /// Shows the way of one operation instead, step by step, and what it asks of the kernel, by
-    /// `strace`.
+    /// Shows a timeline of one operation instead, including the system calls that `strace` records.
     #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "pages"])]
     timeline: bool,
-    /// Measures the chat instead: so many pages look at one replica while people write --rate
-    /// messages a second, 200 unless told.
+    /// Measures the chat instead: this many simulated browsers (500 if no number is given) watch
+    /// one replica while users send --rate messages per second (200 by default).
     #[arg(long, value_name = "PAGES", num_args = 0..=1, default_missing_value = "500", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle"], value_parser = clap::value_parser!(u16).range(1..))]
     pages: Option<u16>,
-    /// With --pages: measures what signed answers cost, in so many pairs of runs with and without.
+    /// With --pages: measures the cost of signing responses, using this many pairs of runs with and
+    /// without signatures.
     #[arg(long, requires = "pages", value_parser = clap::value_parser!(u16).range(1..))]
     pairs: Option<u16>,
-    /// With --pairs: measures what signed questions cost instead.
+    /// With --pairs: measures the cost of signing queries instead of responses.
     #[arg(long, requires = "pairs")]
     questions: bool,
-    /// Measures reads instead: so many readers ask for one key after the other, while --clients
-    /// write other keys.
+    /// Measures reads instead: this many readers each query one key after another, while any
+    /// --clients write other keys.
     #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "rate", "kinds"], value_parser = clap::value_parser!(u16).range(1..=20_000))]
     readers: Option<u16>,
-    /// With --readers: what an answer shows.
+    /// With --readers: how up to date each read must be.
     #[arg(long, value_enum, default_value_t = Reads::Latest, requires = "readers")]
     reads: Reads,
-    /// With --readers: each answer is signed by itself, so that it can be handed on.
+    /// With --readers: has each response signed separately, so that it can be passed on as a proof.
     #[arg(long, requires = "readers")]
     proofs: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Reads {
-    /// All that anybody was told before.
+    /// Includes every write that was confirmed to any client before the read.
     Latest,
-    /// All that this client has seen.
+    /// Includes every write that this client has already seen.
     Agreed,
 }
 

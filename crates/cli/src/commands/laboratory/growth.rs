@@ -18,39 +18,42 @@ use std::time::Duration;
 /// A series of earlier versions. Scripts that name it go on with the others.
 const DROPPED_SERIES: &str = "simulated";
 
-/// Measures how a cluster grows: members, payload, batch, clients, history, a replica that comes
-/// back.
+/// Measures scaling with replicas, payload size, batch size, clients and history, and a replica's
+/// catch-up.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote growth --quick --only members,payload\n\
     \x20        outvote growth --only history --operations 10000000 --write docs")]
 pub(crate) struct GrowthCommand {
-    /// Only these series: members, payload, batch, clients, history, catch-up.
+    /// Runs only these series, separated by commas: members, payload, batch, clients, history,
+    /// catch-up.
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
-    /// Fewer and shorter points: rough figures in some minutes.
+    /// Takes fewer and shorter measurements, which gives rough results in a few minutes.
     #[arg(long)]
     quick: bool,
-    /// How long each point of a load is measured; 10 unless told, 3 in a quick run.
+    /// The duration of each measurement in seconds. Defaults to 10, or 3 with --quick.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: Option<u64>,
-    /// Operations of the history; ten million unless told, a hundred thousand in a quick run.
+    /// The number of operations in the history series. Defaults to 10,000,000, or 100,000 with
+    /// --quick.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..))]
     operations: Option<u64>,
-    /// How long the load runs before the wiped replica comes back; 300 seconds unless told, 20 in a
-    /// quick run.
+    /// For catch-up: how many seconds of load the wiped replica misses before it restarts. Defaults
+    /// to 300, or 20 with --quick.
     #[arg(long, value_parser = clap::value_parser!(u64).range(3..=86_400))]
     missed: Option<u64>,
-    /// Operations a second while it comes back; an eighth of the most that there is unless told.
+    /// For catch-up: the load in operations per second. Defaults to an eighth of the maximum
+    /// throughput.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     rate: Option<u32>,
-    /// The first replica's page; the others' ports follow, and the links lie 100 above.
+    /// The first replica's HTTP port. The others use the following ports, and each replica's peer
+    /// port is 100 higher.
     #[arg(long, default_value_t = 26_000)]
     port: u16,
-    /// Keeps what was measured in this folder, a file for each series.
+    /// The directory in which results are saved, one file per series.
     #[arg(long, value_name = "FOLDER", default_value = "target/growth")]
     record: PathBuf,
-    /// Updates `reference/benchmarks.md` in this folder, and its charts, from all that is
-    /// kept.
+    /// Updates `reference/benchmarks.md` and its charts in this directory, using all saved results.
     #[arg(long, value_name = "FOLDER")]
     write: Option<PathBuf>,
 }

@@ -16,31 +16,32 @@ const RUNS_FOR_ALL: u64 = 50_000;
 /// A year is the longest run.
 pub(super) const MINUTES_MAX: u64 = 366 * 24 * 60;
 
-/// Plays games with liars that change a field of what they say now and then.
+/// Simulates liars that occasionally alter a field in their messages.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote mutate --count 10000\n         outvote mutate --minutes 30 --first-seed 500000\n         outvote mutate --seed 42   (plays one and writes what happens)"
 )]
 pub(crate) struct Mutate {
-    /// Replicas; without it each seed chooses between 4 and 7.
+    /// The number of replicas. By default, each seed chooses between 4 and 7.
     #[arg(long, value_parser = clap::value_parser!(u16).range(4..=16))]
     replicas: Option<u16>,
-    /// The first seed.
+    /// The first seed to run.
     #[arg(long, default_value_t = 0, conflicts_with = "seed")]
     first_seed: u64,
-    /// How many; 1000, or until the time is up, unless told otherwise.
+    /// How many seeds to run. Defaults to 1000, or to no limit with --minutes.
     #[arg(long, conflicts_with = "seed")]
     count: Option<u64>,
-    /// Stops after so many minutes.
+    /// Stops after this many minutes.
     #[arg(long, conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..=MINUTES_MAX))]
     minutes: Option<u64>,
-    /// Threads; as many as this machine has cores unless told otherwise. The outcome is the same.
+    /// The number of threads, which does not affect the results. Defaults to the number of CPU
+    /// cores.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
-    /// Plays this seed and writes what happens.
+    /// Replays only this seed and writes a trace.
     #[arg(long)]
     seed: Option<u64>,
-    /// Where that is written; mutate-SEED.trace unless told otherwise.
+    /// The trace file to write. Defaults to mutate-SEED.trace.
     #[arg(long, requires = "seed")]
     trace: Option<PathBuf>,
 }

@@ -22,55 +22,55 @@ const TRIES_MAX: usize = 400;
 /// Of forks by too many liars, so many of a thousand must name enough of them.
 const NAMED_PER_MILLE: u64 = 990;
 
-/// Runs whole clusters with faults and liars in a simulation; the same seed gives the same run,
-/// byte for byte.
+/// Simulates whole clusters with faults and liars. The same seed always produces the same run.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote sim --seeds 1000\n         outvote sim --minutes 60 --require-coverage\n         outvote sim --seed 42   (replays one and writes its trace)"
 )]
 pub(crate) struct Sim {
-    /// How many seeds.
+    /// How many seeds to run.
     #[arg(long, default_value_t = 100, conflicts_with = "seed")]
     seeds: u64,
-    /// Runs seeds for so long instead of so many.
+    /// Runs for this many minutes instead of a fixed number of seeds.
     #[arg(long, conflicts_with_all = ["seed", "seeds"])]
     minutes: Option<f64>,
-    /// The first one.
+    /// The first seed to run.
     #[arg(long, default_value_t = 0, conflicts_with = "seed")]
     first_seed: u64,
-    /// How far the replicas trust each other; without it every third seed has some that do.
+    /// The fault tolerance mode. By default, every third seed is federated and the others are
+    /// byzantine.
     #[arg(long, value_enum, conflicts_with_all = ["beyond_bound", "liars_beyond", "trusted_liar"])]
     mode: Option<Trust>,
-    /// Replicas; without it each seed chooses: 4 or 7, now and then 10 or 13, and 1 to 7 that trust
-    /// each other.
+    /// The number of replicas. By default, each seed chooses: 4 or 7 (sometimes 10 or 13) in
+    /// byzantine mode, and 1 to 7 in federated mode.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
     replicas: Option<u16>,
-    /// Seeds that run at once; as many as this machine has cores unless told otherwise. The outcome
-    /// is the same.
+    /// How many seeds run in parallel, which does not affect the results. Defaults to the number of
+    /// CPU cores.
     #[arg(long, conflicts_with = "seed", value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
-    /// Lets disks lose more than the protocol can make good: replicas must repair it all the same,
-    /// or stop and say what they lack.
+    /// Lets disks lose more data than the protocol tolerates. Replicas must then either repair the
+    /// loss, or stop and report what is missing.
     #[arg(long, conflicts_with = "liars_beyond")]
     beyond_bound: bool,
-    /// Lets more members lie together than any protocol survives, until the honest ones fork:
-    /// enough of the liars must be named.
+    /// Lets more replicas lie than any protocol tolerates, until the honest replicas' logs fork.
+    /// The evidence must then identify enough of the liars.
     #[arg(long)]
     liars_beyond: bool,
-    /// Lets the leader of three members that trust each other tell two stories, until the honest
-    /// ones fork: its own signatures must name it.
+    /// Lets the leader of three federated replicas send conflicting proposals, until the honest
+    /// replicas' logs fork. Its own signatures must then identify it.
     #[arg(long, conflicts_with_all = ["beyond_bound", "liars_beyond", "replicas"])]
     trusted_liar: bool,
-    /// Fails if some message never met some state of a replica, or some fault.
+    /// Fails if some combination of a message with a replica state or a fault never occurred.
     #[arg(long, conflicts_with = "seed")]
     require_coverage: bool,
-    /// Replays this seed and writes what happened.
+    /// Replays only this seed and writes a trace.
     #[arg(long)]
     seed: Option<u64>,
-    /// Takes away all that this seed can do without and still fail.
+    /// Reduces the failing seed to a minimal case that still fails.
     #[arg(long, requires = "seed")]
     shrink: bool,
-    /// Where the replay writes what happened; sim-SEED.trace unless told otherwise.
+    /// The trace file to write. Defaults to sim-SEED.trace.
     #[arg(long, requires = "seed")]
     trace: Option<PathBuf>,
     #[command(flatten)]
@@ -80,22 +80,23 @@ pub(crate) struct Sim {
 /// What is left of a seed's plan, as shrinking prints it.
 #[derive(Debug, Args)]
 struct Rest {
-    /// The faults of the seed that strike, by their places in its plan; `none` for none.
+    /// Injects only these faults: their positions in the seed's plan, separated by commas, or
+    /// `none`.
     #[arg(long, requires = "seed", value_parser = places)]
     keep: Option<FaultNumbers>,
-    /// The liars of the seed that lie; `none` for none.
+    /// Lets only these of the seed's liars lie: replica numbers separated by commas, or `none`.
     #[arg(long, requires = "seed", value_parser = places)]
     liars: Option<FaultNumbers>,
-    /// Clients at most.
+    /// The maximum number of clients.
     #[arg(long, requires = "seed")]
     clients: Option<usize>,
-    /// Requests of each client.
+    /// The number of requests per client.
     #[arg(long, requires = "seed")]
     requests: Option<u64>,
-    /// When everything is mended, microseconds after the start.
+    /// The time at which all faults end, in microseconds after the start.
     #[arg(long, requires = "seed", value_parser = clap::value_parser!(u64).range(..=86_400_000_000))]
     heal_us: Option<u64>,
-    /// The network is calm from the start.
+    /// Makes the network reliable from the start.
     #[arg(long, requires = "seed")]
     calm: bool,
 }

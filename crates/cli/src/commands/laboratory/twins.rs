@@ -17,45 +17,46 @@ const REPLICAS: u16 = 4;
 /// Rounds of the complete list unless told otherwise.
 const ROUNDS: u32 = 4;
 
-/// Plays all short games of two instances behind one key, or drawn longer ones.
+/// Simulates two replicas that share one key, in all short scenarios or in random longer ones.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote twins --rounds 3\n         outvote twins --from 1000000 --count 500000   (a part of the list of four rounds)\n         outvote twins --sample --minutes 10\n         outvote twins --scenario 4:0:0.00110-1.01100c   (plays one and writes what happens)"
 )]
 pub(crate) struct Twins {
-    /// Replicas; 4 for the complete list, and for samples what each seed chooses, unless told
-    /// otherwise.
+    /// The number of replicas. Defaults to 4. With --sample, each seed chooses by default.
     #[arg(long, value_parser = clap::value_parser!(u16).range(4..=10))]
     replicas: Option<u16>,
-    /// Rounds; 4 for the complete list, and for samples what each seed chooses, unless told
-    /// otherwise.
+    /// The number of rounds per scenario. Defaults to 4. With --sample, each seed chooses by
+    /// default.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=12))]
     rounds: Option<u32>,
-    /// Sets that the world falls into at most, in the complete list.
+    /// The maximum number of groups into which a network partition splits the replicas.
     #[arg(long, default_value_t = 2, conflicts_with = "sample", value_parser = clap::value_parser!(u8).range(1..=5))]
     sets: u8,
-    /// Plays each division also with its COMMITs lost, in the complete list.
+    /// Also runs each partition with its COMMIT votes lost.
     #[arg(long, conflicts_with = "sample")]
     losses: bool,
-    /// Draws scenarios by seeds: longer, wider, with all kinds of losses.
+    /// Generates random scenarios from seeds instead of enumerating all. They are longer and
+    /// larger, and include all kinds of message loss.
     #[arg(long)]
     sample: bool,
-    /// The number of the first scenario, or the first seed.
+    /// The number of the first scenario, or the first seed with --sample.
     #[arg(long, visible_alias = "first-seed", default_value_t = 0, value_parser = clap::value_parser!(u64).range(..=1 << 62))]
     from: u64,
-    /// How many; unless told otherwise all there are, or until the time is up.
+    /// How many scenarios to run. By default, runs until all are done or --minutes has passed.
     #[arg(long)]
     count: Option<u64>,
-    /// Stops after so many minutes.
+    /// Stops after this many minutes.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MINUTES_MAX))]
     minutes: Option<u64>,
-    /// Threads; as many as this machine has cores unless told otherwise. The outcome is the same.
+    /// The number of threads, which does not affect the results. Defaults to the number of CPU
+    /// cores.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
-    /// Plays this scenario and writes what happens.
+    /// Replays only this scenario and writes a trace.
     #[arg(long, conflicts_with_all = ["sample", "count", "minutes", "from", "losses", "rounds", "replicas"])]
     scenario: Option<String>,
-    /// Where that is written; twins.trace unless told otherwise.
+    /// The trace file to write. Defaults to twins.trace.
     #[arg(long, requires = "scenario")]
     trace: Option<PathBuf>,
 }

@@ -34,16 +34,17 @@ const WHERE_PLACES_ARE: &str =
 pub(crate) struct Get {
     #[command(flatten)]
     folder: HomeFolder,
-    /// The block that executed it.
+    /// The number of the block that executed the operation.
     #[arg(value_parser = value_parser!(u64).range(1..), required_unless_present = "of")]
     sequence: Option<u64>,
-    /// Its place among that block's results.
+    /// The operation's position among that block's results, starting at 0.
     #[arg(required_unless_present = "of")]
     position: Option<u32>,
-    /// Instead of a place: an earlier receipt that leaves open what came of its request.
+    /// Fetches the final outcome of the request in this earlier, inconclusive receipt. Replaces the
+    /// block and position.
     #[arg(long, value_name = "RECEIPT", conflicts_with_all = ["sequence", "position"])]
     of: Option<PathBuf>,
-    /// Where to keep the receipt; without it, it is printed.
+    /// The file in which to save the receipt. By default, it is printed.
     #[arg(short = 'o', long)]
     file: Option<PathBuf>,
 }

@@ -21,9 +21,10 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote receipt verify morning.json --committee committee.toml")]
 pub(crate) struct Verify {
-    /// The receipt.
+    /// The receipt file.
     file: PathBuf,
-    /// The committee that agreed; get this file from somebody you trust.
+    /// The committee file of the cluster that issued the receipt. Get this file from somebody you
+    /// trust.
     #[arg(long)]
     committee: PathBuf,
     /// Decrypts the message of an encrypted room. `outvote chat show --receipt` prints the secret.

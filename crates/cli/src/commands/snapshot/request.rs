@@ -7,12 +7,12 @@ use outvote::Consent;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Makes the key of a snapshot that the members sign each on their own machine, and prints what to
-/// send them.
+/// Starts a snapshot that each operator signs on their own machine, and prints the request to send
+/// them.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot request -o chat.snapshot")]
 pub(crate) struct Request {
-    /// The snapshot that you will save. Its key comes beside it, as FILE.key.
+    /// The snapshot file that you will save later. Its key is written now, to FILE.key.
     #[arg(short = 'o', long)]
     file: PathBuf,
 }

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot restore chat.snapshot --home new/replica-2")]
 pub(crate) struct Restore {
-    /// The snapshot from which the cluster was made.
+    /// The snapshot file from which the cluster was created.
     file: PathBuf,
     #[command(flatten)]
     folder: HomeFolder,

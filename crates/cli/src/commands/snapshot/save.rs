@@ -26,16 +26,16 @@ use std::sync::Arc;
 #[command(after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot\n\
     \x20        outvote demo --home new --from chat.snapshot --mode federated")]
 pub(crate) struct Save {
-    /// The folder of a demo or a trial network, or the home of one replica; said again for each
-    /// further one.
+    /// The directory of a demo or test network, or a replica directory. Repeat the option for each
+    /// further replica.
     #[arg(long = "home", env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     homes: Vec<PathBuf>,
-    /// The file to make. Beside it comes FILE.key: whoever has both can make the cluster that goes
-    /// on, so keep them as you keep keys.
+    /// The snapshot file to create. FILE.key is written next to it. Anybody who has both files can
+    /// create the successor cluster, so keep them secret.
     #[arg(short = 'o', long)]
     file: PathBuf,
-    /// Files with what other members' `outvote snapshot sign` printed. Then --home is your own
-    /// alone.
+    /// Files with the output of the other operators' `outvote snapshot sign`. With this option,
+    /// pass only your own replica directory as --home.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     signed: Vec<PathBuf>,
 }

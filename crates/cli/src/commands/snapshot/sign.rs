@@ -14,8 +14,10 @@ use std::path::Path;
 /// Bytes of a file with signatures at most.
 const SIGNED_BYTES_MAX: u64 = 4096;
 
-/// Signs the state that your replica stopped with. The member who sent the request can then move
-/// the chat to a new cluster, so take it from a member whom you have agreed on.
+/// Signs your stopped replica's state for a snapshot that another operator saves.
+///
+/// The operator who sent the request can then move the chat to a new cluster, so sign only a
+/// request from the operator whom you all agreed on.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot sign REQUEST --home ben > ben.signed")]
 pub(crate) struct Sign {

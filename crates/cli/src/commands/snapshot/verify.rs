@@ -12,7 +12,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot verify chat.snapshot")]
 pub(crate) struct Verify {
-    /// The snapshot.
+    /// The snapshot file.
     file: PathBuf,
 }
 
