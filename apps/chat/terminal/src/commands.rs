@@ -1,4 +1,4 @@
-//! The commands, and which code runs for each.
+//! The `outvote chat` subcommands and their dispatch.
 
 use crate::speaker::{Speaker, Who};
 use crate::told::Told;
@@ -22,7 +22,8 @@ pub struct Chat {
     command: Command,
 }
 
-// Each command says what it does where it stands: a word here would replace all of that.
+// The variants have no doc comments, because clap would show those instead of each command's own
+// help text.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Register(register::Register),
@@ -62,18 +63,18 @@ pub(crate) enum Command {
     Tui(tui::Tui),
 }
 
-/// What a command is about to tell. In a box: otherwise each place that runs commands would be
-/// built with all of them in it.
+/// The future of a running command. It is boxed so that each caller's future does not have to
+/// contain the futures of all commands.
 type Telling<'a> = Pin<Box<dyn Future<Output = Result<Told, Failure>> + std::marker::Send + 'a>>;
 
 impl Chat {
-    /// `outvote chat join LINK` in this home, under this name.
+    /// Builds the command `outvote chat join LINK` for the given directory and user name.
     #[must_use]
     pub const fn join(link: String, home: PathBuf, name: Option<String>) -> Self {
         Self { who: Who { home: Some(home), name }, command: Command::Join(rooms::Join { room: link }) }
     }
 
-    /// Runs the command that was typed.
+    /// Runs the parsed command and prints its result.
     pub fn run(self, output: Output) -> Result<(), Failure> {
         let (mut who, runtime) = (self.who, runtime()?);
         if let Command::Join(rooms::Join { room }) = &self.command {
@@ -99,7 +100,8 @@ impl Chat {
 }
 
 impl Command {
-    /// Does what ends with one answer.
+    /// Runs a command that produces a single result, and replaces the IDs of encrypted rooms in
+    /// that result with their local names.
     pub(crate) async fn tell(self, speaker: &Speaker) -> Result<Told, Failure> {
         let told = self.begin(speaker).await;
         let names = speaker.names();

@@ -74,7 +74,7 @@ async fn link_of_inviter(speaker: &Speaker) -> Result<Option<KeyPair>, Failure> 
 }
 
 async fn may_invite(inviter: &Speaker) -> Result<bool, Failure> {
-    // A key that cannot be read here invites nobody.
+    // Skip identities whose key cannot be read.
     let Ok(reader) = inviter.reader().await else { return Ok(false) };
     let mark = ReadMark { room: LOBBY.into(), next: u64::MAX };
     match reader.ask(&ChatQuestion::Summary { mark }).await {

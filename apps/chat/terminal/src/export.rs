@@ -1,4 +1,4 @@
-//! `outvote chat export`: a room as a folder.
+//! `outvote chat export`: saves a room's messages and files in a directory.
 
 use crate::fetch::{bytes_of, free_name};
 use crate::pages::{Page, Pages};

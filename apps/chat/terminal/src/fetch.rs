@@ -1,4 +1,4 @@
-//! `outvote chat fetch`: the file or picture of a message.
+//! `outvote chat fetch`: downloads the file or picture attached to a message.
 
 use crate::answers::misfit;
 use crate::reader::Reader;
@@ -16,9 +16,9 @@ use outvote_types::Digest;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Names that are tried for a file whose own one is taken here.
+/// How many numbered alternatives to try when a file's name is already taken.
 const NAMES_TRIED: u32 = 1000;
-/// Bytes of a saved file's name at most, before its ending and of that.
+/// The maximum lengths in bytes of a saved file's stem and extension.
 const STEM_BYTES_MAX: usize = 200;
 const ENDING_BYTES_MAX: usize = 20;
 
@@ -58,7 +58,8 @@ impl Fetch {
     }
 }
 
-/// The file's bytes, if they are what the message promised.
+/// Downloads an attachment, verifies it against the digest in its message, and decrypts it if
+/// necessary.
 pub(super) async fn bytes_of(
     reader: &Reader,
     room: &str,
@@ -88,8 +89,8 @@ pub(super) async fn bytes_of(
     })
 }
 
-/// A path in this folder for a file that a stranger named: nothing in it leads elsewhere, hides, or
-/// takes the place of what is there.
+/// Turns an untrusted file name into a safe path in the current directory. The result cannot escape
+/// the directory or be a hidden file, and gets a number if the name is taken.
 pub(super) fn free_name(name: &str) -> PathBuf {
     let is_harmless = |character: char| character.is_alphanumeric() || "._-+ ()".contains(character);
     let name: String = name.chars().map(|one| if is_harmless(one) { one } else { '_' }).collect();
@@ -100,7 +101,8 @@ pub(super) fn free_name(name: &str) -> PathBuf {
         (Some(stem), Some(ending)) => (stem.to_string_lossy(), format!(".{}", ending.to_string_lossy())),
         _ => (name.into(), String::new()),
     };
-    // File systems count bytes, and the ending says what opens it.
+    // File systems limit names in bytes. The extension is truncated separately, because it
+    // determines which program opens the file.
     let ending = &ending[..ending.floor_char_boundary(ENDING_BYTES_MAX)];
     let stem = &stem[..stem.floor_char_boundary(STEM_BYTES_MAX)];
     let own = PathBuf::from(format!("{stem}{ending}"));

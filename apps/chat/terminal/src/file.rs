@@ -1,4 +1,4 @@
-//! Files and pictures as they are sent: in pieces that replicas order like messages.
+//! Uploads files and pictures in pieces, which the replicas order like messages.
 
 use crate::answers::misfit;
 use crate::picture;
@@ -20,7 +20,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::Path;
 
-/// Stores a file beside a room, and gives the operation that shows it there.
+/// Uploads a file to a room, and returns the operation that posts it as a message.
 pub(super) async fn store(
     speaker: &Speaker,
     room: &str,
@@ -33,7 +33,8 @@ pub(super) async fn store(
     let (file, size) = (attachment.file, u32::try_from(bytes.len()).unwrap_or(u32::MAX));
     let pieces: Vec<&[u8]> = bytes.chunks(PIECE_BYTES).collect();
     let mut next = 0;
-    // The first answer may be that some are there already, from an earlier attempt.
+    // Allow one extra iteration, because the first response may say that an earlier attempt already
+    // stored some pieces.
     for _ in 0..=pieces.len() {
         let Some(piece) = pieces.get(usize::from(next)) else { break };
         let data = Blob::new(piece.to_vec()).unwrap_or_default();
@@ -56,7 +57,7 @@ pub(super) async fn store(
     say::posting_as(speaker, room.into(), &content, said).await
 }
 
-/// Whether a room is sealed. No piece leaves before that is known.
+/// Returns true if the room is encrypted. No piece may be uploaded before this is known.
 async fn is_to_be_sealed(speaker: &Speaker, room: &str) -> Result<bool, Failure> {
     let keyring = speaker.own_keyring()?;
     if keyring.is_public(room) || keyring.is_sealed(room) {
@@ -69,7 +70,8 @@ async fn is_to_be_sealed(speaker: &Speaker, room: &str) -> Result<bool, Failure>
     device.takes_sealed(room).await
 }
 
-/// What is stored of a file in a sealed room. Its message names that from now on.
+/// Encrypts a file for an encrypted room, and sets the attachment's digest to that of the
+/// ciphertext.
 pub(super) fn sealed(key: &FileKey, about: &mut Attachment, bytes: &[u8]) -> Result<Vec<u8>, Failure> {
     let stored = key.seal(bytes).ok_or_else(|| {
         let name = escape_name(&about.name);
@@ -81,7 +83,7 @@ pub(super) fn sealed(key: &FileKey, about: &mut Attachment, bytes: &[u8]) -> Res
     Ok(stored)
 }
 
-/// The bytes, if they are a file that can be sent.
+/// Reads a file, and rejects it if it is empty or too large.
 fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     let (shown, most) = (path.display(), u64::from(MAX_FILE_BYTES));
     let cannot = |error: io::Error| Failure::usage(format!("cannot read {shown}: {error}: check the path"));
@@ -97,8 +99,8 @@ fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// A file as it is sent, and what its message says of it. A picture loses the camera's notes,
-/// unless it is to go as the original.
+/// Reads a file for sending, and returns its attachment description and bytes. A picture's metadata
+/// is removed unless `is_original` is set.
 pub(super) fn prepare(
     path: &Path,
     text: String,
@@ -124,7 +126,8 @@ pub(super) fn prepare(
     Ok((Attachment { file, size, name, media, width, height, text, reply: None, said: None }, bytes))
 }
 
-/// A person gets the chance to think again. A script is told, and goes on.
+/// Handles a file whose location metadata cannot be removed. In a terminal this is an error, so
+/// that the user can reconsider. A script gets a warning and continues.
 fn warn(path: &Path) -> Result<(), Failure> {
     let what = format!(
         "{} may tell the place where it was taken, and this program cannot take that out",
@@ -140,7 +143,8 @@ fn warn(path: &Path) -> Result<(), Failure> {
     )))
 }
 
-/// The media type: of a picture by its contents, otherwise by its name.
+/// Returns the media type, detected from the contents for pictures and from the file name
+/// otherwise.
 fn media_of(path: &Path, bytes: &[u8]) -> String {
     let named = mime_guess::from_path(path).first_or_octet_stream();
     let media = match imagesize::image_type(bytes) {
@@ -150,7 +154,8 @@ fn media_of(path: &Path, bytes: &[u8]) -> String {
         Ok(ImageType::Webp) => "image/webp",
         Ok(ImageType::Heif(Compression::Av1)) => "image/avif",
         Ok(ImageType::Heif(Compression::Hevc)) => "image/heic",
-        // It is called a picture, and would be shown as a broken one.
+        // The name claims an image format that the contents do not match, so clients would show a
+        // broken image.
         _ if is_shown_as_picture(named.essence_str()) => "application/octet-stream",
         _ => named.essence_str(),
     };

@@ -1,4 +1,4 @@
-//! Who is let into a room: somebody by name, or whoever has a link.
+//! Invitations to a room, either for a named user or through a link.
 
 use crate::answers::misfit;
 use crate::door;
@@ -102,7 +102,7 @@ impl Invite {
         let Some(person) = &self.person else { return self.make_link(speaker).await };
         let (member, room) = (speaker.key_of(person).await?, speaker.room(&self.room).await?);
         let words = format!("{} may enter {}", escape_name(person), escape_name(&room));
-        // What a sealed room takes besides is filled in when it is sent.
+        // The extra fields that an encrypted room needs are filled in when the operation is sent.
         let operation = match self.history {
             true => {
                 ChatOperation::Admit { room, previous: Digest::ZERO, person: member, list: 0, first_key: 1 }
@@ -141,7 +141,8 @@ impl Invite {
         let words = format!("{link}\nlets {people} into {}, for {left}", escape_name(&room));
         let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
         match speaker.tell(&operation, words).await {
-            // It is sent later, and the link's secret stands nowhere else.
+            // The request will be sent later, so print the link now: its secret is not stored
+            // anywhere else.
             Err(failure) if failure.is_pending() => {
                 let words = format!("{link}\nworks once that is sent");
                 Ok(Told { failure: Some(failure), ..Told::new(json!({"link": link}), words) })
@@ -164,7 +165,7 @@ impl Invitations {
         else {
             return Err(misfit());
         };
-        // The links into a sealed room have their labels where they were made.
+        // The labels of links to an encrypted room are stored only on the device that created them.
         let keyring = speaker.keyring()?;
         for invitation in invitations.iter_mut().filter(|invitation| invitation.label.is_empty()) {
             invitation.label =
@@ -208,13 +209,13 @@ impl Withdraw {
     }
 }
 
-/// The invitation that a text is, if it is a link and not the name of a room.
+/// Parses `text` as an invitation link. Returns `None` if it looks like a room name instead.
 pub(super) fn read(text: &str) -> Option<Result<Invitation, Failure>> {
     let is_link = text.contains("://") || text.len() > outvote_chat::MAX_NAME_BYTES && !text.starts_with('@');
     is_link.then(|| read_link(text))
 }
 
-/// The invitation in a link.
+/// Parses an invitation link.
 ///
 /// # Errors
 /// When the link is incomplete, or is a link that adds a device.
@@ -271,7 +272,7 @@ pub(super) async fn redeem(
     };
     let (sender, opens) = (speaker.sender()?, status(speaker, &invitation.ticket).await?);
     if is_new {
-        // A new key is its own person, whatever the replicas say.
+        // A newly generated key is its own user's identity, whatever the replicas claim.
         speaker.own_keyring()?.note_person(&sender.key());
     }
     let device = Device::speaking(speaker).await?;
@@ -279,7 +280,7 @@ pub(super) async fn redeem(
         .patiently(device.come_in(speaker, &invitation, &opens, title))
         .await
     {
-        // A key that surely has no name is of no use.
+        // Delete the new key, since it is certain that no name was registered for it.
         Err(failure) if is_new && failure.is_rejection() && matches!(name_of(speaker).await, Ok(None)) => {
             sender.forget_identity();
             return Err(failure);
@@ -298,7 +299,7 @@ pub(super) async fn redeem(
                 by.map_or("its machine's owner".into(), |by| format!("invited by {}", escape_name(&by.name)));
             format!("you are in {} as {name}, {by}", escape_name(room))
         }
-        // A link that is over does not say where it led.
+        // Replicas do not reveal the room of a link that is no longer valid.
         (None, _) => format!("you are in already, as {name}"),
     };
     let mut told = Told::of(&answer, words)?;
@@ -306,7 +307,7 @@ pub(super) async fn redeem(
     Ok(told)
 }
 
-/// How the link with this key stands, as its holder is told.
+/// Queries the status of an invitation link, signing the query with the link's key.
 pub(super) async fn status(speaker: &Speaker, link: &KeyPair) -> Result<InvitationStatus, Failure> {
     let holder = Some(Arc::new(KeyPair::from_seed(*link.seed())));
     let holder = Reader::new(speaker.client().await?.clone(), holder, speaker.folder.origin());
@@ -316,7 +317,8 @@ pub(super) async fn status(speaker: &Speaker, link: &KeyPair) -> Result<Invitati
     }
 }
 
-/// G35: what keeps strangers from guessing a name by the digest of its operation.
+/// G35: returns a random salt, which prevents outsiders from guessing a name from the digest of its
+/// operation. The salt is zero in chats that need no invitation.
 pub(super) async fn salt(speaker: &Speaker) -> Result<[u8; 32], Failure> {
     if !speaker.reader().await?.is_by_invitation().await? {
         return Ok([0; 32]);
@@ -324,7 +326,7 @@ pub(super) async fn salt(speaker: &Speaker) -> Result<[u8; 32], Failure> {
     Ok(primitives::random())
 }
 
-/// Has the link with this key let the speaker in.
+/// Redeems the invitation link with this key for the current user.
 pub(super) async fn come_by(speaker: &Speaker, link: &KeyPair) -> Result<(ChatAnswer, Sequence), Failure> {
     let name = speaker.sender()?.name().into();
     let operation =

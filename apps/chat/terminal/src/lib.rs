@@ -1,9 +1,9 @@
-//! `outvote chat`: the group chat from a terminal.
+//! `outvote chat`: the command-line client of the group chat. This crate is internal to Outvote.
 //!
-//! `commands` lists them, and most other files are one of them. `speaker` is who talks and over
-//! which links, `reader` asks under that name, and `told` is what a command answers. `typed` takes
-//! the same commands from the line that is written in `tui`. `sealing` opens what is read and
-//! seals what is sent.
+//! `commands` lists the subcommands, and most other modules implement one of them. `speaker` is the
+//! user's session, `reader` sends queries as that user, and `told` is a command's output. `typed`
+//! runs the same commands when they are typed in `tui`. `sealing` implements end-to-end encryption:
+//! it decrypts everything that is read and encrypts what is sent.
 
 mod access;
 mod answers;

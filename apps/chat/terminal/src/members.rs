@@ -1,4 +1,4 @@
-//! Who is in a room, and who puts them out.
+//! `outvote chat members` and `remove`: lists and removes the members of a room.
 
 use crate::access;
 use crate::answers::{ask, misfit};
@@ -38,7 +38,7 @@ pub(super) struct Remove {
     somebody: PersonArgs,
 }
 
-/// Somebody in a room.
+/// The arguments that select a person in a room.
 #[derive(Debug, Args)]
 pub(super) struct PersonArgs {
     /// The room.
@@ -97,7 +97,7 @@ fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
 }
 
-/// Everybody in a room by key, and who is banned from it.
+/// Returns all members of a room, ordered by key, and all banned people.
 pub(super) async fn people(
     speaker: &Speaker,
     room: &str,
@@ -112,7 +112,7 @@ pub(super) async fn people(
                 out.extend(banned);
                 next
             }
-            // The first rules know no roles.
+            // Rules version 1 has no roles, so fall back to the older query.
             Err(failure) if failure.is_rejection() && !reader.has_second_rules().await? => {
                 let (room, reader) = (room.into(), reader.key());
                 let question = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };

@@ -1,4 +1,4 @@
-//! Whom a text names behind an `@`.
+//! Finds the users that a text mentions with `@`.
 
 use crate::members;
 use crate::speaker::Speaker;
@@ -6,24 +6,24 @@ use outvote_chat::view::{after_mention_marks, name_at, split_tag};
 use outvote_chat::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
 use outvote_types::PublicKey;
 
-/// Words of a name that is looked up at most.
+/// The maximum number of words in a name that is looked up.
 const NAME_WORDS: usize = 3;
-/// Words of the tag behind it: a dot and digits.
+/// The number of words in the tag that may follow a name: a dot, and digits of the key.
 const TAG_WORDS: usize = 2;
 
-/// Whom a text names in a room: anybody by the exact name, and its members also in other capitals
-/// or without a blank behind the name. The longest name counts.
+/// Returns the users that a text mentions. Any user matches by exact name. Room members also match
+/// in a different case, or without a space after the name. The longest match wins.
 pub(super) async fn named_in(speaker: &Speaker, room: &str, text: &str) -> Vec<PublicKey> {
     let marked: Vec<&str> = after_mention_marks(text).take(MAX_NOTIFIED).collect();
     if marked.is_empty() {
         return Vec::new();
     }
-    // Where they cannot be read, exact names still count.
+    // If the member list is unavailable, exact names still match.
     let (members, _) = members::people(speaker, room).await.unwrap_or_default();
     let mut found = Vec::new();
     for rest in marked {
         let named = [member_at(rest, &members), exactly_at(speaker, rest).await];
-        // Of two that are equally long, this takes the last.
+        // On a tie `max_by_key` returns the last element, so the exact match wins.
         found.extend(named.into_iter().flatten().max_by_key(|(length, _)| *length).and_then(|(_, key)| key));
     }
     found.sort_unstable();
@@ -31,7 +31,8 @@ pub(super) async fn named_in(speaker: &Speaker, room: &str, text: &str) -> Vec<P
     found
 }
 
-/// The characters of a name in a text, and whose it is. With another one's tag it is nobody's.
+/// The length of a matched name in characters, and its user's key. The key is `None` if the tag
+/// belongs to another key.
 type Named = (usize, Option<PublicKey>);
 
 fn member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
@@ -50,7 +51,7 @@ async fn exactly_at(speaker: &Speaker, rest: &str) -> Option<Named> {
     None
 }
 
-/// The names with which a text may begin, the longest first.
+/// Returns the prefixes of `text` that could be names, longest first.
 fn names_at(text: &str) -> impl Iterator<Item = &str> {
     let line = text.lines().next().unwrap_or_default();
     let ends = line.match_indices(' ').map(|(end, _)| end).chain([line.len()]).take(NAME_WORDS + TAG_WORDS);

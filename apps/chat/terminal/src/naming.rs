@@ -1,4 +1,4 @@
-//! Which room and which person a typed name means.
+//! Resolves typed names to rooms and users.
 
 use crate::answers::misfit;
 use crate::say::open_direct;
@@ -13,12 +13,12 @@ use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long it is looked for which room a name means. Without an answer it is taken as typed, and
-/// looked for again when something is sent.
+/// The timeout for resolving a room name. After it, the name is used as typed, and is resolved
+/// again when something is sent.
 const NAMING_PATIENCE: Duration = Duration::from_secs(6);
 
 impl Speaker {
-    /// The room that a name means. `@NAME` is the direct room with somebody.
+    /// Resolves a typed room name. `@NAME` selects the direct message room with that user.
     pub(super) async fn room(&self, typed: &str) -> Result<String, Failure> {
         match self.direct(typed).await? {
             Some((_, room)) => Ok(room),
@@ -26,12 +26,13 @@ impl Speaker {
         }
     }
 
-    /// Whom `@NAME` means, and the direct room with them. A room may be called so, too: it is meant
-    /// only where nobody has the name, or private words would stand in a stranger's room.
+    /// Resolves `@NAME` to a user and the direct message room with them. A room may have the same
+    /// name, but the user takes priority. Otherwise a private message could end up in a stranger's
+    /// room.
     async fn direct(&self, typed: &str) -> Result<Option<(PublicKey, String)>, Failure> {
         check_name(typed)?;
-        // Only such a name needs to be asked about: what is said while no replica is reached is
-        // kept. Digits are what programs call a direct room.
+        // Only `@NAME` needs a query, so messages to other rooms can be queued while offline. `@`
+        // followed by 64 hexadecimal digits is already a direct message room's internal name.
         let is_person = |name: &str| !name.is_empty() && PublicKey::from_hex(name).is_none();
         let is_room = self.keyring()?.is_some_and(|keyring| keyring.names().room(typed).is_some());
         if is_room || !typed.strip_prefix('@').is_some_and(is_person) {
@@ -49,7 +50,8 @@ impl Speaker {
         }
     }
 
-    /// The room that was named so, if there is one, and otherwise the one with the composed name.
+    /// Returns the room with exactly this name if it exists, and otherwise the Unicode-normalised
+    /// name.
     pub(super) async fn room_called(&self, typed: &str) -> Result<String, Failure> {
         check_name(typed)?;
         if let Some(keyring) = self.keyring()? {
@@ -77,12 +79,13 @@ impl Speaker {
         Ok(if found.is_ok() { typed.into() } else { name })
     }
 
-    /// Whether this is a name as it was typed, which may turn out to be a sealed room's title.
+    /// Returns true if `room` is an unresolved typed name, which may turn out to be an encrypted
+    /// room's title.
     pub(super) fn is_unplaced(&self, room: &str) -> bool {
         self.unplaced.lock().unwrap_or_else(PoisonError::into_inner).contains(room)
     }
 
-    /// The same room to write there: the direct one with somebody is opened if it is not open yet.
+    /// Like `room`, but creates the direct message room if it does not exist yet.
     pub(super) async fn room_to_write(&self, typed: &str) -> Result<String, Failure> {
         let Some((person, room)) = self.direct(typed).await? else { return self.room_called(typed).await };
         if self.reader().await?.ask(&ChatQuestion::Room { room: room.clone() }).await.is_err() {
@@ -179,7 +182,7 @@ impl Speaker {
     }
 }
 
-/// The person whom a text means.
+/// The result of looking up a user.
 struct Found {
     key: PublicKey,
     /// The name, if only the replicas say that it belongs to this key.

@@ -1,4 +1,4 @@
-//! `outvote chat notify`: of which messages `chat tui` tells while nobody looks at it.
+//! `outvote chat notify`: selects the messages that trigger a notification in `chat tui`.
 
 use crate::speaker::Speaker;
 use crate::told::Told;
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 
-/// In a room of so many people each message is meant for all of them.
+/// In rooms with at most this many members, every message triggers a notification by default.
 const SMALL_ROOM: u64 = 20;
 
 /// Shows or sets which messages in a room trigger a notification in `chat tui`.
@@ -39,11 +39,11 @@ pub(super) enum Level {
     Never,
 }
 
-/// What was wished for each room.
+/// The notification level that the user chose for each room.
 pub(super) type Levels = BTreeMap<String, Level>;
 
 impl Level {
-    /// What holds for a room where nothing was wished.
+    /// Returns the default level for a room in which the user has chosen none.
     pub(super) fn usual(room: &RoomSummary) -> Self {
         let is_small = room.role.is_some() && room.members <= SMALL_ROOM;
         if room.direct.is_some() || is_small { Self::Always } else { Self::Mentions }
@@ -52,7 +52,7 @@ impl Level {
 
 impl Notify {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        // Without a name there is nobody to be told.
+        // Fail early if no identity exists, because the setting is stored per user.
         speaker.sender()?;
         if self.level.is_none() {
             sealing::learn_news(speaker).await?;
@@ -69,7 +69,7 @@ impl Notify {
                     .await?
                     .into_iter()
                     .find(|known| known.room == room);
-                // A direct room is not there before its first message.
+                // A direct message room does not exist before its first message.
                 let unknown = if room.starts_with('@') { Level::Always } else { Level::Mentions };
                 known.as_ref().map_or(unknown, Level::usual)
             }

@@ -39,7 +39,7 @@ pub(super) struct Page {
 }
 
 impl<'r> Pages<'r> {
-    /// The latest `limit` messages before the index `before`.
+    /// Prepares to read the latest `limit` messages before the index `before`.
     pub(super) async fn latest(
         reader: &'r Reader,
         room: &'r str,
@@ -103,7 +103,7 @@ impl<'r> Pages<'r> {
         }
     }
 
-    /// The stored entries from this index on.
+    /// Fetches one page of stored entries, starting at index `from`.
     async fn fetch(&self, from: u64) -> Result<Vec<EntryView>, Failure> {
         if from >= self.end {
             return Ok(Vec::new());
@@ -113,7 +113,7 @@ impl<'r> Pages<'r> {
         Ok(self.reader.stored_entries(self.room, range, MAX_PAGE).await?.0)
     }
 
-    /// The next page, or `None` after the last.
+    /// Returns the next page, or `None` after the last.
     pub(super) async fn next(&mut self) -> Result<Option<Page>, Failure> {
         let (stored, entries) = match self.first.take() {
             Some(first) => first,

@@ -1,46 +1,48 @@
-//! Pictures without what cameras and editors write into them: the place, the time, the owner.
+//! Removes metadata, such as location, time and owner, from pictures.
 //!
-//! The pixels are not touched. Of a JPEG, PNG or WebP only the parts stay that draw it, and which
-//! way is up.
+//! The pixels are not re-encoded. A JPEG, PNG or WebP keeps only the parts that are needed to draw
+//! it, including its orientation.
 
 const JPEG: &[u8] = b"\xff\xd8";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
-/// Stands before the notes in a JPEG, and sometimes in a WebP.
+/// The prefix of Exif data in a JPEG, and sometimes in a WebP.
 const EXIF: &[u8] = b"Exif\0\0";
 const ORIENTATION: u16 = 0x0112;
 const UPRIGHT: u8 = 1;
-/// From this orientation on, width and height change places.
+/// Exif orientations from this value upwards swap width and height.
 const ON_ITS_SIDE: u8 = 5;
 
-/// The chunks of a PNG that say how it is drawn, beside those that begin with a capital.
+/// The ancillary PNG chunks that affect rendering. Critical chunks, whose names start with a
+/// capital, are always kept.
 const PNG_KEPT: [&[u8]; 14] = [
     b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI", b"sBIT", b"bKGD", b"pHYs",
     b"acTL", b"fcTL", b"fdAT",
 ];
 const WEBP_KEPT: [&[u8]; 7] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP"];
-/// Where the flags of an extended WebP stand, and those that announce its notes.
+/// The offset of the flags in an extended WebP, and the flag bits that announce metadata.
 const WEBP_FLAGS_AT: usize = 20;
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_XMP: u8 = 0x04;
-/// What announces notes, or a place, in other pictures and in films.
+/// Byte patterns that indicate metadata or a location in other picture and video formats.
 const NOTES: [&[u8]; 5] = [b"Exif", b"eXIf", b"GPSLatitude", b"\xa9xyz", b"location.ISO6709"];
 
-/// A picture without notes.
+/// A picture with its metadata removed.
 pub(super) struct Picture {
     pub(super) bytes: Vec<u8>,
-    /// Whether it is shown turned by a quarter.
+    /// True if the picture is displayed rotated by 90 or 270 degrees.
     pub(super) is_on_its_side: bool,
 }
 
-/// None if this is no JPEG, PNG or WebP, or a damaged one.
+/// Removes a picture's metadata. Returns `None` unless it is an intact JPEG, PNG or WebP.
 pub(super) fn without_notes(bytes: &[u8]) -> Option<Picture> {
     let (bytes, orientation) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
     Some(Picture { bytes, is_on_its_side: orientation >= ON_ITS_SIDE })
 }
 
-/// Whether this is another kind of picture, or a film, with notes in it.
+/// Returns true if a picture or video in another format has metadata that may include a location.
 pub(super) fn may_tell_a_place(bytes: &[u8]) -> bool {
-    // A TIFF consists of such notes, and so do the raw files of cameras.
+    // TIFF has the same structure as Exif, and camera raw files are based on it, so assume that
+    // they have metadata.
     let is_tiff = bytes.starts_with(b"II*\0") || bytes.starts_with(b"MM\0*");
     let is_taken = imagesize::image_type(bytes).is_ok() || bytes.get(4..8) == Some(b"ftyp");
     is_tiff || is_taken && NOTES.iter().any(|mark| bytes.windows(mark.len()).any(|part| part == *mark))
@@ -50,7 +52,7 @@ fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
     let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(JPEG)?, JPEG.to_vec(), UPRIGHT);
     loop {
         let (marker, length) = match *rest {
-            // Phones put further pictures and films behind the end.
+            // Drop everything after the end marker, where phones append more pictures and videos.
             [0xff, 0xd9, ..] | [] => return Some(([&kept[..], b"\xff\xd9"].concat(), orientation)),
             [0xff, 0xff, ..] => {
                 rest = &rest[1..];
@@ -70,12 +72,13 @@ fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
                     kept.extend([&[0xff, marker], &length.to_be_bytes(), EXIF, &notes].concat());
                 }
             }
-            // Of the applications' segments, these say what the colours mean.
+            // Keep only the application segments that define the colours.
             0xe0 if data.starts_with(b"JFIF\0") => kept.extend(segment),
             0xe2 if data.starts_with(b"ICC_PROFILE\0") => kept.extend(segment),
             0xee if data.starts_with(b"Adobe") => kept.extend(segment),
             0xe0..=0xef | 0xfe => {}
-            // The pixels follow a scan's head, up to the next marker that is no restart.
+            // Pixel data follows the scan header, up to the next marker that is not a restart
+            // marker.
             0xda => {
                 let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
                 let pixels;
@@ -90,7 +93,7 @@ fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
 fn png(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
     let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(PNG)?, PNG.to_vec(), UPRIGHT);
     loop {
-        // Length, kind, data, checksum.
+        // A chunk consists of length, type, data and checksum.
         let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
         let chunk;
         (chunk, rest) = rest.split_at_checked(length.checked_add(12)?)?;
@@ -113,7 +116,7 @@ fn png(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
 }
 
 fn webp(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
-    // Kind, length, data, and a byte that makes an odd length even.
+    // A chunk consists of type, length, data, and a padding byte if the length is odd.
     let length_of = |chunk: &[u8]| usize::try_from(u32::from_le_bytes(*chunk.get(4..)?.first_chunk()?)).ok();
     let all = bytes.get(8..)?.get(..length_of(bytes)?).filter(|_| bytes.starts_with(b"RIFF"))?;
     let (mut rest, mut kept, mut orientation) = (all.strip_prefix(b"WEBP")?, bytes[..12].to_vec(), UPRIGHT);
@@ -139,7 +142,7 @@ fn webp(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
     Some((kept, orientation))
 }
 
-/// Which way is up, from 1 to 8, by notes in the form of a TIFF.
+/// Reads the orientation, from 1 to 8, from Exif data in TIFF format.
 fn orientation_in(notes: &[u8]) -> Option<u8> {
     let notes = notes.strip_prefix(EXIF).unwrap_or(notes);
     let number = |at: usize, length: usize| {
@@ -147,16 +150,17 @@ fn orientation_in(notes: &[u8]) -> Option<u8> {
             (notes.get(at..)?.get(..length)?.iter(), |sum: usize, byte: &u8| sum << 8 | usize::from(*byte));
         Some(if notes.starts_with(b"II") { bytes.rev().fold(0, add) } else { bytes.fold(0, add) })
     };
-    // A count, and fields of twelve bytes: tag, type, count, value.
+    // The directory has a count followed by 12-byte fields: tag, type, count and value.
     let first = number(4, 4)?;
     let mut fields = (0..number(first, 2)?).map(|field| first + 2 + 12 * field);
     let at = fields.find(|at| number(*at, 2) == Some(ORIENTATION.into()))?;
     u8::try_from(number(at + 8, 2)?).ok().filter(|orientation| (1..=8).contains(orientation))
 }
 
-/// Notes that say which way is up and nothing else. An upright picture needs none.
+/// Builds Exif data that contains only the orientation. Returns `None` for an upright picture,
+/// which needs none.
 fn notes_with(orientation: u8) -> Option<Vec<u8>> {
-    // Big-endian, one field at byte 8 with one short number, and no further list of fields.
+    // A big-endian TIFF with one directory at byte 8, which has a single SHORT field.
     let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
     let field = [&ORIENTATION.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();
     (orientation != UPRIGHT).then(|| [head, &field, &[0; 4]].concat())

@@ -1,4 +1,5 @@
-//! Reads the chat under somebody's name: what is for members takes a member's signature.
+//! Sends queries to the chat as a particular user. Data that is restricted to members requires a
+//! member's signature.
 
 use crate::answers::{INVITATION_NEEDED, ask, misfit, not_invited, not_yet, parse};
 use crate::door::machines;
@@ -16,24 +17,25 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// How often a question is asked whose answer replicas could not agree on at once.
+/// How many times a query is sent while the replicas cannot agree on a response.
 const TRIES: usize = 20;
-/// How long to wait in between.
+/// The delay between those attempts.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Somebody who reads, with a key or without.
+/// A client for queries, which it signs if it has a user's key.
 #[derive(Clone)]
 pub(super) struct Reader {
     pub(super) client: Client,
     pub(super) keys: Option<Arc<KeyPair>>,
-    /// Without those, the consensus key of this machine: it reads what is open to all in the chat.
+    /// A local replica's consensus key, used if there is no user key. It can read whatever is
+    /// public within the chat.
     machine: Option<Arc<KeyPair>>,
-    /// What opens sealed rooms.
+    /// The keys for decrypting encrypted rooms.
     pub(super) keyring: Option<Arc<Keyring>>,
     pub(super) met: Arc<Mutex<Met>>,
     /// Where the unread messages begin in each room that has no read mark yet.
     pub(super) first_unread: Arc<Mutex<BTreeMap<String, u64>>>,
-    /// This cluster, and those from which it went on.
+    /// The IDs of this cluster and of the earlier clusters whose state it took over.
     pub(super) clusters: Arc<[Digest]>,
     clients: Domain,
     origin: Origin,
@@ -56,7 +58,8 @@ impl Reader {
         }
     }
 
-    /// Where the reader has no name and the chat takes one, a machine in this folder asks.
+    /// Falls back to signing with the key of a replica in `folder`, if the reader has no user and
+    /// the chat requires one.
     pub(super) async fn or_machine(self, folder: &Path) -> Result<Self, Failure> {
         if self.keys.is_some() || !self.is_by_invitation().await? {
             return Ok(self);
@@ -65,7 +68,7 @@ impl Reader {
         Ok(Self { machine: machine.map(Arc::new), ..self })
     }
 
-    /// The question with a signature of this time, if there is anybody to sign it.
+    /// Signs a query with the timestamp `asked`. Returns `None` if the reader has no key.
     fn signed(&self, question: &ChatQuestion, asked: WallTime) -> Option<ChatQuestion> {
         if let Some(keys) = &self.keys {
             return Some(question.signed(&**keys, &self.clients, asked));
@@ -74,13 +77,13 @@ impl Reader {
         question.vouched(|statement| GivenApproval::by(committee, machine, asked, statement))
     }
 
-    /// The same links, for questions that another key signs.
+    /// Returns a reader that uses the same connections but signs with another key.
     pub(super) fn with(&self, keys: &KeyPair) -> Self {
         Self::new(self.client.clone(), Some(Arc::new(KeyPair::from_seed(*keys.seed()))), self.origin)
     }
 
-    /// The block of this committee to which an entry's number belongs; none if an earlier committee
-    /// ordered it.
+    /// Converts an entry's block number to this cluster's sequence number. Returns `None` if the
+    /// entry predates the snapshot from which the cluster started.
     pub(super) const fn block(&self, number: u64) -> Option<Sequence> {
         self.origin.block(Sequence(number))
     }
@@ -89,7 +92,8 @@ impl Reader {
         self.keys.as_ref().map(|keys| keys.public_key())
     }
 
-    /// Whose the reader's key is; none if it is nobody's, and before the chat knows devices.
+    /// Queries the devices of the user who owns the reader's key. Returns `None` if the key has no
+    /// user, or if the chat's rules do not support devices yet.
     pub(super) async fn own_devices(&self) -> Result<Option<OwnDevices>, Failure> {
         if self.keys.is_none() {
             return Ok(None);
@@ -102,7 +106,7 @@ impl Reader {
         }
     }
 
-    /// Whose device reads: the key by which members and authors are known.
+    /// Returns the identity key of this device's user, by which members and authors are identified.
     pub(super) async fn person(&self) -> Result<Option<PublicKey>, Failure> {
         if let Some(person) = self.keyring.as_ref().and_then(|keyring| keyring.person()) {
             return Ok(Some(person));
@@ -114,12 +118,12 @@ impl Reader {
         Ok(person.or(self.key()))
     }
 
-    /// What is typed for the sealed rooms.
+    /// Returns the local names of the user's encrypted rooms.
     pub(super) fn names(&self) -> Names {
         self.keyring.as_ref().map(|keyring| keyring.names()).unwrap_or_default()
     }
 
-    /// Asks a question; `f + 1` replicas gave the answer alike.
+    /// Sends a query, and returns the response on which `f + 1` replicas agreed.
     pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Failure> {
         let mut asked = wall();
         for _ in 0..TRIES {
@@ -131,16 +135,17 @@ impl Reader {
             };
             match code.as_str() {
                 "ask-again" => tokio::time::sleep(PAUSE).await,
-                // This machine's clock is behind: the chat's own time does.
+                // The local clock is behind, so sign with the chat's time instead.
                 "question-outdated" => asked = self.time().await?,
-                // The first rules take a reader at their word.
+                // Rules version 1 does not know signed queries, and trusts unsigned ones.
                 "bad-operation" if self.rules().await? == 1 => return ask(&self.client, question).await,
                 "bad-operation" => return Err(not_yet()),
                 INVITATION_NEEDED => return Err(not_invited()),
                 _ => return Ok((self.with_verified_names(parse(&answer)?), sequence)),
             }
         }
-        // Replicas that never stand at the same block order the question, where it is for all.
+        // The replicas never responded at the same block. An unsigned query can be ordered through
+        // consensus instead, but only in a chat that is open to everybody.
         if self.is_by_invitation().await? {
             return Err(Failure::failed("the replicas are too busy to give the same answer: try again"));
         }
@@ -154,8 +159,8 @@ impl Reader {
         }
     }
 
-    /// Which rules the chat has: until all members of a cluster are upgraded it has older ones. The
-    /// first ones do not know the question.
+    /// Returns the chat's rules version, which lags until all replicas are upgraded. Version 1 is
+    /// recognised by not understanding the query.
     pub(super) async fn rules(&self) -> Result<u16, Failure> {
         let answered = self.client.query(ChatQuestion::Rules {}.encode()).await?;
         Ok(match ChatAnswer::parse(&answered.answer) {
@@ -164,7 +169,7 @@ impl Reader {
         })
     }
 
-    /// Whether only the invited get in, and read.
+    /// Returns true if users need an invitation to register and to read.
     pub(super) async fn is_by_invitation(&self) -> Result<bool, Failure> {
         let committee = &self.client.committee().committee;
         Ok(!committee.demo && Registration::of(self.rules().await?, committee) == Registration::ByTicket)
@@ -174,8 +179,8 @@ impl Reader {
         Ok(self.rules().await? > 1)
     }
 
-    /// A page of entries, with `before` and `after` as in the question, the index that the next one
-    /// will get, and how far the state had come. What is sealed is opened.
+    /// Fetches and decrypts a page of entries. `place` is the query's `before` and `after`. Also
+    /// returns the index of the room's next entry, and the block at which the replicas responded.
     pub(super) async fn entries(
         &self,
         room: &str,
@@ -186,7 +191,7 @@ impl Reader {
         Ok((self.open(room, entries).await?, next_index, sequence))
     }
 
-    /// These entries with what they say.
+    /// Decrypts entries, if the room is encrypted.
     pub(super) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
         match Device::of(self) {
             Some(device) if !entries.is_empty() => device.open(room, entries).await,
@@ -194,12 +199,13 @@ impl Reader {
         }
     }
 
-    /// What opens this stored entry and no other, if it is sealed.
+    /// Returns the secret that decrypts only this entry, if the entry is encrypted.
     pub(super) fn secret(&self, room: &str, stored: &EntryView) -> Option<Secret> {
         Device::of(self)?.secret(room, &Sealed::read(&stored.content)?)
     }
 
-    /// The same page as replicas have it, and as receipts prove it.
+    /// Like `entries`, but without decrypting. This is the form that replicas store and receipts
+    /// prove.
     pub(super) async fn stored_entries(
         &self,
         room: &str,
@@ -212,7 +218,7 @@ impl Reader {
                 return Ok((entries, next_index, sequence));
             }
             Ok(_) => return Err(misfit()),
-            // The first rules do not know the question.
+            // Rules version 1 does not know this query, so fall back to `History`.
             Err(failure) if failure.is_rejection() && !self.has_second_rules().await? => {}
             Err(failure) => return Err(failure),
         }
@@ -226,7 +232,7 @@ impl Reader {
     }
 }
 
-/// What the first rules know is plain texts.
+/// Converts a message from rules version 1, which has only plain text.
 fn as_entry(message: MessageView) -> EntryView {
     EntryView {
         index: message.index,

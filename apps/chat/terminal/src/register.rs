@@ -1,4 +1,4 @@
-//! `outvote chat register`: a key of one's own and a name for it.
+//! `outvote chat register`: creates a key and registers a name for it.
 
 use crate::answers::{INVITATION_NEEDED, misfit, parse};
 use crate::sealing;
@@ -16,8 +16,8 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// How often it is asked who has a name that another command asked for. Slow replicas may not know
-/// it at once.
+/// How often to poll for a name that a concurrent command may have registered. Slow replicas may
+/// not have executed the registration yet.
 const LOOKS: u32 = 20;
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
@@ -51,11 +51,11 @@ impl Register {
         match take_name(&speaker, &name).await {
             Ok(()) => {}
             Err(failure) if failure.is_rejection() => match name_of(&speaker).await {
-                // A person who asks for it again has it.
+                // Registering one's own name again succeeds.
                 Ok(Some(held)) if held == name => {}
                 held => {
-                    // A key that surely has no name is of no use; any other must stay, or its name
-                    // is lost.
+                    // Delete the new key only if it certainly has no name. Deleting a registered
+                    // key would lose that name forever.
                     if (is_new || is_adopted) && matches!(held, Ok(None)) {
                         sender.forget_identity();
                     }
@@ -63,8 +63,8 @@ impl Register {
                 }
             },
             Err(failure) if failure.is_pending() => return Err(failure),
-            // Another command that asks for the same name may have sent this one's request, and had
-            // its outcome.
+            // A concurrent command for the same name may have sent this request and consumed its
+            // outcome.
             Err(failure) if !is_held(&speaker, &name).await => return Err(failure),
             Err(_) => {}
         }
@@ -75,7 +75,8 @@ impl Register {
     }
 }
 
-/// Registers, by a link of this home where the chat takes one.
+/// Registers the name. If the chat requires an invitation, uses one that this directory can
+/// provide.
 async fn take_name(speaker: &Speaker, name: &str) -> Result<(), Failure> {
     let operation = ChatOperation::Register { name: name.into() };
     let finished = speaker.sender()?.say(operation.encode()).await?;
@@ -83,7 +84,7 @@ async fn take_name(speaker: &Speaker, name: &str) -> Result<(), Failure> {
     if !is_shut {
         return settled(finished)?.1.answer().map(parse).transpose().map(drop);
     }
-    // Who has a name uses up no link.
+    // Do not use up an invitation for a key that already has a name.
     if let Some(held) = name_of(speaker).await? {
         let refusal = Refusal::AlreadyRegistered(held);
         return Err(refused(refusal.code(), &refusal.to_string()));
@@ -92,7 +93,7 @@ async fn take_name(speaker: &Speaker, name: &str) -> Result<(), Failure> {
     loop {
         let link = door::own_link(speaker).await?;
         let Err(failure) = invitations::come_by(speaker, &link).await else { return Ok(()) };
-        // Another command may have been quicker with the same link.
+        // A concurrent command may have used the same invitation first.
         tries += 1;
         let is_gone = failure.is_rejection()
             && invitations::status(speaker, &link).await?.state == InvitationState::UsedUp;
@@ -102,7 +103,8 @@ async fn take_name(speaker: &Speaker, name: &str) -> Result<(), Failure> {
     }
 }
 
-/// Whether the speaker's key has this name, also if that was agreed on just now.
+/// Returns true if the user's key has this name. Polls briefly, in case the registration was only
+/// just committed.
 async fn is_held(speaker: &Speaker, name: &str) -> bool {
     for _ in 0..LOOKS {
         match name_of(speaker).await {
@@ -113,7 +115,7 @@ async fn is_held(speaker: &Speaker, name: &str) -> bool {
     false
 }
 
-/// The name under which the speaker's key is registered, if it is.
+/// Returns the name under which the user's key is registered, if any.
 pub(super) async fn name_of(speaker: &Speaker) -> Result<Option<String>, Failure> {
     let key = speaker.person().await?;
     match speaker.reader().await?.ask(&ChatQuestion::Identity { key }).await {

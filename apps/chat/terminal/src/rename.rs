@@ -42,7 +42,7 @@ pub(super) struct Rename {
     reset: bool,
 }
 
-/// The colours that the page offers, each with its hue.
+/// The colours that the web app offers. Each value is the hue in degrees.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Colour {
     Green = 152,
@@ -73,7 +73,7 @@ impl Rename {
             hue: self.colour.map(|colour| colour as u16).or(before.hue),
         };
         let words = format!("the room is now shown as {}{}", escape_name(&room), in_words(&shown));
-        // A sealed room has no other name than its title.
+        // An encrypted room has only a random ID and a title, so its title must not become empty.
         let name =
             || Some(speaker.names().of(&room)).filter(|_| is_drawn_name(&room) && speaker.is_sealed(&room));
         let shown = Title {
@@ -84,7 +84,8 @@ impl Rename {
     }
 }
 
-/// The titles of those of these rooms that have one; none under older rules.
+/// Returns the titles of the given rooms, omitting rooms that have none. Older rules versions have
+/// no titles.
 pub(super) async fn titles(reader: &Reader, rooms: Vec<String>) -> Result<BTreeMap<String, Title>, Failure> {
     let mut found = BTreeMap::new();
     for some in rooms.chunks(MAX_PAGE as usize) {
@@ -105,7 +106,8 @@ pub(super) async fn titles(reader: &Reader, rooms: Vec<String>) -> Result<BTreeM
     Ok(found)
 }
 
-/// Refuses what replicas would, if they could read a sealed title.
+/// Applies the replicas' checks for renaming on the client, because replicas cannot read an
+/// encrypted title.
 pub(super) async fn check(reader: &Reader, room: &str, shown: &Title) -> Result<(), Failure> {
     let refuse = |refusal: Refusal| Err(refused(refusal.code(), &refusal.to_string()));
     if !shown.title.is_empty() && !is_name(&shown.title) {
@@ -119,7 +121,8 @@ pub(super) async fn check(reader: &Reader, room: &str, shown: &Title) -> Result<
     }
 }
 
-/// Sign and title as they follow a room's name. The name stays in sight: titles are not unique.
+/// Formats the icon and title for display after a room's name. The name is still shown because
+/// titles are not unique.
 pub(super) fn in_words(shown: &Title) -> String {
     let parts = [&shown.sign, &shown.title].into_iter().filter(|part| !part.is_empty());
     let parts: Vec<_> = parts.map(|part| escape_name(part)).collect();

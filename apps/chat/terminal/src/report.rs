@@ -1,7 +1,7 @@
-//! `outvote chat report`: shows a message to those who look after its room.
+//! `outvote chat report`: reports a message to its room's owners and moderators.
 //!
-//! They read it in their direct rooms with the reporter. Nobody else sees it, and replicas need no
-//! rule for it.
+//! The report is an ordinary direct message to each of them. Nobody else sees it, and the replicas
+//! need no special rule for it.
 
 use crate::answers::misfit;
 use crate::reader::Reader;
@@ -21,7 +21,7 @@ use outvote_command::failure::Failure;
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
 
-/// Characters of the reported text that the report repeats.
+/// How many characters of the reported text the report quotes.
 const QUOTED: usize = 200;
 
 /// Reports a message to the owners and moderators of its room.
@@ -76,8 +76,9 @@ impl Report {
     }
 }
 
-/// What the message said that a report with a secret is about, by its author's own signature. That
-/// takes no key of its room.
+/// Decrypts the reported message with the secret in the report, checks its author's signature, and
+/// describes the result. No room key is needed. Returns `None` if the report has no secret or the
+/// message is unavailable.
 pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
     let (about, secret) = (Reported::read(&report.content)?, Secret::in_report(&report.content)?);
     let mut stored =
@@ -97,7 +98,7 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
     })
 }
 
-/// The owners and moderators of a room, but for the speaker.
+/// Returns the owners and moderators of a room, excluding the current user.
 async fn staff(speaker: &Speaker, room: &str) -> Result<Vec<PersonName>, Failure> {
     let (reader, me) = (speaker.reader().await?, speaker.person().await?);
     let mark = ReadMark { room: room.into(), next: u64::MAX };

@@ -1,4 +1,4 @@
-//! Who may do what in a room, and who may not for a time.
+//! Commands for roles and moderation: `role`, `mute`, `ban` and `claim`.
 
 use crate::access;
 use crate::members::PersonArgs;

@@ -1,5 +1,5 @@
-//! What somebody keeps about each room at this terminal, in files beside the key: how far they have
-//! read it, and of which messages they want to be told.
+//! Local per-room data, such as read positions and notification levels, stored in files next to the
+//! user's key.
 
 use outvote_command::failure::Failure;
 use outvote_command::files;
@@ -8,11 +8,11 @@ use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Bytes of such a file at most: a thousand rooms, with room.
+/// The maximum size of such a file, which is ample for a thousand rooms.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// What the file says, by room. One that is not there, or damaged, costs a count of unread messages
-/// or a wish, and no more.
+/// Loads the file's values by room. A missing or damaged file counts as empty, since only an unread
+/// count or a preference is lost.
 pub(super) fn load<T: DeserializeOwned>(path: &Path) -> BTreeMap<String, T> {
     let text = files::read(path, BYTES_MAX).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! `outvote chat rooms`, and what opens rooms, enters them and leaves them.
+//! Commands that list, create, join and leave rooms.
 
 use crate::answers::misfit;
 use crate::reader::Reader;
@@ -20,7 +20,7 @@ use outvote_types::BoundedVec;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// Characters of a room's latest message that are listed at most.
+/// How many characters of a room's latest message the room list shows.
 const LATEST_CHARACTERS: usize = 40;
 
 /// Lists the rooms, starting with the most recently active.
@@ -86,12 +86,12 @@ impl Rooms {
     }
 }
 
-/// All rooms that this reader may see, each as the reader finds it in a list.
+/// Returns a summary of every room that the reader may see.
 pub(super) async fn all(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
     Ok(joined(listed(reader).await?, own(reader, marks).await?))
 }
 
-/// The rooms that have a name, by name.
+/// Returns the visible rooms other than direct messages, ordered by name.
 pub(super) async fn listed(reader: &Reader) -> Result<Vec<RoomView>, Failure> {
     let as_key = reader.person().await?;
     let (mut found, mut after) = (Vec::new(), None);
@@ -108,7 +108,8 @@ pub(super) async fn listed(reader: &Reader) -> Result<Vec<RoomView>, Failure> {
     }
 }
 
-/// The rooms that the reader is in, with what was not read there; none under the first rules.
+/// Returns the rooms that the reader is in, with unread counts. The list is empty under rules
+/// version 1.
 async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
     if reader.key().is_none() {
         return Ok(Vec::new());
@@ -124,12 +125,13 @@ async fn own(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Fa
     Ok(rooms)
 }
 
-/// The reader's rooms. What stands behind these marks was not read.
+/// Queries the reader's rooms, counting the entries after `marks` as unread.
 async fn counted_from(reader: &Reader, marks: &[ReadMark]) -> Result<Vec<RoomSummary>, Failure> {
     let seen = BoundedVec::truncated(marks.iter().take(MAX_MARKS).cloned().collect());
     match reader.ask(&ChatQuestion::MyRooms { seen, limit: MAX_PAGE }).await {
         Ok((ChatAnswer::MyRooms { mut rooms, .. }, _)) => {
-            // K3: the name of a direct room proves who is in it.
+            // K3: the name of a direct message room is derived from both participants' keys, so it
+            // proves who is in the room.
             let me = reader.person().await?.unwrap_or_default();
             rooms.retain(|room| {
                 room.direct.as_ref().is_none_or(|other| direct_name(&me, &other.key) == room.room)
@@ -149,7 +151,8 @@ fn joined(listed: Vec<RoomView>, mut own: Vec<RoomSummary>) -> Vec<RoomSummary> 
     own
 }
 
-/// Rooms by name, with the fields that they always had, then the direct ones.
+/// Builds the JSON room list: first the named rooms, which keep all fields of earlier versions, and
+/// then the direct messages.
 fn in_json(
     listed: &[RoomView],
     own: &[RoomSummary],
@@ -172,8 +175,8 @@ fn in_json(
     Ok(rooms)
 }
 
-/// What people call a room: a direct one is `@` and the other one's name. Strangers may call one of
-/// theirs so.
+/// Returns a room's display name. A direct message is shown as `@` and the other person's name.
+/// Anybody can give an ordinary room such a name, so that case is marked with `(room)`.
 pub(super) fn title(room: &RoomSummary, people: &People, names: &Names) -> String {
     let name = names.of(&room.room);
     match &room.direct {
@@ -224,7 +227,7 @@ fn line(speaker: &Speaker, room: &RoomSummary, shown: Option<&Title>, people: &P
     )
 }
 
-/// The beginning of the latest message, and who wrote it.
+/// Formats the author and the beginning of the room's latest message.
 fn latest(room: &RoomSummary, people: &People) -> String {
     let Some(entry) = &room.latest else { return String::new() };
     let text = Content::as_text(&entry.content);
@@ -253,7 +256,7 @@ impl Create {
         }
         let operation = ChatOperation::CreateRoom { room: room.clone(), access };
         let opened = speaker.tell(&operation, format!("the room {} is open", escape_name(&room))).await;
-        // A person who says it again wants the room, and has it.
+        // Creating one's own room again succeeds.
         if opened.as_ref().is_err_and(Failure::is_rejection)
             && is_done(speaker, &room, access).await.unwrap_or(false)
         {
@@ -268,8 +271,9 @@ fn already(room: &str) -> Told {
     Told::new(json!({"kind": "room-created", "room": room}), words)
 }
 
-/// The name in the log of a closed room that is typed so: a random one, unless the speaker knows
-/// such a room. No question has the typed name in it.
+/// Returns the name under which replicas will know a private room. This is a new random ID, unless
+/// the user already has a room called `typed`. The typed name is never sent to the replicas, unless
+/// the chat does not support encryption yet.
 async fn closed_room(speaker: &Speaker, typed: &str) -> Result<String, Failure> {
     check_name(typed)?;
     let (device, title) = (Device::speaking(speaker).await?, composed(typed));
@@ -292,7 +296,7 @@ async fn closed_room(speaker: &Speaker, typed: &str) -> Result<String, Failure> 
     }
 }
 
-/// Whether there is such a room, and it is the speaker's.
+/// Returns true if the room exists with this access and the current user owns it.
 async fn is_done(speaker: &Speaker, room: &str, access: Access) -> Result<bool, Failure> {
     let reader = speaker.reader().await?;
     let (ChatAnswer::Room { room }, _) = reader.ask(&ChatQuestion::Room { room: room.into() }).await? else {

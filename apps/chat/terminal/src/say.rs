@@ -1,4 +1,4 @@
-//! What can be said besides a plain message: answers, signs, another text, nothing any more.
+//! Commands for replies, reactions, edits, deletions and direct messages.
 
 use crate::answers::misfit;
 use crate::mentions::named_in;
@@ -18,10 +18,10 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// Earlier messages that `chat direct` shows.
+/// How many earlier messages `chat direct` shows.
 const DIRECT_SHOWN: u64 = 20;
 
-/// A message that stands in a room.
+/// The arguments that select a message in a room.
 #[derive(Debug, Args)]
 pub(super) struct MessageArgs {
     /// The room, or @NAME for your direct messages with that person.
@@ -31,13 +31,13 @@ pub(super) struct MessageArgs {
     pub(super) message: u64,
 }
 
-/// The number of a message, as it is shown: `#12`, or `12`.
+/// Parses a message number, written as `#12` or `12`.
 fn number(text: &str) -> Result<u64, String> {
     let number = text.strip_prefix('#').unwrap_or(text).parse();
     number.map_err(|_| "a message is named by its number, as `outvote chat history ROOM` shows it".into())
 }
 
-/// What clients show as a sign.
+/// Validates a reaction, which must be short and contain no white space.
 fn sign(text: &str) -> Result<String, String> {
     let is_sign = (1..=MAX_SYMBOL_BYTES).contains(&text.len()) && !text.contains(char::is_whitespace);
     let sign = is_sign.then(|| text.into());
@@ -105,16 +105,16 @@ pub(super) struct Direct {
     text: Option<String>,
 }
 
-/// How long it is looked for whom a text names, or which message it is about. Without an answer it
-/// is said all the same.
+/// The timeout for looking up mentioned users or a referenced message. After the timeout, the
+/// message is sent without that information.
 const NAMING_PATIENCE: Duration = Duration::from_secs(6);
 
-/// Posts this content in a room, and gives the answer.
+/// Posts `content` in a room and returns the chat's response.
 pub(super) async fn post(speaker: &Speaker, room: &str, content: &Content) -> Result<ChatAnswer, Failure> {
     Ok(speaker.act(&posting(speaker, room.into(), content).await?).await?.0)
 }
 
-/// What posts this content. Those whom it names as @NAME hear of it.
+/// Builds the operation that posts `content` and notifies the users it mentions as `@NAME`.
 pub(super) async fn posting(
     speaker: &Speaker,
     room: String,
@@ -123,7 +123,7 @@ pub(super) async fn posting(
     posting_as(speaker, room, content, content.encode()).await
 }
 
-/// The same for a content whose bytes have more fields.
+/// Like `posting`, but takes the encoded `bytes`, which may contain extra fields.
 pub(super) async fn posting_as(
     speaker: &Speaker,
     room: String,
@@ -141,7 +141,8 @@ pub(super) async fn posting_as(
     Ok(ChatOperation::PostContent { room, notify, content })
 }
 
-/// What says a plain text: also to a chat of the first rules, which know no mentions.
+/// Builds the operation that posts plain text. This also works under rules version 1, which has no
+/// mentions.
 pub(super) async fn saying(speaker: &Speaker, room: String, text: String) -> ChatOperation {
     let posting = posting(speaker, room.clone(), &Content::text(text.clone())).await;
     let names_somebody =
@@ -152,8 +153,8 @@ pub(super) async fn saying(speaker: &Speaker, room: String, text: String) -> Cha
     }
 }
 
-/// The message about which something is to be said, if the replicas can tell: what is said while
-/// none is reached is kept all the same.
+/// Fetches the message that a reply, reaction, edit or deletion refers to. Returns `None` if the
+/// replicas are unreachable, so that the operation can still be queued.
 async fn subject(speaker: &Speaker, room: &str, index: u64) -> Result<Option<EntryView>, Failure> {
     let looking = async { shown::message(&speaker.reader().await?, room, index).await };
     match timeout(NAMING_PATIENCE, looking).await {
@@ -192,7 +193,7 @@ impl Edit {
     pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
         let MessageArgs { room, message: index } = self.old;
         let (room, text) = (speaker.room(&room).await?, text::read(&self.text)?);
-        // Clients pass over an edit of somebody else's message: it would stand for nothing.
+        // Clients ignore edits of somebody else's message, so sending one would have no effect.
         let old = subject(speaker, &room, index).await?;
         if let Some(entry) = &old
             && entry.key != speaker.person().await?
@@ -202,7 +203,7 @@ impl Edit {
         }
         let mut edit = posting(speaker, room, &Content::Edit { index, text }).await?;
         if let (ChatOperation::PostContent { notify, .. }, Some(old)) = (&mut edit, old) {
-            // The message itself has told these.
+            // Do not notify people whom the original message already notified.
             *notify = BoundedVec::truncated(
                 notify.iter().filter(|key| !old.notify.contains(key)).copied().collect(),
             );
@@ -225,7 +226,8 @@ impl Delete {
     }
 }
 
-/// Replicas cannot see which sealed lines edit a message, so they leave them when it goes.
+/// Deletes the edits of a message in an encrypted room. Replicas cannot tell which encrypted
+/// entries are edits, so they do not delete them with the message.
 async fn delete_edits(speaker: &Speaker, room: &str, message: &EntryView) -> Result<(), Failure> {
     let (reader, mut after) = (speaker.reader().await?, message.index);
     loop {
@@ -237,14 +239,16 @@ async fn delete_edits(speaker: &Speaker, room: &str, message: &EntryView) -> Res
             }
         }
         match entries.last() {
-            // A later one never counted.
+            // Edits made more than a day after the message are invalid, so the search can stop
+            // there.
             Some(last) if last.time_us <= message.time_us.saturating_add(DAY_US) => after = last.index,
             _ => return Ok(()),
         }
     }
 }
 
-/// Says so if the other one in a direct room has no program that reads what is sealed.
+/// Prints a note if the other person in a direct message room has no client that supports
+/// encryption.
 pub(super) async fn note_sleeper(speaker: &Speaker, room: &str) {
     if let Ok(device) = Device::speaking(speaker).await
         && let Some(name) = device.sleeper(room).await
@@ -256,7 +260,7 @@ pub(super) async fn note_sleeper(speaker: &Speaker, room: &str) {
     }
 }
 
-/// Opens the speaker's direct room with somebody, if it is not open, and gives its name.
+/// Creates the direct message room with `person` if necessary, and returns its name.
 pub(super) async fn open_direct(
     speaker: &Speaker,
     person: outvote_types::PublicKey,

@@ -1,4 +1,4 @@
-//! `outvote chat seal`, `digits` and `go-on`: what people do about sealed rooms themselves.
+//! `outvote chat seal`, `digits` and `go-on`: the commands that manage end-to-end encrypted rooms.
 
 use crate::sealing::Device;
 use crate::speaker::Speaker;

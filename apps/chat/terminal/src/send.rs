@@ -1,4 +1,4 @@
-//! `outvote chat send`: one message, with a file and a receipt if wanted.
+//! `outvote chat send`: sends one message, optionally attaching a file and saving a receipt.
 
 use crate::answers::misfit;
 use crate::show::{opened_by, receipt_command};
@@ -28,7 +28,7 @@ pub(super) struct Send {
     room: Option<String>,
     /// The message, in quotes. It may begin with a dash. Pass `-` to read it from standard input.
     text: Option<String>,
-    /// What somebody wrote behind it, who forgot the quotes.
+    /// Any further words, which are collected only to report that the text needs quotes.
     #[arg(hide = true)]
     more: Vec<String>,
     /// Attaches a file or picture of up to 1 MiB. Metadata such as the location is removed from
@@ -69,17 +69,18 @@ impl Send {
         let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
             return Err(misfit());
         };
-        // A direct room is named after the other one.
+        // Show a direct message room as the typed `@NAME` instead of its internal name.
         let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
         let mut words = format!("sent: message {index} of {shown} (block {sequence})");
         let mut secret = None;
         if let Some(file) = &self.receipt {
-            // Replicas hand out what closed rooms say to few.
+            // Supply the payload ourselves, because replicas withhold the payloads of private rooms
+            // from most clients.
             let kept = match sender.links().await?.receipt_of(block, *position, vec![said]).await {
                 Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
                 Err(error) => Err(error.into()),
             };
-            // A person who takes it for a message that was not sent says it twice.
+            // Make clear that the message was sent, or the user would send it a second time.
             kept.map_err(|why| {
                 Failure::failed(format!(
                     "the message stands, and only its receipt is missing: {why}. {} fetches it",
@@ -100,7 +101,7 @@ impl Send {
         Ok(told)
     }
 
-    /// What is to be said; with a file that may be nothing.
+    /// Returns the message text, which may be empty if a file is attached.
     fn text(&mut self) -> Result<String, Failure> {
         match (self.text.take(), self.more.is_empty()) {
             (Some(text), true) => text::read(&text),
@@ -115,7 +116,7 @@ impl Send {
     }
 }
 
-/// Sends what waits, and says what came of it.
+/// Sends all pending requests and reports their outcomes.
 async fn push(speaker: &Speaker) -> Result<Told, Failure> {
     let heard: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
     let hears = Arc::clone(&heard);

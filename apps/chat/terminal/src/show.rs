@@ -1,4 +1,4 @@
-//! `outvote chat show`: all that there is about one message.
+//! `outvote chat show`: prints the details of one message.
 
 use crate::answers::misfit;
 use crate::reader::Reader;
@@ -25,7 +25,7 @@ use std::path::PathBuf;
 /// and reactions by default.
 const SEARCHED_AFTER: u64 = 1000;
 const SEARCHED_LATEST: u64 = 500;
-/// Before the further lines of a text.
+/// The indentation of a text's continuation lines.
 const INDENT: usize = 2;
 const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas have no receipt for it. One that was saved then \
                            holds, with the committee file of that time";
@@ -128,7 +128,8 @@ async fn remarks_after(
     }
 }
 
-/// What follows the word of a receipt, if its message is sealed.
+/// Formats the hint on how to decrypt a receipt's message. It is empty if the message is not
+/// encrypted.
 pub(super) fn opened_by(secret: Option<Secret>) -> String {
     let words = |secret: Secret| {
         format!("; `outvote receipt verify` shows its text with --secret {}", hex::encode(secret.0))
@@ -136,12 +137,12 @@ pub(super) fn opened_by(secret: Option<Secret>) -> String {
     secret.map(words).unwrap_or_default()
 }
 
-/// What fetches the receipt of a message, also in a closed room.
+/// Formats the command that fetches a message's receipt. That command also works in private rooms.
 pub(super) fn receipt_command(room: &str, index: u64) -> String {
     format!("`outvote chat show {} {index} --receipt FILE`", shell_word(room))
 }
 
-/// The message that this one answers, if it is there.
+/// Returns a quote of the message that `message` replies to, if it is available.
 async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String> {
     let index = message.reply?;
     let mut timeline = Timeline::default();

@@ -1,4 +1,4 @@
-//! Messages as this terminal shows them, by the chat's own timeline.
+//! Fetches messages and prepares them for display, using the chat's `Timeline`.
 
 use crate::answers::misfit;
 use crate::reader::Reader;
@@ -13,8 +13,8 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
-/// A message with all that was said about it. Its JSON has the fields that `chat history` always
-/// had, and more.
+/// A message with its edits and reactions applied. Its JSON keeps all fields that earlier versions
+/// of `chat history` printed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Shown {
     room: String,
@@ -46,15 +46,14 @@ impl Shown {
     }
 }
 
-/// Messages as a transcript.
+/// Formats messages as a transcript.
 pub(super) fn in_words(messages: &[Shown]) -> String {
     let mut transcript = Transcript::default();
     messages.iter().map(|message| transcript.tell_message(message)).collect::<Vec<_>>().join("\n")
 }
 
-/// The latest `limit` messages below `before` with what was said about them, over as many pages as
-/// it takes; the index behind the last entry, and how far the state had come when the first page
-/// was had.
+/// Fetches the latest `limit` messages before the index `before`, with their edits and reactions.
+/// Also returns the index of the room's next entry, and the block at which the first page was read.
 pub(super) async fn latest(
     reader: &Reader,
     room: &str,
@@ -75,20 +74,21 @@ pub(super) async fn latest(
     }
 }
 
-/// One entry of a room.
+/// Fetches and decrypts one entry of a room.
 pub(super) async fn entry(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
     let stored = stored_entry(reader, room, index).await?;
     reader.open(room, vec![stored]).await?.pop().ok_or_else(misfit)
 }
 
-/// The same as replicas have it.
+/// Fetches one entry of a room without decrypting it.
 pub(super) async fn stored_entry(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
     let around = (Some(index.saturating_add(1)), index.checked_sub(1));
     let found = reader.stored_entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
     found.ok_or_else(|| Failure::rejected(format!("the room has no message {index}")))
 }
 
-/// A message that can be spoken about: replicas order what is said about any number.
+/// Fetches an entry and checks that it is a readable message. Replicas do not check this for
+/// replies, edits or reactions.
 pub(super) async fn message(reader: &Reader, room: &str, index: u64) -> Result<EntryView, Failure> {
     let entry = entry(reader, room, index).await?;
     if entry.hidden {
@@ -103,8 +103,7 @@ pub(super) async fn message(reader: &Reader, room: &str, index: u64) -> Result<E
     Ok(entry)
 }
 
-/// Takes new entries, and gives the lines that they are or about which they say something, each as
-/// it is now.
+/// Adds new entries to the timeline, and returns the items that they created or changed.
 pub(super) fn changed(timeline: &mut Timeline, entries: Vec<EntryView>) -> Vec<Item> {
     let about = |entry: &EntryView| subject_of(entry).unwrap_or(entry.index);
     let changed: BTreeSet<u64> = entries.iter().map(about).collect();
@@ -112,7 +111,8 @@ pub(super) fn changed(timeline: &mut Timeline, entries: Vec<EntryView>) -> Vec<I
     changed.into_iter().filter_map(|index| timeline.item(index)).collect()
 }
 
-/// The lines of a timeline from the first of so many latest messages on.
+/// Returns the latest `limit` messages of a timeline, with the membership changes since the first
+/// of them.
 pub(super) fn lines(timeline: &Timeline, limit: u64) -> Vec<Item> {
     let mut left = limit;
     let is_wanted = |item: &Item| {
@@ -125,7 +125,7 @@ pub(super) fn lines(timeline: &Timeline, limit: u64) -> Vec<Item> {
     lines
 }
 
-/// The latest messages of a timeline, by index, so many at most.
+/// Returns the latest `limit` messages of a timeline, oldest first.
 pub(super) fn messages(timeline: &Timeline, room: &str, limit: u64) -> Vec<Shown> {
     let mut messages: Vec<Shown> = timeline.items().filter_map(|item| Shown::of(room, item)).collect();
     let surplus = messages.len().saturating_sub(usize::try_from(limit).unwrap_or(usize::MAX));

@@ -1,4 +1,4 @@
-//! Who talks, where, and over which links.
+//! The chat session of a command: the user, the directory and the connections to the replicas.
 
 use crate::answers::{complete, not_yet, parse};
 use crate::devices::kept_person;
@@ -24,10 +24,11 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::OnceCell;
 
-/// Hears whether something that had waited was rejected, and that in words.
+/// A callback for the outcome of an earlier pending request. It receives whether the request was
+/// rejected, and a description.
 pub(super) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
 
-/// Where the chat is and who talks. All commands of the chat take it.
+/// The options that select the directory and the user. Every chat command accepts them.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Who {
     /// A replica directory, or the directory of a demo, a test network or `outvote join`. Defaults
@@ -40,24 +41,26 @@ pub(super) struct Who {
     pub(super) name: Option<String>,
 }
 
-/// Somebody at this terminal. One set of links serves all that a command does.
+/// A user's chat session. All of a command's requests and queries share one set of connections.
 pub(super) struct Speaker {
     pub(super) folder: HomeFolder,
-    /// Whether no home was named.
+    /// True if the user did not specify a directory.
     is_folder_assumed: bool,
-    /// The name that was asked for.
+    /// The name given with `--as`.
     pub(super) name: Option<String>,
     links: OnceCell<Client>,
     sender: OnceLock<Arc<Sender>>,
-    /// Who hears what became of what had waited; standard error if nobody does.
+    /// Receives the outcomes of earlier pending requests. If unset, they are printed to standard
+    /// error.
     listener: OnceLock<Listener>,
     keyring: OnceLock<Arc<Keyring>>,
     met: Arc<Mutex<Met>>,
-    /// Who was meant by which name: refusals tell keys.
+    /// The keys that typed names resolved to. Rejections mention keys, which are translated back
+    /// into these names.
     pub(super) named: Mutex<Vec<(PublicKey, String)>>,
     /// Set once the rosters of all encrypted rooms have been verified for a name lookup.
     pub(super) rosters_verified: OnceCell<()>,
-    /// What was typed for a room while the replicas did not say which one that is.
+    /// Typed room names that could not be resolved because the replicas did not respond.
     pub(super) unplaced: Mutex<BTreeSet<String>>,
 }
 
@@ -86,8 +89,9 @@ impl Speaker {
         }
     }
 
-    /// The home, for a command that may make keys: none is left where there is no cluster, or where
-    /// another one may have been meant.
+    /// Returns the directory for a command that may create keys. Fails if the directory has no
+    /// committee file, or if the user may have meant another directory, so that no key is left in
+    /// the wrong place.
     pub(super) fn folder_for_keys(&self) -> Result<&HomeFolder, Failure> {
         self.folder.committee()?;
         if self.is_folder_assumed {
@@ -96,7 +100,7 @@ impl Speaker {
         Ok(&self.folder)
     }
 
-    /// What asks and takes no nonces.
+    /// Returns a client for queries, which consume no nonces.
     pub(super) async fn client(&self) -> Result<&Client, Failure> {
         match self.sender.get() {
             Some(sender) => sender.links().await,
@@ -104,8 +108,8 @@ impl Speaker {
         }
     }
 
-    /// Reads under the speaker's name. Public rooms take none in a demonstration, and in a
-    /// machine's home.
+    /// Returns a reader that signs queries as the current user. In a demo or a replica directory,
+    /// public rooms can be read without a user.
     pub(super) async fn reader(&self) -> Result<Reader, Failure> {
         let me = Identities::of(&self.folder).key_if_any(self.name.as_deref())?;
         let (client, keys) = (self.client().await?.clone(), me.map(|(_, keys)| keys));
@@ -115,7 +119,7 @@ impl Speaker {
         reader.or_machine(self.folder.path()).await
     }
 
-    /// The speaker, whichever of their devices this is.
+    /// Returns the key that identifies the user, which is the same on all their devices.
     pub(super) async fn person(&self) -> Result<PublicKey, Failure> {
         let key = self.sender()?.key();
         match self.own_keyring()?.person().or_else(|| kept_person(self)) {
@@ -124,7 +128,7 @@ impl Speaker {
         }
     }
 
-    /// What the speaker keeps for sealed rooms, if there is a speaker.
+    /// Returns the user's keyring for encrypted rooms, or `None` if there is no user.
     pub(super) fn keyring(&self) -> Result<Option<Arc<Keyring>>, Failure> {
         if self.keyring.get().is_none()
             && let Some(path) = self.notes(KEYRING)?
@@ -136,13 +140,13 @@ impl Speaker {
         Ok(self.keyring.get().cloned())
     }
 
-    /// The same where there must be one.
+    /// Like `keyring`, but fails if there is no user.
     pub(super) fn own_keyring(&self) -> Result<Arc<Keyring>, Failure> {
         self.sender()?;
         self.keyring()?.ok_or_else(nobody)
     }
 
-    /// What is typed for the speaker's sealed rooms.
+    /// Returns the local names of the user's encrypted rooms.
     pub(super) fn names(&self) -> Names {
         self.keyring.get().map(|keyring| keyring.names()).unwrap_or_default()
     }
@@ -151,23 +155,24 @@ impl Speaker {
         self.keyring.get().is_some_and(|keyring| keyring.is_sealed(room))
     }
 
-    /// The same over the same links, with the key that has the name now: it may be a new one.
+    /// Returns a new session on the same connections. It reloads the user's key, which may have
+    /// been replaced.
     pub(super) async fn anew(&self) -> Result<Self, Failure> {
         let links = OnceCell::new_with(Some(self.client().await?.clone()));
         Ok(Self { links, met: Arc::clone(&self.met), ..Self::new(self.folder.clone(), self.name.clone()) })
     }
 
-    /// Asks with another key, such as that of a recovery code.
+    /// Returns a reader that signs with another key, such as a recovery code's.
     pub(super) async fn reader_with(&self, keys: &KeyPair) -> Result<Reader, Failure> {
         Ok(Reader::new(self.client().await?.clone(), None, self.folder.origin()).with(keys))
     }
 
-    /// Whether this command has had anything to do with the cluster.
+    /// Returns true if this command has connected to the cluster or prepared to send to it.
     pub(super) fn has_links(&self) -> bool {
         self.links.initialized() || self.sender.get().is_some()
     }
 
-    /// This cluster, and those from which it went on.
+    /// Returns the IDs of this cluster and of the earlier clusters whose state it took over.
     pub(super) fn clusters(&self) -> Result<Vec<Digest>, Failure> {
         self.folder.cluster_ids()
     }
@@ -185,7 +190,7 @@ impl Speaker {
         }
     }
 
-    /// How far the speaker has read each room at this terminal.
+    /// Loads the user's locally stored read position in each room.
     pub(super) fn read_marks(&self) -> Result<Vec<ReadMark>, Failure> {
         let marks = self.notes(READ)?.map(|path| room_notes::load(&path)).unwrap_or_default();
         Ok(marks.into_iter().map(|(room, next)| ReadMark { room, next }).collect())
@@ -196,7 +201,7 @@ impl Speaker {
         self.notes(READ)?.map_or(Ok(()), |path| room_notes::save(&path, &marks))
     }
 
-    /// Of which messages the speaker wants to be told at this terminal.
+    /// Loads the user's locally stored notification levels.
     pub(super) fn levels(&self) -> Result<Levels, Failure> {
         Ok(self.notes(WISHES)?.map(|path| room_notes::load(&path)).unwrap_or_default())
     }
@@ -205,7 +210,8 @@ impl Speaker {
         self.notes(WISHES)?.map_or(Ok(()), |path| room_notes::save(&path, levels))
     }
 
-    /// What the speaker has begun in each room; an empty text where that was sent or given up.
+    /// Loads the user's draft for each room. An empty text marks a draft that was sent or
+    /// discarded.
     pub(super) fn drafts(&self) -> Result<BTreeMap<String, String>, Failure> {
         Ok(self.notes(DRAFTS)?.map(|path| room_notes::load(&path)).unwrap_or_default())
     }
@@ -214,12 +220,13 @@ impl Speaker {
         room_notes::save(&self.file(DRAFTS)?, drafts)
     }
 
-    /// The speaker's file with this ending.
+    /// Returns the path of the user's file with the extension `what`. Fails if there is no user.
     pub(super) fn file(&self, what: &str) -> Result<PathBuf, Failure> {
         self.notes(what)?.ok_or_else(nobody)
     }
 
-    /// The speaker's file about the rooms of this cluster, if there is a speaker.
+    /// Returns the path of the user's file for this cluster with the extension `what`, or `None` if
+    /// there is no user.
     pub(super) fn notes(&self, what: &str) -> Result<Option<PathBuf>, Failure> {
         let cluster = self.folder.committee()?.committee.cluster_id();
         let me = Identities::of(&self.folder).load(self.name.as_deref());
@@ -229,7 +236,8 @@ impl Speaker {
         }))
     }
 
-    /// Has `listener` hear what becomes of what had waited, if nothing was sent yet.
+    /// Sets the callback for the outcomes of earlier pending requests. It has no effect once
+    /// something has been sent.
     pub(super) fn listen(&self, listener: Listener) {
         let _ = self.listener.set(listener);
     }
@@ -238,17 +246,19 @@ impl Speaker {
         Arc::clone(self.listener.get_or_init(|| Arc::new(|_, words| note(&words))))
     }
 
-    /// Tells what became of something that had waited.
+    /// Reports the outcome of an earlier pending request to the listener.
     pub(super) fn hear(&self, is_rejected: bool, words: &str) {
         self.listener()(is_rejected, self.names().in_words(words));
     }
 
-    /// Sends under the speaker's name, and says what became of what had waited.
+    /// Returns the sender that submits requests as the current user and reports the outcomes of
+    /// earlier pending requests.
     pub(super) fn sender(&self) -> Result<Arc<Sender>, Failure> {
         if let Some(sender) = self.sender.get() {
             return Ok(Arc::clone(sender));
         }
-        // The cluster first: in a folder that has none, a name is not what is missing.
+        // Check for a cluster first: in a directory without one, an error about a missing name
+        // would mislead.
         self.folder.committee_path()?;
         let identity = Identities::of(&self.folder).load(self.name.as_deref())?;
         let mut again = "outvote chat send".to_string();
@@ -281,12 +291,12 @@ impl Speaker {
         Ok(Arc::clone(self.sender.get_or_init(|| sender)))
     }
 
-    /// Does one operation, and gives the answer and its block.
+    /// Submits one operation, and returns its result and the number of its block.
     pub(super) async fn act(&self, operation: &ChatOperation) -> Result<(ChatAnswer, Sequence), Failure> {
         self.send(operation).await.map(|sent| (sent.answer, sent.sequence))
     }
 
-    /// The same with the device's own signature, which the chat keeps for others to check.
+    /// Like `act`, but adds the device's own signature, which the chat stores for others to verify.
     pub(super) async fn act_signed(
         &self,
         operation: &ChatOperation,
@@ -295,12 +305,13 @@ impl Speaker {
         self.act_by(Some(&me.keys), operation).await
     }
 
-    /// As [`Speaker::act`], with all that there is to know of it.
+    /// Like [`Speaker::act`], but also returns the bytes that were submitted.
     pub(super) async fn send(&self, operation: &ChatOperation) -> Result<Sent, Failure> {
         self.sender()?.patiently(Box::pin(sealing::send(self, operation))).await
     }
 
-    /// Does one that is about no sealed room, under an author's own signature.
+    /// Submits an operation that involves no encrypted room, additionally signed by `author` if
+    /// given.
     pub(super) async fn act_by(
         &self,
         author: Option<&KeyPair>,
@@ -310,7 +321,7 @@ impl Speaker {
         Ok((sent.answer, sent.sequence))
     }
 
-    /// Hands an operation to the outbox as it is, and waits however long that takes.
+    /// Passes an operation to the outbox unchanged, and waits for the result without a timeout.
     pub(super) async fn submit(
         &self,
         author: Option<&KeyPair>,
@@ -328,7 +339,7 @@ impl Speaker {
         Ok(Sent { answer, sequence: finished.sequence, said })
     }
 
-    /// The failure with the names that were typed in place of their keys.
+    /// Replaces the keys in an error message with the names that the user typed.
     fn in_names(&self, failure: Failure) -> Failure {
         let mut named = self.named.lock().unwrap_or_else(PoisonError::into_inner).clone();
         named.extend(self.sender().map(|sender| (sender.key(), sender.name().into())));
@@ -337,7 +348,7 @@ impl Speaker {
         })
     }
 
-    /// Does one operation, and tells that in these words.
+    /// Submits one operation, and returns the command's output with `words` as its text.
     pub(super) async fn tell(&self, operation: &ChatOperation, words: String) -> Result<Told, Failure> {
         let (answer, sequence) = self.act(operation).await?;
         let mut told = Told::of(&answer, words)?;
@@ -345,7 +356,7 @@ impl Speaker {
         Ok(told)
     }
 
-    /// Whether an operation was refused because the chat has older rules, which do not know it.
+    /// Returns true if the operation needs a newer rules version than the chat has.
     async fn waits_for_rules(&self, operation: &ChatOperation) -> bool {
         !operation.is_of_first_rules() && operation.rules() > self.rules().await
     }
@@ -354,7 +365,7 @@ impl Speaker {
         self.rules().await > 1
     }
 
-    /// Which rules the chat has, as far as that is known.
+    /// Returns the chat's rules version, or 1 if it cannot be determined.
     async fn rules(&self) -> u16 {
         match self.reader().await {
             Ok(reader) => reader.rules().await.unwrap_or(1),
@@ -367,7 +378,8 @@ pub(super) fn nobody() -> Failure {
     Failure::usage("who are you? Say --as NAME")
 }
 
-/// Stops an invitation link that was typed for a name: it would stand in a block, for everybody.
+/// Rejects an invitation link that was typed in place of a name, because its secret would be
+/// published in a block.
 pub(super) fn check_name(typed: &str) -> Result<(), Failure> {
     if Invitation::is_part(typed) {
         return Err(Failure::usage(

@@ -1,4 +1,4 @@
-//! `outvote chat tail`: what is said in a room as it comes.
+//! `outvote chat tail`: prints a room's messages as they arrive.
 
 use crate::sealing;
 use crate::shown::{self, Shown};
@@ -13,11 +13,11 @@ use outvote_command::stopping::Stop;
 use std::io::ErrorKind;
 use std::time::Duration;
 
-/// How often the room is looked at.
+/// The interval at which the room is polled.
 const LOOK_EVERY: Duration = Duration::from_millis(300);
-/// Earlier entries that are known at most: a reaction to an older one is not shown.
+/// How many earlier entries are remembered. Reactions to older entries are not shown.
 const KNOWN_MAX: usize = 10_000;
-/// How long a cluster that does not answer is given before it is asked again.
+/// The retry delay while the cluster is unreachable.
 const AWAY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Shows new messages in a room as they arrive, until you press Ctrl-C.
@@ -52,7 +52,8 @@ impl Tail {
                 return Ok(());
             }
         }
-        // One for all of it: Ctrl-C counts also while messages are being written.
+        // Use one signal listener for the whole loop, so that a Ctrl-C during printing is not
+        // missed.
         let mut stop = Stop::listen()?;
         let mut is_away = false;
         loop {
@@ -72,7 +73,8 @@ impl Tail {
                     }
                     timeline.keep_latest(KNOWN_MAX);
                 }
-                // The room's owner put us out, or the room is none: waiting would not help.
+                // The user was removed from the room, or the room does not exist, so retrying would
+                // not help.
                 Err(failure) if failure.is_rejection() => return Err(failure),
                 Err(failure) => {
                     if !is_away {
@@ -90,7 +92,8 @@ impl Tail {
     }
 }
 
-/// Prints a line of the room, in JSON messages alone; says whether anybody still reads.
+/// Prints one timeline item. JSON output includes only messages. Returns false if standard output
+/// was closed.
 fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, Failure> {
     let text = match output {
         Output::Text => transcript.tell(&item),

@@ -5,13 +5,13 @@ use outvote_command::failure::Failure;
 use outvote_command::output::note;
 use std::io::{self, IsTerminal as _, Read as _};
 
-/// Stands for standard input.
+/// The argument that selects standard input.
 const STDIN: &str = "-";
-/// So much of it is read at most: it may have no end.
+/// The limit on bytes read from standard input, which may be endless.
 const INPUT_MAX: u64 = 1 << 20;
 
-/// What is to be said: this argument, or what comes on standard input. Lines end with a line feed
-/// alone, wherever they were written.
+/// Returns the message text from this argument, or from standard input for `-`. CRLF line endings
+/// become LF.
 pub(super) fn read(argument: &str) -> Result<String, Failure> {
     let text = if argument == STDIN { from_stdin()? } else { argument.into() };
     let text = text.replace("\r\n", "\n");
@@ -24,7 +24,7 @@ fn too_long(bytes: &str) -> Failure {
     ))
 }
 
-/// All that comes, but for the line feeds at the end.
+/// Reads all of standard input, without trailing line breaks.
 fn from_stdin() -> Result<String, Failure> {
     let input = io::stdin();
     if input.is_terminal() {

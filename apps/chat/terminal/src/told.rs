@@ -1,15 +1,15 @@
-//! What a command answers.
+//! The output of a command.
 
 use outvote_chat::ChatAnswer;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
 use serde_json::Value;
 
-/// An answer: for programs, and in words for people.
+/// A command's output, both as JSON and as text.
 pub(super) struct Told {
     pub(super) value: Value,
     pub(super) words: String,
-    /// What else went wrong, although there is this to tell.
+    /// An error to report after printing the output, if the command only partly succeeded.
     pub(super) failure: Option<Failure>,
 }
 
@@ -18,7 +18,7 @@ impl Told {
         Self { value, words: words.into(), failure: None }
     }
 
-    /// What the cluster answered, and what that means.
+    /// Creates an output with the cluster's response as its JSON and `words` as its text.
     pub(super) fn of(answer: &ChatAnswer, words: impl Into<String>) -> Result<Self, Failure> {
         Ok(Self::new(serde_json::to_value(answer).map_err(Failure::failed)?, words))
     }
@@ -29,7 +29,7 @@ impl Told {
     }
 }
 
-/// So many things, such as `1 message` or `2 messages`.
+/// Formats a count with its noun, such as `1 message` or `2 messages`.
 pub(super) fn counted(count: u64, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }

@@ -1,4 +1,4 @@
-//! Messages in words.
+//! Formats messages as text.
 
 use outvote_chat::import::{LogTime, REMARKS_MARK, agreed_heading, log_heading, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
@@ -9,23 +9,24 @@ use outvote_types::{PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 
-/// Microseconds of a minute.
+/// One minute in microseconds.
 const MINUTE_US: u64 = 60_000_000;
 
-/// Messages whose beginning is kept for their answers at most.
+/// The maximum number of message excerpts that are kept for quoting in replies.
 const QUOTES_MAX: usize = 1000;
 
-/// Messages in words, with a line where a new day begins. `chat import` reads it back.
+/// Formats messages as text, with a heading for each new day. `chat import` can parse the result.
 #[derive(Debug)]
 pub(super) struct Transcript {
     heading: Option<String>,
-    /// Whether a date that lies ahead was explained.
+    /// True once the warning about dates in the future has been printed.
     is_explained: bool,
-    /// Whether each message shows its number: people need it to answer, files have one form.
+    /// True if messages are shown with their numbers, which a user at a terminal needs for
+    /// replying. Files never have them.
     is_numbered: bool,
-    /// Who is there, for people who read it at a terminal.
+    /// The known users, for distinguishing look-alike names at a terminal.
     people: People,
-    /// What is shown of each message where it is answered, at a terminal.
+    /// An excerpt of each recent message, which a terminal shows with replies to it.
     quotes: BTreeMap<u64, String>,
 }
 
@@ -43,7 +44,7 @@ impl Default for Transcript {
 }
 
 impl Transcript {
-    /// As it stands in a file, also where a terminal is by.
+    /// Creates a transcript in the file format, even if stdout is a terminal.
     pub(super) fn for_a_file() -> Self {
         Self { is_numbered: false, ..Self::default() }
     }
@@ -66,10 +67,10 @@ impl Transcript {
         }
     }
 
-    /// The next line: what somebody said, or what changed for somebody.
+    /// Formats the next item, which is a message or a membership change.
     pub(super) fn tell(&mut self, item: &Item) -> String {
         self.meet(item);
-        // Files have the names as they are: `chat import` reads them.
+        // Names in files are not tagged, because `chat import` reads them.
         let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
         match named.as_ref().unwrap_or(item) {
             Item::Message(message) => self.tell_message(message),
@@ -79,13 +80,13 @@ impl Transcript {
         }
     }
 
-    /// The next message, with nothing in it that could move the cursor.
+    /// Formats the next message, escaping anything that could move the cursor.
     pub(super) fn tell_message(&mut self, message: &MessageItem) -> String {
         if is_to_come(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
-            // Beside the transcript, which has one form.
+            // Warn on stderr, so that the transcript's format stays unchanged.
             note("the dates run ahead of the clocks: `outvote status` says why");
         }
-        // What was said elsewhere stands below a line of its own, with the time that its log had.
+        // An imported message gets a separate heading, and shows the time from its original log.
         let words = self.words(message);
         let (heading, time, text) = match (message.said_us, read_stamp(&words)) {
             (Some(said_us), _) => {
@@ -95,8 +96,8 @@ impl Transcript {
             (None, Some((time, text))) => (log_heading(time.day), time, text),
             (None, None) => (day_line(day(message.time_us)), LogTime::of_agreed(message.time_us), &*words),
         };
-        // In a name this would pass for the end of a shorter one, and what follows for its owner's
-        // words.
+        // Escape `: ` in names. Otherwise a name could pose as a shorter name followed by that
+        // user's message.
         let author = escape_name(&message.speaker()).replace(": ", "\\u{3a} ");
         let number = if self.is_numbered { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
@@ -104,7 +105,8 @@ impl Transcript {
         let mut text = head + &escape_lines(text, indent);
         let remarks = message.remarks();
         if !self.is_numbered && !remarks.is_empty() {
-            // Behind the text they would be imported as its author's words.
+            // Put remarks on their own line. After the text, they would be imported as part of the
+            // message.
             text.push_str(&format!("\n{REMARKS_MARK}{}", escape(&remarks)));
         }
         if self.heading.as_ref() == Some(&heading) {
@@ -113,7 +115,7 @@ impl Transcript {
         format!("{}\n{text}", self.heading.insert(heading))
     }
 
-    /// What was said, for people with what it answers.
+    /// Returns a message's text. At a terminal, a reply also quotes the message that it answers.
     fn words(&mut self, message: &MessageItem) -> String {
         if !self.is_numbered {
             let alone =
@@ -136,23 +138,23 @@ impl Transcript {
     }
 }
 
-/// What changed for somebody, in a sentence.
+/// Describes a membership change in a sentence.
 pub(super) fn change_in_words(change: &ChangeItem) -> String {
     let what = change.change.in_words(&change.name, WallTime(change.until_us));
     if change.person == change.key { what } else { format!("{what} (by {})", change.author) }
 }
 
-/// The day, in UTC, counted from the Unix epoch.
+/// Returns the number of UTC days since the Unix epoch.
 pub(super) fn day(time_us: u64) -> u64 {
     time_us / DAY_US
 }
 
-/// The line above the messages of a day, such as `--- 2026-12-19 (UTC) ---`.
+/// Formats the heading for a day, such as `--- 2026-12-19 (UTC) ---`.
 pub(super) fn day_line(day: u64) -> String {
     LogTime::of_agreed(day.saturating_mul(DAY_US)).day.map_or_else(String::new, agreed_heading)
 }
 
-/// The time of day, UTC, as `HH:MM`.
+/// Formats the UTC time of day as `HH:MM`.
 pub(super) fn clock(time_us: u64) -> String {
     let minutes = time_us % DAY_US / MINUTE_US;
     format!("{:02}:{:02}", minutes / 60, minutes % 60)

@@ -1,32 +1,34 @@
-//! Commands of the chat as they are typed behind a `/` in `tui`: the same ones, without the room
-//! that is shown there.
+//! Parses the slash commands of `tui`. They are the normal chat commands, with the room on screen
+//! as an implicit argument.
 
 use crate::commands::Command;
 use clap::{FromArgMatches as _, Subcommand as _};
 use outvote_chat::terminal::escape;
 use outvote_command::text_arguments::words_before_text;
 
-/// Sends a file: `send` with an option, which has no place in a line that ends with a text.
+/// `/file` stands for `send --file`, because a slash command that ends with a text accepts no
+/// options.
 const FILE: &str = "file";
 const FILE_USAGE: &str = "/file PATH [TEXT]";
-/// Other words for some commands.
+/// Aliases, each with the command that it stands for.
 const ALSO: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
-/// What has no place in a line, or is there on the screen already.
+/// Commands that are unavailable as slash commands, because they do not fit on one line or the
+/// screen already shows their output.
 const ELSEWHERE: [&str; 8] = ["register", "devices", "recover", "history", "tail", "import", "tui", "help"];
-/// What is about a room that is not shown yet.
+/// Commands whose room argument is not the room on screen.
 const ABOUT_OTHER_ROOMS: [&str; 2] = ["create", "join"];
 
-/// A command that was typed where a room is shown.
+/// A parsed slash command.
 pub(super) struct Typed {
     pub(super) command: Command,
-    /// Whether the room that it answers with is the one to be shown from now on.
+    /// True if the interface should switch to the room in the command's result.
     pub(super) is_entering: bool,
 }
 
-/// Reads what stands behind the `/`.
+/// Parses the text after the `/`.
 ///
 /// # Errors
-/// A sentence that says how the command is typed, or which ones there are.
+/// Returns the command's usage, or the list of commands, if the text is not a valid command.
 pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
     let (typed, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     let name = meant(typed);
@@ -36,7 +38,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
 
     let (is_here, is_file) = (takes_room(known), typed == FILE);
     let before_text = words_before_text(name);
-    // A text is everything behind what stands before it, whatever is in it.
+    // The text argument is the whole rest of the line, whatever it contains.
     let single =
         before_text.map_or(usize::MAX, |before| before - usize::from(is_here) + usize::from(is_file));
     let mut arguments = split(rest, single).into_iter();
@@ -55,7 +57,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
     Ok(Typed { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
 }
 
-/// The command that a word stands for.
+/// Resolves an alias to its command's name.
 fn meant(typed: &str) -> &str {
     ALSO.iter().find(|(word, _)| *word == typed).map_or(typed, |(_, name)| *name)
 }
@@ -65,7 +67,8 @@ fn takes_room(command: &clap::Command) -> bool {
     first.is_some_and(|first| first.get_id() == "room") && !ABOUT_OTHER_ROOMS.contains(&command.get_name())
 }
 
-/// So many words, of which those with blanks are in quotes, and then the rest as it is.
+/// Splits off up to `words` words, which may be quoted, and returns them followed by the unchanged
+/// rest.
 fn split(rest: &str, words: usize) -> Vec<String> {
     let (mut found, mut rest) = (Vec::new(), rest.trim_start());
     while !rest.is_empty() {
@@ -80,7 +83,7 @@ fn split(rest: &str, words: usize) -> Vec<String> {
     found
 }
 
-/// How a command is typed here, such as `/reply MESSAGE TEXT`.
+/// Formats a slash command's usage, such as `/reply MESSAGE TEXT`.
 fn usage(command: &clap::Command) -> String {
     let mut usage = format!("/{}", command.get_name());
     let arguments = command.get_positionals().skip(usize::from(takes_room(command)));
@@ -92,11 +95,11 @@ fn usage(command: &clap::Command) -> String {
     usage
 }
 
-/// How a command is typed, what it does, and its options.
+/// Formats a slash command's help: its usage, description and options.
 fn tell(command: &clap::Command) -> String {
     let about = |help: Option<&clap::builder::StyledStr>| help.map(ToString::to_string).unwrap_or_default();
     let mut told = format!("{}: {}", usage(command), about(command.get_about()));
-    // Behind a text there is no place for options.
+    // Commands that end with a text accept no options.
     let has_options = words_before_text(command.get_name()).is_none();
     let options = command.get_arguments().filter(|argument| argument.get_long().is_some() && has_options);
     for option in options {
@@ -109,7 +112,7 @@ fn tell(command: &clap::Command) -> String {
     told
 }
 
-/// One command, or which ones there are.
+/// Returns the help for one command, or else the list of all commands.
 fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
     let head = match typed {
         "" | "help" | "?" => match about.trim_start_matches('/') {
@@ -123,7 +126,7 @@ fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
     };
     let commands = grammar.get_subcommands().filter(|command| !ELSEWHERE.contains(&command.get_name()));
     let usages = std::iter::once(FILE_USAGE.into()).chain(commands.map(usage));
-    // No line ends within one.
+    // Use non-breaking spaces, so that no usage is wrapped in the middle.
     let usages: Vec<String> = usages.map(|usage| usage.replace(' ', "\u{a0}")).collect();
     format!("{head}\n{}", usages.join("   "))
 }

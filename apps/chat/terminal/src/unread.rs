@@ -1,4 +1,4 @@
-//! Where the unread messages begin in a room that this device has never displayed.
+//! Finds the first unread message in a room that this device has never displayed.
 
 use crate::reader::Reader;
 use outvote_chat::view::is_about_another;

@@ -1,4 +1,4 @@
-//! What had waited for an agreement since an earlier command, and what came of it, in words.
+//! Describes the outcomes of operations that earlier commands left pending.
 
 use crate::show::receipt_command;
 use outvote::Outcome;
@@ -6,10 +6,10 @@ use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
 use outvote_command::failure::Failure;
 
-/// Characters of a text that name it.
+/// How many characters of a message are quoted to identify it.
 const BEGINNING: usize = 40;
 
-/// One line.
+/// Describes the outcome of an operation from the outbox, in one line.
 pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
     let what = what(operation);
     match outcome {
@@ -25,7 +25,7 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
     }
 }
 
-/// The same for what had waited to be sealed.
+/// Describes the outcome of an operation that was queued for encryption.
 pub(super) fn of_unsent(operation: &ChatOperation, outcome: Result<ChatAnswer, Failure>) -> String {
     let what = what(&operation.encode());
     match outcome {
@@ -79,7 +79,7 @@ fn what(operation: &[u8]) -> String {
     }
 }
 
-/// The first line of a text, in quotes.
+/// Quotes the beginning of a text's first line.
 fn beginning(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();
     let shown: String = line.chars().take(BEGINNING).collect();

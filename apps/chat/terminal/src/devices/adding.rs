@@ -47,7 +47,7 @@ pub(super) async fn offer(reader: &Reader, key: PublicKey) -> Result<Option<Offe
     }
 }
 
-/// Replaces the person's offer, and returns the deadline that the replicas gave it.
+/// Replaces the user's pairing offer, and returns the deadline that the replicas gave it.
 async fn make_offer(speaker: &Speaker, key: PublicKey, until: WallTime) -> Result<u64, Failure> {
     match speaker.act(&ChatOperation::OfferDevice { key, until }).await? {
         (ChatAnswer::DeviceOffered { until_us }, _) => Ok(until_us),
@@ -109,7 +109,8 @@ impl Add {
         }
         let code = OfferCode::generate();
         let (key, link) = (code.keys().public_key(), Link::new(&code, &own.told.person, &me, &own.told.name));
-        // An offer that nobody can answer tells the latest deadline by the replicas' clock.
+        // Make a throwaway offer, which nobody can answer, to learn the latest deadline that the
+        // replicas' clock allows.
         let limit_us =
             make_offer(speaker, OfferCode::generate().keys().public_key(), WallTime(u64::MAX)).await?;
         make_offer(speaker, key, link.first_deadline(limit_us)).await?;
@@ -124,7 +125,8 @@ impl Add {
         let name = escape_name(&own.told.name).into_owned();
         let device = match confirmed_device(speaker, (&code, &link), limit_us, &name).await {
             Err(failure) if failure.is_rejection() => {
-                // This tells the other device. If it fails, the first reason matters more.
+                // Expire the offer so that the other device stops waiting. An error here is
+                // ignored, because the original failure matters more.
                 let _ = make_offer(speaker, key, WallTime(0)).await;
                 return Err(failure);
             }

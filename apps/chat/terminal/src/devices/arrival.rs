@@ -1,4 +1,4 @@
-//! The key with which this terminal becomes somebody's device.
+//! Creates the key with which this client becomes a new device of an existing user.
 
 use super::own::{Own, usual_label};
 use super::room_keys;
@@ -15,7 +15,7 @@ use outvote_types::PublicKey;
 use std::fs;
 use std::path::PathBuf;
 
-/// What a new device calls itself.
+/// The `--label` option of a new device.
 #[derive(Debug, Args)]
 pub(super) struct Label {
     /// A name for this device, which everybody in the chat can see.
@@ -31,12 +31,12 @@ fn short_enough(label: &str) -> Result<String, String> {
     }
 }
 
-/// A key under a name. It is on disk before anybody is asked to list it.
+/// The key of a new device. It is saved to disk before any request adds it to the device list.
 pub(super) struct Arrival {
-    /// Who speaks with it.
+    /// The chat session that signs with the new key.
     pub(super) speaker: Speaker,
     pub(super) listed: Listed,
-    /// Where the key is that had this name here before.
+    /// The path to which an earlier key file for the same name was moved.
     aside: Option<PathBuf>,
 }
 
@@ -70,25 +70,27 @@ impl Arrival {
         Ok(Self { speaker, listed: Listed { key: keys.public_key(), encryption_key, label }, aside })
     }
 
-    /// Forgets the key if it was refused. After any other failure it may still be listed.
+    /// Deletes the new key and restores the earlier one if the request was rejected. After any
+    /// other failure the key is kept, because it may still be added to the device list.
     pub(super) fn failed(&self, failure: Failure) -> Failure {
         if let (true, Ok(sender)) = (failure.is_rejection(), self.speaker.sender()) {
             let path = Identities::of(&self.speaker.folder).path(sender.name());
             sender.forget_identity();
-            // Where that fails it is still there, under its other name.
+            // If the rename fails, the earlier key still exists under its backup name.
             let _ = self.aside.as_ref().map(|aside| fs::rename(aside, path));
         }
         failure
     }
 
-    /// The key is listed: commands speak with it from now on.
+    /// Makes the new key the default identity, once the device list contains it.
     pub(super) fn done(self, own: &mut Own) -> Result<Speaker, Failure> {
         settle(&self.speaker, own)?;
         Ok(self.speaker)
     }
 }
 
-/// Fails in a folder that knows no cluster, as that of a new device does at first.
+/// Fails with setup instructions if the directory has no committee file, which is the initial state
+/// of a new device.
 pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
     let cure = "a new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
         link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that file into a \
@@ -97,7 +99,7 @@ pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
     speaker.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
 }
 
-/// What has happened so far needs no notice here, and this name is the usual one from now on.
+/// Marks all device list changes so far as seen, and makes this name the default identity.
 pub(super) fn settle(speaker: &Speaker, own: &mut Own) -> Result<(), Failure> {
     own.seen = (own.chain.number(), now_us());
     own.keep(speaker);

@@ -1,4 +1,4 @@
-//! A person's devices and recovery codes, a line each.
+//! Lists a user's devices and recovery codes, one per line.
 
 use super::notices;
 use super::own::{Own, called, catch_up, label, short};

@@ -26,9 +26,10 @@ use clap::{Args, Subcommand};
 use outvote_command::failure::Failure;
 use std::time::Duration;
 
-/// How long a command that waits for something pauses between two questions.
+/// The polling interval of commands that wait for another device or for the replicas.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
-/// How often it asks for what was agreed on just now: slow replicas may not know it at once.
+/// How many polls may miss a change that was just committed. Slow replicas may not have executed it
+/// yet.
 const LOOKS: u32 = 50;
 
 /// Lists your devices and recovery codes, or adds or removes one.

@@ -1,5 +1,5 @@
-//! What is said about one's devices without being asked: that the recovery code was used, that this
-//! device was removed, and that another one lies about unused. `outvote chat devices` ends the
+//! Unprompted warnings about the user's devices: the recovery code was used, this device was
+//! revoked, or another device has long been unused. Running `outvote chat devices` dismisses the
 //! first and the last.
 
 use super::own::{Own, called, short};
@@ -15,14 +15,15 @@ use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// A command that is done waits so long for this at most. The next one asks again.
+/// How long a finished command waits for these warnings. On a timeout, the next command checks
+/// again.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// How often a command that goes on asks.
+/// How often a long-running command checks for warnings.
 const EVERY: Duration = Duration::from_secs(5);
-/// A device that did nothing for so long is asked about.
+/// How long a device may be unused before the user is asked about removing it.
 const UNUSED_US: u64 = 90 * 24 * 3600 * 1_000_000;
 
-/// Tells what there is behind a command to which the cluster has answered.
+/// Prints any warnings after a command, if the cluster responded to that command.
 pub(crate) async fn tell_after(speaker: &Speaker, outcome: Result<(), Failure>) -> Result<(), Failure> {
     if speaker.has_links() && outcome.as_ref().err().is_none_or(Failure::is_rejection) {
         timeout(PATIENCE, notices(speaker)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
@@ -30,7 +31,7 @@ pub(crate) async fn tell_after(speaker: &Speaker, outcome: Result<(), Failure>) 
     outcome
 }
 
-/// Tells each thing once, for as long as a command runs.
+/// Runs `command`, and meanwhile prints each new warning once.
 pub(crate) async fn tell_during<T>(speaker: &Speaker, command: impl Future<Output = T>) -> T {
     tokio::select! {
         biased;
@@ -61,7 +62,7 @@ async fn notices(speaker: &Speaker) -> Vec<String> {
 }
 
 fn in_words(Own { told, chain, seen: (list, seen_us) }: &Own, me: &PublicKey) -> Vec<String> {
-    // K2: each use, also if the list looks as it did before.
+    // K2: report every use of the recovery code, even if the device list ended up unchanged.
     let uses = chain.code_uses().iter().filter(|used| used.list > *list);
     let advice = "Not you? `outvote chat devices` shows what to remove";
     let mut notices: Vec<_> = uses.map(|used| format!("{}. {advice}", code_used(chain, used))).collect();

@@ -1,4 +1,4 @@
-//! One's own lists: reading them, checked, and signing the next one.
+//! Fetches and verifies the user's own device lists, and signs the next list.
 
 use super::{LOOK_EVERY, LOOKS};
 use crate::answers::{misfit, not_yet};
@@ -16,25 +16,26 @@ use outvote_command::identities::DEVICES;
 use outvote_types::{BoundedVec, PublicKey, decode, encode};
 use tokio::time::sleep;
 
-/// The first rules that know devices.
+/// The first rules version that supports multiple devices.
 pub(super) const DEVICE_RULES: u16 = 5;
-/// How often a list is made anew because another one came first.
+/// How many times a device list change is attempted while concurrent changes keep committing first.
 const TRIES: u32 = 5;
-/// Hexadecimal digits by which a key is shown.
+/// How many hexadecimal digits of a key are displayed.
 const SHORT: usize = 8;
 
-/// A person's devices, as one of their keys is told.
+/// The user's devices: the replicas' response, and the locally verified chain of device lists.
 pub(super) struct Own {
     pub(super) told: OwnDevices,
     pub(super) chain: Chain,
     pub(super) seen: Seen,
 }
 
-/// Up to which list, and when, the person last looked at their devices here.
+/// The number of the last device list that the user reviewed on this device, and the time of that
+/// review.
 pub(super) type Seen = (u32, u64);
 
 impl Own {
-    /// The speaker's.
+    /// Fetches and verifies the current user's devices.
     pub(super) async fn of(speaker: &Speaker) -> Result<Self, Failure> {
         speaker.sender()?;
         let reader = speaker.reader().await?;
@@ -67,15 +68,17 @@ impl Own {
         Ok(own)
     }
 
-    /// Where that fails, all lists are checked and told of again the next time.
+    /// Saves the verified lists. Errors are ignored, because the lists are then simply verified and
+    /// reported again next time.
     pub(super) fn keep(&self, speaker: &Speaker) {
         if let Ok(Some(path)) = speaker.notes(DEVICES) {
             let _ = files::replace(&path, &encode(&(&self.chain, self.seen)));
         }
     }
 
-    /// Has `signer` sign the list that `next` makes of the present one, and sends it from the
-    /// speaker's device. Says whether it holds: otherwise it waits for a second device.
+    /// Builds the next device list with `next`, signs it with `signer` (or else this device), and
+    /// submits it. Returns true if the list took effect, and false if it awaits a second device's
+    /// signature.
     pub(super) async fn change(
         &mut self,
         speaker: &Speaker,
@@ -106,7 +109,7 @@ impl Own {
             let number = self.chain.number() + 1;
             let caught_up = catch_up(speaker, &reader, &mut self.chain, number).await;
             if holds {
-                // It holds, whether or not it can be read back now.
+                // The list is committed, so succeed even if reading it back failed.
                 self.keep(speaker);
                 return Ok(true);
             }
@@ -128,12 +131,13 @@ pub(super) fn kept(speaker: &Speaker) -> Option<(Chain, Seen)> {
     decode(&files::read_cache(&speaker.notes(DEVICES).ok()??)?).ok()
 }
 
-/// Whose device the speaker's is, if it is known here that they have lists.
+/// Returns the user's identity key from the locally stored device lists, if there are any.
 pub(crate) fn kept_person(speaker: &Speaker) -> Option<PublicKey> {
     kept(speaker).map(|(chain, _)| chain.person())
 }
 
-/// Asks for lists until the chain has all of them, and at least this one.
+/// Fetches and verifies device lists until `chain` has all of them and has reached at least number
+/// `least`.
 pub(super) async fn catch_up(
     speaker: &Speaker,
     reader: &Reader,
@@ -158,7 +162,8 @@ pub(super) async fn catch_up(
     Err(Failure::failed(format!("{}: try again, and ask `outvote doctor` if it stays so", Broken::Older)))
 }
 
-/// The next list: those that stay, and these. This terminal names itself if it has no label yet.
+/// Builds the next device list from the keys that pass `stays`, plus the new devices and codes.
+/// This device also gives itself a label if it has none.
 pub(super) fn next_list(
     (chain, me): (&Chain, PublicKey),
     stays: impl Fn(&PublicKey, &Known) -> bool,
@@ -181,7 +186,8 @@ pub(super) const fn is_listed(_: &PublicKey, known: &Known) -> bool {
     known.struck.is_none()
 }
 
-/// What a terminal calls itself. Everybody in the chat can see it, so it names no machine.
+/// Returns the default device label. Everybody in the chat can see it, so it does not include the
+/// host name.
 pub(super) fn usual_label() -> String {
     let system = match std::env::consts::OS {
         "linux" => "Linux",
@@ -204,7 +210,8 @@ pub(super) fn label(known: &Known) -> String {
     }
 }
 
-/// Keys in a sentence. Anybody can choose any label, so each has its digits.
+/// Formats keys for a message. Labels can be chosen freely, so each is followed by its key's first
+/// digits.
 pub(super) fn called(chain: &Chain, keys: &[PublicKey]) -> String {
     let one = |key| format!("{} ({})", chain.key(key).map(label).unwrap_or_default(), short(key));
     keys.iter().map(one).collect::<Vec<_>>().join(", ")

@@ -1,15 +1,15 @@
-//! A link as a QR code on a terminal.
+//! Draws a link as a QR code in the terminal.
 
 use qrcodegen::{QrCode, QrCodeEcc};
 use std::io::{IsTerminal as _, Write as _, stderr};
 
-/// Light modules around the code, which cameras need to find it.
+/// The width of the quiet zone in modules. Cameras need this light border to find the code.
 const MARGIN: i32 = 4;
 /// Black on white, whatever the terminal's own colours are.
 const COLOURS: &str = "\u{1b}[30;107m";
 const PLAIN: &str = "\u{1b}[0m";
 
-/// Draws it where a person looks, two modules to a character.
+/// Draws the QR code if stderr is a terminal, with two modules per character.
 pub(super) fn show(link: &str) {
     let (true, Ok(code)) = (stderr().is_terminal(), QrCode::encode_text(link, QrCodeEcc::Low)) else {
         return;
@@ -24,6 +24,6 @@ pub(super) fn show(link: &str) {
         };
         format!("{COLOURS}{}{PLAIN}\n", across().map(sign).collect::<String>())
     };
-    // The link and the letters follow, and do without it.
+    // A write error is harmless, because the link and the pairing code are also printed as text.
     let _ = stderr().write_all(across().step_by(2).map(line).collect::<String>().as_bytes());
 }

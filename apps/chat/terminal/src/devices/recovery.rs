@@ -1,4 +1,4 @@
-//! The recovery code: making one, and getting one's name back with it.
+//! Creates recovery codes, and restores a user's name with one.
 
 use super::arrival::{self, Arrival, Label, check_folder};
 use super::own::{DEVICE_RULES, Own, called, catch_up, is_listed, kept, lie, next_list};
@@ -61,7 +61,8 @@ fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
     })
 }
 
-/// A list that waits is sent later, and its code stands nowhere else.
+/// Shows the new code even if its device list is still pending. That list will be sent later, and
+/// the code is not stored anywhere else.
 fn shown_anyway(code: Option<&RecoveryCode>, failure: Failure) -> Result<Told, Failure> {
     let Some(code) = code.filter(|_| failure.is_pending()) else { return Err(failure) };
     let words = format!("{}\nIt works once that is sent. Keep the old one until then.", in_words(code));
@@ -122,7 +123,9 @@ impl Recover {
         Ok(Told { failure: taken.err(), ..welcome(&own, here.sender()?.key(), fresh.as_ref()) })
     }
 
-    /// Says whether a key that is here already is listed now. It stays as old as it is.
+    /// Adds this directory's existing key to the device list again, if the user ever had that key.
+    /// Returns true if the key is now listed. Reusing the key preserves its age, which counts in
+    /// recovery overrides.
     async fn list_old_key(
         &self,
         here: &Speaker,
@@ -136,7 +139,7 @@ impl Recover {
         let is_listed = |key: &PublicKey| own.chain.listed().any(|(listed, _)| listed == key);
         let (was_listed, is_code_listed) = (is_listed(&key), is_listed(&codes.0.keys().public_key()));
         let keeps_all = !self.alone || own.chain.listed().count() == 2;
-        // Somebody tries their code out.
+        // Nothing needs to change: the user is only testing the code.
         if was_listed && is_code_listed && keeps_all && codes.1.is_none() {
             return Ok(true);
         }
@@ -146,7 +149,8 @@ impl Recover {
         }
     }
 
-    /// The code signs a list with this device, which sends it.
+    /// Signs a device list that includes `device` with the recovery code, and submits it from that
+    /// device.
     async fn list(
         &self,
         here: &Speaker,

@@ -12,7 +12,7 @@ use outvote_command::output::note;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
-/// Hexadecimal digits that name a key at least.
+/// The minimum number of hexadecimal digits in a key prefix that selects a device.
 const DIGITS_MIN: usize = 4;
 
 /// Removes devices or recovery codes, so that they can no longer read or write as you.
@@ -47,7 +47,8 @@ pub(super) struct Vote {
     yes: bool,
 }
 
-/// The keys that were typed, out of those that are `meant`.
+/// Resolves typed key prefixes and labels to keys, considering only the keys that pass the filter
+/// `meant`.
 fn find(
     chain: &Chain,
     typed: &[String],
@@ -56,7 +57,8 @@ fn find(
     let one = |typed: &String| {
         let digits = typed.to_ascii_lowercase();
         let keys = || chain.keys().filter(|(key, known)| meant(key, known));
-        // Digits first: a thief may call his device as another one's key begins.
+        // Key prefixes take priority, because a thief could label a device with the prefix of
+        // another device's key.
         let mut found: Vec<_> = keys()
             .filter(|(key, _)| digits.len() >= DIGITS_MIN && key.to_hex().starts_with(&digits))
             .collect();
@@ -80,12 +82,13 @@ fn find(
     typed.iter().map(one).collect()
 }
 
-/// The command with which a device votes for these keys.
+/// Formats the `devices vote` command that keeps these keys.
 fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
     format!("`outvote chat devices vote {}`", keys.map(short).collect::<Vec<_>>().join(" "))
 }
 
-/// What is to be said of codes that were struck off by one device.
+/// Returns a warning about those recovery codes in `gone` that can still sign an override, because
+/// only one device revoked them.
 pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
     let votes =
         |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
@@ -181,7 +184,7 @@ impl Vote {
         if !removed.is_empty() {
             note(&format!("These will lose access to your name: {}", called(&own.chain, &removed)));
         }
-        // No label of its own: both devices must sign the same bytes.
+        // The list adds no label, because both devices must sign identical bytes.
         let next = |chain: &Chain| {
             chain.next(|key, _| kept.contains(key), Vec::new(), Vec::new()).map_err(|_| no_list())
         };
@@ -189,7 +192,8 @@ impl Vote {
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
-        // What this device may sign alone is no vote, so it does that first.
+        // A list that this device may sign alone does not count towards an override, so submit that
+        // change first.
         if is_listed(&me)
             && kept.iter().all(is_listed)
             && own.chain.listed().any(|(key, _)| !kept.contains(key))

@@ -1,4 +1,4 @@
-//! What sealed rooms need when devices come.
+//! Gives new devices and recovery codes access to the user's encrypted rooms.
 
 use crate::sealing::Device;
 use crate::speaker::Speaker;
@@ -6,17 +6,17 @@ use outvote_chat::sealed::DecryptionKey;
 use outvote_command::failure::Failure;
 use outvote_types::PublicKey;
 
-/// The first encryption key of the speaker's device, which is not listed yet.
+/// Returns the first encryption key of this device, which is not on the device list yet.
 pub(super) fn encryption_key(speaker: &Speaker) -> Result<[u8; 32], Failure> {
     speaker.own_keyring()?.first_encryption_key()
 }
 
-/// Gives all room keys to a device or code that the speaker has just listed.
+/// Shares all room keys with a device or recovery code that the user has just added.
 pub(super) async fn share_with(speaker: &Speaker, key: PublicKey) -> Result<(), Failure> {
     Device::speaking(speaker).await?.share_all(speaker, key).await
 }
 
-/// Takes the room keys of the code that has just listed the speaker's device.
+/// Fetches the room keys that were encrypted for the recovery code that has just added this device.
 pub(super) async fn recovered(
     speaker: &Speaker,
     code: PublicKey,

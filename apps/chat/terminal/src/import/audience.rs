@@ -1,4 +1,4 @@
-//! Who will be able to read the imported messages.
+//! Determines who will be able to read the imported messages.
 
 use crate::answers::misfit;
 use crate::members;

@@ -6,13 +6,13 @@ use serde::de::{Deserializer, Error, SeqAccess, Visitor};
 use std::fmt::{self, Formatter};
 use std::marker::PhantomData;
 
-/// The number of messages in one import.
+/// The maximum number of messages in one import.
 pub(super) const MESSAGES_MAX: usize = 500_000;
 
 /// A list of at most [`MESSAGES_MAX`] elements.
 pub(super) struct Capped<T>(pub(super) Vec<T>);
 
-/// Explains the limit.
+/// Returns the error text for an import that exceeds the limit.
 pub(super) fn too_many_messages() -> String {
     format!("one import is limited to {MESSAGES_MAX} messages. Split the file, or export a shorter period")
 }

@@ -1,4 +1,4 @@
-//! The JSON that `chat history`, `chat tail`, `chat export` and the web app write.
+//! Reads the JSON that `chat history`, `chat tail`, `chat export` and the web app write.
 
 use super::capped::{Capped, MESSAGES_MAX};
 use super::logs::Parsed;
@@ -17,12 +17,13 @@ use std::sync::Arc;
 
 /// Media types are cut to this many characters.
 const MEDIA_CHARACTERS: usize = 120;
-/// The total size of the attachments in one import, in bytes. They are held in memory.
+/// The maximum total size of the attachments in one import, in bytes. They are held in memory.
 const ATTACHED_BYTES_MAX: usize = 512 << 20;
 /// The folder beside `messages.json` that holds the attachments.
 const FILES: &str = "files";
 
-/// Tells the output of `chat history` from that of `chat tail`, which has one message per line.
+/// Distinguishes the output of `chat history` from that of `chat tail`, which has one message per
+/// line.
 #[derive(Deserialize)]
 struct Outline {
     messages: Option<IgnoredAny>,
@@ -83,23 +84,24 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
     Ok(parsed)
 }
 
-/// A message.
+/// One message in an export.
 #[derive(Deserialize)]
 struct Exported {
     author: String,
-    /// Who said it where its author brought it from.
+    /// The original sender, if the message was itself imported.
     #[serde(default)]
     nick: Option<String>,
     text: String,
     time_us: u64,
     #[serde(default)]
     deleted: bool,
-    /// When it was said elsewhere.
+    /// The original time, if the message was itself imported.
     #[serde(default)]
     said_us: Option<u64>,
     #[serde(default)]
     file: Option<ExportedFile>,
-    /// What the page has instead of these two, in hexadecimal.
+    /// The encoded content in hexadecimal, which the web app exports instead of `said_us` and
+    /// `file`.
     #[serde(default)]
     content: String,
 }
@@ -150,7 +152,7 @@ impl Exported {
     }
 }
 
-/// The file, if it lies there whole.
+/// Loads an attachment from `files`, if it exists and has the expected size and digest.
 fn kept(files: &Path, about: Attachment) -> Option<LoggedFile> {
     let mut bytes = Vec::new();
     let file = File::open(files.join(about.file.to_hex())).ok()?;

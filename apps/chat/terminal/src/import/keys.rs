@@ -1,4 +1,5 @@
-//! The nicks' keys: one file, 0600, written whole before any of its keys is used.
+//! Stores the keys of imported nicks in one file with mode 0600. The file is written completely
+//! before any key in it is used.
 
 use outvote::KeyPair;
 use outvote_command::failure::Failure;
@@ -12,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
-/// Nothing prints it: the secret is in it.
+/// One entry of the key file. It does not implement `Debug`, because it contains the secret key.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NickKey {
@@ -21,7 +22,7 @@ struct NickKey {
     registered: bool,
 }
 
-/// A key for each nick.
+/// The signing keys that imports have created, by nick.
 pub(super) struct NickKeys {
     path: PathBuf,
     entries: BTreeMap<String, NickKey>,
@@ -29,7 +30,8 @@ pub(super) struct NickKeys {
 }
 
 impl NickKeys {
-    /// Reads the file; no file is no keys. One that others can read is refused, as any key file.
+    /// Reads the key file. A missing file means no keys. Like any key file, it is rejected if other
+    /// users can read it.
     pub(super) fn load(path: &Path) -> Result<Self, Failure> {
         let mut keys = Self { path: path.into(), entries: BTreeMap::new(), pairs: BTreeMap::new() };
         let Some(text) = files::read_secret(path)? else { return Ok(keys) };
@@ -48,7 +50,7 @@ impl NickKeys {
         Ok(keys)
     }
 
-    /// Makes and saves the keys that are missing.
+    /// Generates and saves a key for each name that has none.
     pub(super) fn make<'n>(&mut self, names: impl Iterator<Item = &'n String>) -> Result<(), Failure> {
         let mut is_new = false;
         for nick in names {
@@ -66,7 +68,7 @@ impl NickKeys {
         if is_new { self.save() } else { Ok(()) }
     }
 
-    /// Remembers that these have their names, for later imports.
+    /// Records that these nicks are registered, for later imports.
     pub(super) fn mark_registered(&mut self, nicks: &[String]) -> Result<(), Failure> {
         let mut changed = false;
         for nick in nicks {
@@ -78,13 +80,13 @@ impl NickKeys {
         if changed { self.save() } else { Ok(()) }
     }
 
-    /// The key of a name, if an import made one.
+    /// Returns the public key that an import created for this name, if any.
     pub(super) fn public_key(&self, name: &str) -> Option<PublicKey> {
         self.pairs.get(name).map(|pair| pair.public_key())
     }
 
-    /// All keys that imports made, with the time from which a person uses one, in microseconds
-    /// since the Unix epoch.
+    /// Returns all keys that imports created. Each comes with the time at which a person adopted
+    /// it, in microseconds since the Unix epoch, or `u64::MAX` if nobody has.
     pub(super) fn used_by_imports(&self, identities: &Identities) -> BTreeMap<PublicKey, u64> {
         let adopted_us = |name: &String| {
             let made = identities.path(name).metadata().and_then(|file| file.modified()).ok()?;
@@ -94,7 +96,7 @@ impl NickKeys {
         keys.map(|(name, pair)| (pair.public_key(), adopted_us(name).unwrap_or(u64::MAX))).collect()
     }
 
-    /// What signs for each.
+    /// Returns the key pair of each nick.
     pub(super) fn signers(&self) -> BTreeMap<String, Arc<KeyPair>> {
         self.pairs.clone()
     }
@@ -102,7 +104,7 @@ impl NickKeys {
     fn save(&self) -> Result<(), Failure> {
         let text = serde_json::to_string_pretty(&self.entries).map_err(Failure::failed)?;
         if text.len() as u64 > files::SECRETS_BYTES_MAX {
-            // It could be written and never be read again.
+            // A larger file could be written, but `load` would reject it.
             return Err(Failure::usage(format!(
                 "{} nicks are more than {} may hold: import fewer logs into this home",
                 self.entries.len(),
@@ -113,8 +115,9 @@ impl NickKeys {
     }
 }
 
-/// Makes the key that an import has for this name an identity of its own, if there is none yet:
-/// people who bring in their log before they register are still themselves. Says whether it did.
+/// Turns the key that an import created for this name into a normal identity, unless one exists.
+/// Users who import their log before registering thus keep their name. Returns true if a key was
+/// adopted.
 pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, Failure> {
     let identities = Identities::of(folder);
     if identities.path(name).exists() {
@@ -125,12 +128,12 @@ pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, Failure> {
     identities.save(name, pair)
 }
 
-/// Where the keys are.
+/// Returns the path of the key file.
 pub(super) fn file(folder: &HomeFolder) -> PathBuf {
     folder.path().join("client/import/nicks.json")
 }
 
-/// The pair, if its public half fits.
+/// Decodes a key pair. Returns `None` unless the stored public key matches the secret.
 fn pair_of(entry: &NickKey) -> Option<KeyPair> {
     let mut seed = [0; 32];
     hex::decode_to_slice(&entry.secret, &mut seed).ok()?;

@@ -100,7 +100,7 @@ pub(super) struct Import {
 
 impl Import {
     pub(super) fn run(self, speaker: Speaker, output: Output) -> Result<(), Failure> {
-        // Signing for thousands of nicks must not hold up the links.
+        // Use two threads, so that signing for thousands of nicks does not stall the connections.
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
@@ -312,18 +312,19 @@ impl Import {
     }
 }
 
-/// What an import is about to do.
+/// The plan of an import, with the keys and the summary that belong to it.
 struct Planned {
     plan: ImportPlan,
     names: Names,
     summary: Summary,
-    /// Who lets the nicks in, if the room is a closed one.
+    /// The name and key of the user who invites the nicks, if the room is private.
     inviter: Option<(String, Arc<KeyPair>)>,
 }
 
 /// The messages of each file that are not in the room yet.
 fn new_messages(logs: Logs, mut posted: Posted) -> Vec<Vec<Message>> {
-    // A nick is the same person however its accents were typed.
+    // Normalise each nick, so that different Unicode encodings of an accent refer to the same
+    // person.
     let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };
     let new_of = |(file, messages)| {
         let has_twelve_hours = logs.twelve_hours.contains(&file);

@@ -1,4 +1,4 @@
-//! Under which name each nick of the logs speaks here, and with which key.
+//! Assigns a chat name and a key to each nick in the imported logs.
 
 use super::keys::NickKeys;
 use crate::answers::misfit;
@@ -13,24 +13,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
-/// Names that are asked for at once at most.
+/// The maximum number of concurrent name lookups.
 const ASKED_AT_ONCE: usize = 64;
-/// Names that are tried for one nick at most.
+/// The maximum number of alternative names to try for one nick.
 const ATTEMPTS_MAX: u32 = 100;
 
-/// The names of the people in the logs.
+/// The chat names assigned to the nicks in the logs.
 #[derive(Default)]
 pub(super) struct Names {
-    /// Of each nick.
+    /// The chat name of each nick.
     pub(super) of_nicks: BTreeMap<String, String>,
-    /// Those that are registered already, with a key of this home.
+    /// The names that are already registered to a key in this directory.
     pub(super) registered: BTreeSet<String>,
-    /// The keys that people at this terminal registered themselves.
+    /// The keys of local users who registered one of these names themselves.
     pub(super) own: BTreeMap<String, Arc<KeyPair>>,
 }
 
 impl Names {
-    /// Finds a name for each nick: its own if it is free, otherwise `oak (log)`.
+    /// Finds a name for each nick: the nick itself if it is available, and otherwise a variant such
+    /// as `oak (log)`.
     pub(super) async fn find(
         reader: &Reader,
         identities: &Identities,
@@ -47,7 +48,8 @@ impl Names {
                 let reader = reader.clone();
                 asked.spawn(async move { (holder_of(&reader, &name).await, name, nick, attempt) });
             }
-            // In the order of the nicks, so that the same logs give the same names.
+            // Process the responses in nick order, so that the same logs always produce the same
+            // names.
             let mut answers = asked.join_all().await;
             answers.sort_by(|one, other| one.2.cmp(&other.2));
             for (holder, name, nick, attempt) in answers {
@@ -76,7 +78,7 @@ impl Names {
     }
 }
 
-/// The key that somebody at this terminal has for a name.
+/// Returns the key of the local identity with this name, if there is one.
 fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, Failure> {
     if !identities.path(name).exists() {
         return Ok(None);
@@ -84,7 +86,7 @@ fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, 
     Ok(identities.key_if_any(Some(name))?.map(|(_, key)| key))
 }
 
-/// Whose a name is.
+/// Returns the key to which a name is registered, if any.
 async fn holder_of(reader: &Reader, name: &str) -> Result<Option<PublicKey>, Failure> {
     match reader.ask(&ChatQuestion::IdentityByName { name: name.into() }).await {
         Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.key)),

@@ -1,4 +1,4 @@
-//! What an import is about to do, and what it did.
+//! Describes an import's plan and its result.
 
 use super::audience::Audience;
 use super::logs::Logs;
@@ -12,31 +12,31 @@ use outvote_command::output::Output;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Names that a sentence lists at most.
+/// The maximum number of names in a printed list.
 const NAMES_SHOWN: usize = 10;
 
-/// What an import is about to do.
+/// A summary of the planned import.
 #[derive(Default)]
 pub(super) struct Summary {
     room: String,
     audience: Audience,
-    /// Who opens the room, if there is none.
+    /// The owner of the room, if the import has to create it.
     pub(super) owner: Option<String>,
-    /// Who posts all lines, if the nicks do not.
+    /// The user who posts all messages, if the nicks do not get their own keys.
     pub(super) importer: Option<String>,
     messages: u64,
     nicks: usize,
     new: u64,
     events: u64,
     unread: u64,
-    /// Nicks that somebody else has, with the names that stand for them.
+    /// The nicks whose names are already taken, with their replacement names.
     renamed: BTreeMap<String, String>,
-    /// Names that are taken for good.
+    /// The names that the import will register permanently.
     new_names: Vec<String>,
 }
 
 impl Summary {
-    /// What the logs hold.
+    /// Creates a summary with the counts from the parsed logs.
     pub(super) fn new(room: &str, audience: &Audience, logs: &Logs) -> Self {
         let messages = || logs.messages.iter().flatten();
         Self {
@@ -50,7 +50,7 @@ impl Summary {
         }
     }
 
-    /// What of it is to be sent.
+    /// Adds the number of new messages, and the names under which they will be posted.
     pub(super) fn add_plan(&mut self, plan: &ImportPlan, names: &Names) {
         let renamed = names.of_nicks.iter().filter(|(nick, name)| nick != name);
         self.renamed = renamed.map(|(nick, name)| (nick.clone(), name.clone())).collect();
@@ -58,7 +58,7 @@ impl Summary {
         self.new_names = plan.new_nicks().to_vec();
     }
 
-    /// What is about to happen, in words.
+    /// Describes the planned import for the user.
     pub(super) fn plan(&self) -> String {
         let room = &self.room;
         let already = self.messages - self.new;
@@ -132,13 +132,13 @@ impl Summary {
     }
 }
 
-/// An import that has run.
+/// The result of an import that was not a dry run.
 #[derive(Default)]
 pub(super) struct Run {
     pub(super) outcome: Outcome,
-    /// The key that ordered it, if there was anything to send.
+    /// The public key of the session that sent the requests, if there was anything to send.
     pub(super) session: Option<String>,
-    /// Whether an earlier one had been interrupted.
+    /// True if an earlier import had been interrupted.
     pub(super) resumed: bool,
     pub(super) seconds: f64,
 }

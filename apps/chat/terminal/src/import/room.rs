@@ -1,4 +1,4 @@
-//! What stands in the room that is imported into.
+//! Reads the existing messages of the target room, so that the import can skip duplicates.
 
 use crate::pages::Pages;
 use crate::reader::Reader;
@@ -15,23 +15,24 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// Deleted messages whose receipts are asked for at once, and how long: of one that is in no log
-/// none comes.
+/// How many receipts of deleted messages are requested at once, and the timeout for each. No
+/// receipt arrives for a message that is in none of the logs.
 const ASKED_AT_ONCE: usize = 16;
 const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
 
-/// A room that is there.
+/// The contents of an existing room.
 #[derive(Default)]
 pub(super) struct Found {
-    /// Its messages.
+    /// The messages that are already in the room.
     pub(super) posted: Posted,
-    /// Whether people have to be let in before they speak there.
+    /// True if users must be invited before they can post.
     pub(super) is_closed: bool,
-    /// The places of the importer's messages that were deleted, where replicas conceal them.
+    /// The block and position of each deleted message of the importer, whose text the replicas
+    /// conceal.
     pub(super) deleted: Vec<(Sequence, u32)>,
 }
 
-/// The nicks would be refused there.
+/// Returns the error for a private room in which the nicks' messages would be rejected.
 pub(super) fn is_for_others(room: &str) -> Failure {
     Failure::usage(format!(
         "the room {} is for invited people, and each nick has to be let in: ask one of its owners or moderators to import this",
@@ -53,7 +54,7 @@ pub(super) async fn read(
             (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
             _ => None,
         };
-        // The nicks would be refused line by line: better to say so before.
+        // Fail now, instead of having every message rejected individually.
         if role < Some(Role::Moderator) {
             return Err(is_for_others(room));
         }
@@ -89,8 +90,9 @@ pub(super) async fn read(
     Ok(Found { posted, is_closed, deleted })
 }
 
-/// Takes out of the plan what was posted at these places and deleted since. Replicas do not say
-/// what that was, and prove it to somebody who knows.
+/// Removes from the plan the messages that were posted at these positions and later deleted.
+/// Replicas do not reveal their text, but they issue a receipt to a client that supplies the
+/// matching payload.
 pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
     for some in deleted.chunks(ASKED_AT_ONCE) {
         if plan.messages() == 0 {
@@ -109,7 +111,7 @@ pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan
     }
 }
 
-/// What a message said that was taken away, by its receipt: no import brings it back.
+/// Recovers a deleted message's text from its receipt, so that the import does not post it again.
 async fn words_of_hidden(reader: &Reader, message: &MessageItem) -> Option<String> {
     let client = &reader.client;
     let receipt = client.receipt_at(reader.block(message.sequence)?, message.position).await.ok()?;

@@ -1,4 +1,5 @@
-//! Many envelopes in flight, in the files' order, until each has its outcome.
+//! Sends an import's envelopes (multi-operation requests) in order, with many in flight, until each
+//! has an outcome.
 
 use indicatif::ProgressBar;
 use outvote::{Client, ClientError, Committed, Finished, KeyPair, Nonce, Submission};
@@ -15,13 +16,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The pause before an envelope that was not taken is tried again.
+/// The delay before retrying an envelope that the client did not accept.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
-/// How often one envelope is asked for again before the import gives up; each time is a whole
-/// deadline.
+/// How many times an envelope's outcome is requested before the import gives up. Each attempt waits
+/// for a full client deadline.
 const ASK_AGAIN_MAX: u32 = 30;
 
-/// The code of a room that is there already.
+/// The error code for creating a room that already exists.
 pub(super) const ROOM_EXISTS: &str = "room-exists";
 
 /// An import that is ready to run.
@@ -29,39 +30,39 @@ pub(super) struct Import {
     pub(super) client: Client,
     pub(super) session: Arc<KeyPair>,
     pub(super) domain: Domain,
-    /// Nonce `i` is always envelope `i - 1`.
+    /// The envelopes in order. Nonce `i` always carries envelope `i - 1`.
     pub(super) envelopes: Arc<Vec<Envelope>>,
     pub(super) keys: Arc<BTreeMap<String, Arc<KeyPair>>>,
     pub(super) in_flight: usize,
 }
 
-/// What came of a run.
+/// The counters that summarise an import.
 #[derive(Debug, Default)]
 pub(super) struct Outcome {
-    /// Envelopes whose outcome is known, from the first without a gap.
+    /// The number of consecutive envelopes, from the first, whose outcome is known.
     pub(super) done: u64,
-    /// Messages that were posted.
+    /// The number of messages that were posted.
     pub(super) posted: u64,
-    /// Operations that were refused, by code.
+    /// The number of rejected operations, by error code.
     pub(super) refused: BTreeMap<String, u64>,
-    /// Outcomes that had to be asked for again after a deadline.
+    /// How often an outcome had to be requested again after a deadline.
     pub(super) asked_again: u64,
-    /// The latest block with any of it.
+    /// The latest block that contains an operation of this import.
     pub(super) reached: Sequence,
 }
 
-/// What one envelope came to.
+/// The outcome of one envelope.
 enum Fate {
     Done(Committed),
-    /// Every operation was refused, with the first one's code.
+    /// All operations were rejected. Contains the first one's error code.
     Refused(Nonce, String),
-    /// It was not taken: another one must be started in its place.
+    /// The client did not accept the submission, so it must be started again.
     NotTaken,
 }
 
 impl Import {
     pub(super) async fn run(&self, output: Output) -> Result<Outcome, Failure> {
-        // One for all of it: Ctrl-C counts also while it is not waited for.
+        // Use one signal listener for the whole loop, so that a Ctrl-C between waits is not missed.
         let mut stop = Stop::listen()?;
         let mut outcome = Outcome::default();
         let total = self.envelopes.iter().map(|envelope| envelope.operations.len() as u64).sum();
@@ -88,7 +89,8 @@ impl Import {
                 }
                 Fate::Done(committed) => count(&mut outcome, &committed),
                 Fate::Refused(_, code) if code == "already-registered" => {}
-                // A closed room is shown to its members alone. Nothing is said in it.
+                // The name belongs to a private room that only its members can see, so stop without
+                // posting.
                 Fate::Refused(_, code) if code == ROOM_EXISTS => {
                     bar.finish_and_clear();
                     outcome.refused.insert(code, 1);
@@ -98,7 +100,7 @@ impl Import {
                     *outcome.refused.entry(code).or_default() += self.operations_of(nonce);
                 }
             }
-            // Outcomes are taken in the order of the nonces, so this is the first without a gap.
+            // Outcomes are processed in nonce order, so `done` never skips an envelope.
             outcome.done += 1;
             bar.set_position(self.operations_before(outcome.done));
         }
@@ -106,8 +108,8 @@ impl Import {
         Ok(outcome)
     }
 
-    /// Whether the next of so many envelopes comes behind the one that opens the room, of which
-    /// nothing was heard yet.
+    /// Returns true if the next envelope must wait, because the previous one creates the room and
+    /// has no outcome yet.
     fn waits_for_room(&self, to_start: usize, flying: &VecDeque<Submission>) -> bool {
         let started = self.envelopes.len() - to_start;
         !flying.is_empty() && self.envelopes[..started].last().is_some_and(Envelope::opens_room)
@@ -123,22 +125,23 @@ impl Import {
         self.envelopes.get(index).map_or(0, |envelope| envelope.operations.len() as u64)
     }
 
-    /// Starts the envelope of whichever nonce comes next.
+    /// Submits the envelope that belongs to the session's next nonce.
     fn start(&self) -> Submission {
         let (session, domain) = (self.session.public_key(), self.domain);
         let (envelopes, keys) = (Arc::clone(&self.envelopes), Arc::clone(&self.keys));
         self.client.start_with(move |nonce| {
             let index = usize::try_from(nonce.0.saturating_sub(1)).unwrap_or(usize::MAX);
             let Some(envelope) = envelopes.get(index) else { return Vec::new() };
-            // An empty envelope is refused at once; it cannot come to that, since each nick got its
-            // key before.
+            // Signing cannot fail, because every nick already has a key. If it did, the empty
+            // envelope would be rejected immediately.
             envelope
                 .sign(&domain, &session, nonce, |nick| keys.get(nick).map(|pair| &**pair))
                 .unwrap_or_default()
         })
     }
 
-    /// Sends one envelope that is none of the planned ones, and gives what each operation came to.
+    /// Sends one envelope that is not among the planned ones, and returns the result of each
+    /// operation.
     pub(super) async fn send(
         &self,
         envelope: Envelope,
@@ -164,7 +167,8 @@ impl Import {
         })
     }
 
-    /// Follows a submission to its end: a deadline that passed, as while leaders die, is no end.
+    /// Waits for a submission's final outcome. It asks again after each deadline, which may pass
+    /// during a leader change.
     async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, Failure> {
         let mut finished = submission.finished().await;
         for _ in 0..ASK_AGAIN_MAX {
@@ -196,7 +200,8 @@ pub(super) fn progress_bar(output: Output, operations: u64) -> ProgressBar {
     }
 }
 
-/// Refused as a whole: by the application, which used up its nonce, or before it counted.
+/// Classifies a rejected envelope. A rejection by the application consumes the nonce, so the import
+/// continues. A rejection before execution is an error.
 fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, Failure> {
     match code.as_str() {
         "nonce-reused" | "too-far" | "invalid" => {
@@ -210,7 +215,7 @@ fn count(outcome: &mut Outcome, committed: &Committed) {
     outcome.reached = outcome.reached.max(committed.sequence);
     for result in &committed.results {
         match (&result.answer, result.kind) {
-            // A message that stands, or a name.
+            // A posted message or a registered name. Only messages are counted.
             (answer @ Answer::Done(_), ResultKind::Applied) => {
                 let is_post = matches!(ChatAnswer::parse(answer), Ok(ChatAnswer::Posted { .. }));
                 outcome.posted += u64::from(is_post);

@@ -15,7 +15,7 @@ use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
 use outvote_types::{Answer, Blob, BoundedVec, encode};
 use std::collections::VecDeque;
 
-/// Bytes that a request takes for each of its operations besides the payload, and for itself.
+/// The size reserved for encoding overhead, once per operation and once per request.
 const AROUND_BYTES: usize = 256;
 
 pub(super) fn note_deleted(count: usize) {
@@ -28,7 +28,7 @@ pub(super) fn note_deleted(count: usize) {
 }
 
 impl Import {
-    /// Posts what was planned, sealed if there is a device to do so.
+    /// Posts the planned operations, encrypting them if a `Device` is given.
     pub(super) async fn run_sealing(
         &self,
         output: Output,
@@ -76,7 +76,8 @@ async fn run(
         }
         for answer in import.send(Envelope { operations }, &mut outcome).await? {
             match answer {
-                // So are all lines behind it. A piece that is stored twice is stored once.
+                // All later messages use the same outdated key, so they are encrypted again.
+                // Resending a file piece is harmless, because storing one is idempotent.
                 Answer::Refused { code, .. } if code == "key-outdated" => break,
                 Answer::Refused { code, .. } => *outcome.refused.entry(code).or_default() += 1,
                 Answer::Done(_) => {
@@ -91,7 +92,8 @@ async fn run(
     Ok(outcome)
 }
 
-/// The same operations, with each file under a key of its own, and each text as a content.
+/// Prepares operations for an encrypted room: encrypts each file with its own key, and converts
+/// each plain post to `PostContent`.
 fn with_sealed_files(
     planned: impl Iterator<Item = PlannedOperation>,
     room: &str,

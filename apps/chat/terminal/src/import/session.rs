@@ -1,7 +1,7 @@
-//! The session that orders an import, kept on disk until all of it is through.
+//! The client session that sends an import. Its key stays on disk until the import is complete.
 //!
-//! What an interrupted import had sent may still be agreed on later. Before a room is read again,
-//! the numbers of its session are used up: then nothing of it can come any more.
+//! Requests of an interrupted import may still commit later. Before the room is read again, that
+//! session's nonces are therefore used up, so that none of its requests can execute any more.
 
 use outvote::{Client, ClientError, KeyPair, Operation, Outcome};
 use outvote_chat::ChatQuestion;
@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Requests of one session that may wait for an earlier one at most (`HOLD` of the protocol).
+/// The maximum number of a session's requests that can be held waiting for an earlier one (`HOLD`
+/// in the protocol).
 const HELD_MAX: usize = 64;
-/// How often the outcome of one of them is asked for.
+/// How many times the outcome of one such request is requested.
 const ASK_MAX: u32 = 10;
 
 #[derive(Serialize, Deserialize)]
@@ -24,14 +25,14 @@ struct Saved {
     session_key: String,
 }
 
-/// The file with the session of an import that has not ended.
+/// The file that stores the session of an unfinished import.
 pub(super) struct Unfinished {
     path: PathBuf,
     session: Option<Arc<KeyPair>>,
 }
 
 impl Unfinished {
-    /// Reads the file; no file is no such import.
+    /// Reads the file. A missing file means that no import is unfinished.
     pub(super) fn load(path: &Path) -> Result<Self, Failure> {
         let session = files::read_secret(path)?.map(|text| {
             let saved = serde_json::from_str(&text).map_err(|error| error.to_string());
@@ -46,16 +47,16 @@ impl Unfinished {
         Ok(Self { path: path.into(), session: session.transpose()?.map(Arc::new) })
     }
 
-    /// Whether an import was interrupted.
+    /// Returns true if an earlier import was interrupted.
     pub(super) const fn is_there(&self) -> bool {
         self.session.is_some()
     }
 
-    /// Waits until nothing of the interrupted import can come any more.
+    /// Uses up the interrupted session's nonces, so that none of its requests can execute later.
     pub(super) async fn settle(&mut self, client: &Client, room: &str) -> Result<(), Failure> {
         let Some(session) = self.session.clone() else { return Ok(()) };
         let old = client.open(session, None).await?;
-        // A question changes nothing, and uses up a number.
+        // An ordered query consumes a nonce without changing the state.
         let payload = Blob::new(ChatQuestion::Head { room: room.into() }.encode());
         let question: Vec<_> =
             payload.map(|payload| Operation { author: None, query: true, payload }).into_iter().collect();
@@ -75,7 +76,7 @@ impl Unfinished {
         self.end()
     }
 
-    /// A new session, on disk before anything is sent with it.
+    /// Creates a new session key, and saves it before anything is sent with it.
     pub(super) fn begin(&mut self) -> Result<Arc<KeyPair>, Failure> {
         let pair =
             KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
@@ -88,14 +89,14 @@ impl Unfinished {
         Ok(pair)
     }
 
-    /// Every outcome is known.
+    /// Deletes the session file. Call this once every outcome is known.
     pub(super) fn end(&mut self) -> Result<(), Failure> {
         self.session = None;
         std::fs::remove_file(&self.path).map_err(|error| files::cannot("remove", &self.path, &error))
     }
 }
 
-/// The pair, if its public half fits.
+/// Decodes the key pair. Returns `None` unless the stored public key matches the secret.
 fn pair_of(saved: &Saved) -> Option<KeyPair> {
     let mut seed = [0; 32];
     hex::decode_to_slice(&saved.session_secret, &mut seed).ok()?;

@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-/// The total size of the files in one import, in bytes. They are held in memory.
+/// The maximum total size of the files in one import, in bytes. They are held in memory.
 const BYTES_MAX: u64 = 256 << 20;
 /// The files that hold the messages in a folder from `chat export`, Telegram, WhatsApp or Signal.
 const IN_FOLDER: [&str; 7] = [
@@ -115,7 +115,8 @@ fn check_supported(format: Format, name: &str, start: &[u8]) -> Result<(), Failu
     Err(Failure::usage(format!("{name} {problem}. Nothing was sent")))
 }
 
-/// A ZIP archive stores the names of its files uncompressed.
+/// Guesses which program created a ZIP archive. This works because ZIP stores file names
+/// uncompressed.
 fn origin_of_archive(name: &str, start: &[u8]) -> &'static str {
     let names = format!("{name} {}", String::from_utf8_lossy(start));
     let has = |marks: &[&str]| marks.iter().any(|mark| names.contains(mark));

@@ -265,7 +265,8 @@ impl Chat {
     }
 }
 
-/// Different conversations have different readers, so they are never merged into one room.
+/// Selects the one chat to import. Different conversations have different readers, so they are
+/// never merged into one room.
 fn choose(mut chats: Vec<Chat>, wanted: Option<&str>, file: &str) -> Result<Chat, Failure> {
     let is_wanted = |chat: &Chat| {
         wanted.is_none_or(|wanted| {

@@ -1,4 +1,4 @@
-//! Coming into a sealed room by a link.
+//! Joins an encrypted room through an invitation link.
 
 use super::Device;
 use super::keyring::Hex;
@@ -13,11 +13,12 @@ use outvote_command::failure::Failure;
 use outvote_types::Digest;
 use std::sync::Arc;
 
-/// How often a link is redeemed while the room's key keeps changing.
+/// How many times to try redeeming a link while the room's key keeps changing.
 const TRIES: usize = 5;
 
 impl Device {
-    /// Redeems a link that stands so. It names a `title` if its room is sealed.
+    /// Redeems an invitation link with the given `status`. The link includes a `title` if its room
+    /// is encrypted.
     pub(crate) async fn come_in(
         &self,
         speaker: &Speaker,
@@ -58,12 +59,13 @@ impl Device {
         if let Some(seal) = &seal {
             let me = self.person().await?;
             match self.fetch_lists([me].into()).await {
-                // A newcomer has no lists.
+                // A rejection is expected for a new user, who has no device lists yet.
                 Err(failure) if !failure.is_rejection() => return Err(failure),
                 _ => previous = guest_mark(&seal.id, &me, self.lists(&me).number()),
             }
-            // K3: noted before, since this command may end before it has looked. A room that is
-            // believed already needs no link's word, and no link casts doubt on it.
+            // K3: record the link before redeeming it, because this command may exit before it
+            // verifies the room. A room that is already verified needs no link to vouch for it, and
+            // no link may invalidate it.
             self.keyring.update(|kept| {
                 let room = kept.room(&seal.room);
                 link_before = room.link.clone();

@@ -1,4 +1,5 @@
-//! What a device keeps for sealed rooms, in one file beside its key.
+//! The keys and verified state that a device stores for encrypted rooms, in one file next to its
+//! signing key.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat::sealed::{Checked, DecryptionKey, RoomKey, TitleLine, is_drawn_name};
@@ -13,86 +14,89 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-/// The file's JSON. Fields are only ever added.
+/// The contents of the keyring file, as JSON. For compatibility, fields are only ever added.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Kept {
-    /// The cluster in which rosters and lists were checked.
+    /// The ID of the cluster in which the rosters and device lists were verified.
     cluster: Hex,
-    /// Whose device this is, once the chat has said it.
+    /// The identity key of this device's user, once it is known.
     person: Hex,
-    /// This device's own, the newest last.
+    /// This device's decryption keys, newest last.
     pub(super) secrets: Vec<OwnSecret>,
-    /// The sealed rooms, by their names in the log.
+    /// The encrypted rooms, by the names under which replicas know them.
     pub(super) rooms: BTreeMap<String, KeptRoom>,
-    /// The public rooms that were used here. A room stays public.
+    /// The public rooms that this device has used. A public room never becomes private.
     pub(super) public: BTreeSet<String>,
-    /// Each person's lists of devices as far as they are checked, by key.
+    /// Each user's verified device lists, by the user's key.
     pub(super) lists: BTreeMap<String, Hex>,
     /// K13: the verified names, by key in hexadecimal.
     pub(super) names: BTreeMap<String, String>,
-    /// What the links that were made here are for, by key.
+    /// The labels of invitation links that this device created, by the link's key.
     pub(super) labels: BTreeMap<String, String>,
-    /// The index behind the last entry of the notebook that was read.
+    /// The index of the first unread entry in the notebook, which synchronises the user's devices.
     pub(super) notebook: u64,
-    /// The notes that all own devices have, by kind and room.
+    /// The notes that are already synchronised between the user's devices, by kind and room.
     pub(super) noted: BTreeMap<String, Hex>,
 }
 
-/// The secret half of an encryption key.
+/// The secret half of one of this device's encryption keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct OwnSecret {
     secret: Hex,
-    /// When it was made, microseconds since the Unix epoch.
+    /// The creation time, in microseconds since the Unix epoch.
     pub(super) made_us: u64,
-    /// Whether the chat was seen to have it.
+    /// True once the replicas have been seen to list the public half.
     pub(super) is_set: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct KeptRoom {
-    /// What is typed for a room whose name in the log is random.
+    /// The local name that the user types for a room whose ID is random.
     pub(super) name: Option<String>,
-    /// Whether that name was used here: from then on it stays.
+    /// True once the user has used the local name, after which it is not reassigned automatically.
     pub(super) is_typed: bool,
-    /// The title line that counts, and its index.
+    /// The room's current title entry, and that entry's index.
     title: Hex,
-    /// The room keys, by their rotations' ids.
+    /// The room keys, by the ID of the rotation that introduced each.
     keys: BTreeMap<String, Hex>,
-    /// The lowest index at which it was seen sealed. Once it is known to be, it stays so.
+    /// The lowest entry index from which the room is known to be encrypted. Once set, it is never
+    /// cleared.
     pub(super) since: Option<u64>,
-    /// K3: whether it was opened here.
+    /// K3: true if this device created the room.
     pub(super) is_own: bool,
-    /// K3: the link by which this device came, and who made it by the link's word.
+    /// K3: the key of the link through which this device joined, and the inviter that the link
+    /// names.
     pub(super) link: Hex,
     /// K3: the founder of an ID-named room, as verified before the chat moved to a new cluster.
     pub(super) founder: Hex,
     pub(super) progress: Progress,
 }
 
-/// How far a room's log was taken. All of it can be had again.
+/// How much of a room's key history has been processed. All of this can be fetched again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Progress {
-    /// The rotations that are checked, and how many they are.
+    /// The verified key rotations. `rotations` is their number.
     pub(super) checked: Hex,
     pub(super) rotations: u64,
     /// The number of rotations whose names are stored. Older versions stored none.
     pub(super) named: u64,
-    /// The number of the oldest key that this person may have.
+    /// The number of the oldest room key that this user is entitled to.
     pub(super) first_key: u64,
-    /// The room's count of shares when all were taken.
+    /// The room's count of key shares when this device last fetched them all.
     pub(super) shares: u64,
-    /// Its count of requests, and that of the keys here, when all were answered that could be.
+    /// The room's count of key requests, and this device's count of keys, when it last answered all
+    /// the requests that it could.
     pub(super) answered: (u64, usize),
-    /// The newest rotation behind which a title was found.
+    /// The number of the newest rotation after which a title entry was found.
     pub(super) titled: u64,
-    /// When this device asked for keys, and for which, unless some were shared since.
+    /// The time and the key range of this device's last key request. Cleared when some keys arrive.
     pub(super) asked: Option<(u64, u64, u64)>,
 }
 
-/// Something in its canonical encoding.
+/// A value in its canonical encoding, as hexadecimal text.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Hex(String);
 
@@ -159,7 +163,7 @@ impl KeptRoom {
         self.title.read::<(TitleLine, u64)>().map(|(line, _)| line)
     }
 
-    /// Whether a title line at this index goes before the one that is known.
+    /// Returns true if a title entry at this index supersedes the known title.
     pub(super) fn is_newer_title(&self, line: &TitleLine, index: u64) -> bool {
         self.title.read::<(TitleLine, u64)>().is_none_or(|(old, at)| (old.number, at) < (line.number, index))
     }
@@ -175,7 +179,7 @@ impl KeptRoom {
     }
 }
 
-/// The file, and what it said last.
+/// The keyring file, with a cached copy of its contents.
 pub(crate) struct Keyring {
     path: PathBuf,
     cluster: Digest,
@@ -195,27 +199,28 @@ impl Keyring {
         self.read(|kept| kept.person.read())
     }
 
-    /// No key changes its person. It can be asked for again, so it need not be written.
+    /// Records this device's user, which never changes. Write errors are ignored, because the user
+    /// can be queried again.
     pub(crate) fn note_person(&self, person: &PublicKey) {
         let _ = self.update(|kept| kept.person = Hex::of(person));
     }
 
-    /// How many keys of a room are here.
+    /// Returns how many of a room's keys this device has.
     pub(crate) fn key_count(&self, room: &str) -> usize {
         self.room(room, KeptRoom::key_count)
     }
 
-    /// What the link with this key is for, if it was made here.
+    /// Returns the label of an invitation link, if this device created the link.
     pub(crate) fn label(&self, link: &PublicKey) -> Option<String> {
         self.read(|kept| kept.labels.get(&link.to_hex()).cloned())
     }
 
-    /// Looks at what is known.
+    /// Calls `look` with the cached contents.
     pub(super) fn read<T>(&self, look: impl FnOnce(&Kept) -> T) -> T {
         look(&self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The same for one room.
+    /// Calls `look` with the cached data of one room.
     pub(super) fn room<T>(&self, room: &str, look: impl FnOnce(&KeptRoom) -> T) -> T {
         self.read(|kept| look(kept.rooms.get(room).unwrap_or(&KeptRoom::default())))
     }

@@ -1,4 +1,4 @@
-//! People's devices as far as their signatures are checked here (K2, K6).
+//! Fetches users' device lists, and verifies their signatures (K2, K6).
 
 use super::Device;
 use super::keyring::Hex;
@@ -18,20 +18,21 @@ fn supersedes(chain: &Chain, known: &Chain) -> bool {
 }
 
 impl Device {
-    /// What is known of one person.
+    /// Returns the locally verified device lists of one user.
     pub(super) fn lists(&self, person: &PublicKey) -> Chain {
         let known = self.keyring.read(|kept| kept.lists.get(&person.to_hex()).and_then(Hex::read));
         known.unwrap_or_else(|| Chain::new(*person))
     }
 
-    /// What is known of everybody.
+    /// Returns the locally verified device lists of all known users.
     pub(super) fn chains(&self) -> Chains {
         let chains: Vec<Chain> =
             self.keyring.read(|kept| kept.lists.values().filter_map(Hex::read).collect());
         chains.into_iter().map(|chain| (chain.person(), chain)).collect()
     }
 
-    /// The name of the other one in a sealed direct room, if nothing can be wrapped for them.
+    /// Returns the name of a participant in an encrypted direct message room who has no encryption
+    /// key on any device.
     pub(crate) async fn sleeper(&self, room: &str) -> Option<String> {
         let is_asleep =
             |person| self.lists(person).listed().all(|(_, known)| known.encryption_key == [0; 32]);
@@ -41,7 +42,7 @@ impl Device {
         is_asleep(&seat.person).then(|| seat.name.clone())
     }
 
-    /// Brings what is known of these people up to date.
+    /// Fetches and verifies any new device lists of these users.
     pub(super) async fn fetch_lists(&self, people: BTreeSet<PublicKey>) -> Result<(), Failure> {
         let (mut wanted, mut done): (Vec<Chain>, _) =
             (people.iter().map(|one| self.lists(one)).collect(), Vec::new());
@@ -53,7 +54,7 @@ impl Device {
             else {
                 return Err(misfit());
             };
-            // A long answer is cut.
+            // The replicas truncate long responses, so count the chains that arrived completely.
             let (mut whole, mut has_moved) = (0, false);
             for (chain, told) in wanted.iter_mut().zip(&people) {
                 let before = chain.number();

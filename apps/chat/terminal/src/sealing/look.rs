@@ -1,4 +1,5 @@
-//! Takes a room's rotations in their order (K1), with the keys and the title that they bring.
+//! Verifies a room's key rotations in order (K1), and stores the room keys and the title that come
+//! with them.
 
 use super::Device;
 use super::keyring::{Hex, Kept, KeptRoom, OwnSecret};
@@ -12,14 +13,14 @@ use outvote_chat::{ChatAnswer, ChatQuestion, RoomName};
 use outvote_command::failure::Failure;
 use outvote_types::{BoundedVec, PublicKey, Sequence};
 
-/// Rotations behind which a title is looked for at most.
+/// How many of the newest rotations are searched for a title.
 const TITLED_WITHIN: u64 = 8;
-/// How often a roster is asked for whose people keep changing their keys.
+/// How many times a roster is fetched while its members keep changing their keys.
 const PLANS_TRIED: usize = 3;
 /// Every warning about a lie contains this, which distinguishes it from a refusal.
 const NOT_SENT: &str = "Nothing more is sent to this room";
 
-/// Replicas that answered at different moments.
+/// Returns the retryable error for responses that reflect different points in time.
 pub(super) fn behind() -> Failure {
     Failure::pending("the replicas show an earlier state than they did before: try again")
 }
@@ -57,8 +58,8 @@ impl Kept {
 }
 
 impl Device {
-    /// How these rooms stand; without any, all of this person's. Those that are not sealed, or not
-    /// theirs, are left out.
+    /// Queries the encryption status of these rooms, or of all the user's rooms if `rooms` is
+    /// empty. Rooms that are not encrypted, or that the user is not in, are omitted.
     pub(super) async fn seals(&self, rooms: &[&str]) -> Result<(Vec<Seal>, Sequence), Failure> {
         let asked = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
         match self.reader.ask(&ChatQuestion::Seals { rooms: asked }).await {
@@ -68,18 +69,18 @@ impl Device {
                 Ok((seals, sequence))
             }
             Ok(_) => Err(misfit()),
-            // Older rules do not know the question.
+            // Older rules versions do not know this query.
             Err(failure) if failure.is_rejection() => Ok((Vec::new(), Sequence(0))),
             Err(failure) => Err(failure),
         }
     }
 
-    /// The rotations that are checked here.
+    /// Returns the room's rotations that this device has verified.
     pub(crate) fn checked(&self, room: &str) -> Checked {
         self.keyring.room(room, |kept| kept.progress.checked.read()).unwrap_or_else(|| Checked::new(room))
     }
 
-    /// Catches up with all of this person's sealed rooms.
+    /// Brings the keys, titles and local names of all the user's encrypted rooms up to date.
     pub(crate) async fn look_at_all(&self) -> Result<Vec<Seal>, Failure> {
         let (seals, _) = self.seals(&[]).await?;
         for seal in &seals {
@@ -97,14 +98,15 @@ impl Device {
         Ok(seals)
     }
 
-    /// As [`Device::catch_up`]. What was said before a lie can still be read.
+    /// Like [`Device::catch_up`], but only warns about a lie, so that earlier messages stay
+    /// readable.
     pub(super) async fn catch_up_to_read(&self, seal: &Seal) -> Result<(), Failure> {
         match self.catch_up(seal).await {
             Err(failure) if failure.to_string().contains(NOT_SENT) => {
                 self.warn(&seal.room, &failure);
                 Ok(())
             }
-            // Put out of it a moment ago.
+            // The user was removed from the room a moment ago.
             Err(failure) if failure.is_rejection() => Ok(()),
             done => done.map(drop),
         }
@@ -126,7 +128,7 @@ impl Device {
         self.tell_once(room, &format!("{}: {lie}", escape_name(room)));
     }
 
-    /// Takes all that has happened to a room's keys up to this answer.
+    /// Processes all of a room's key rotations and key shares up to the state in `seal`.
     pub(super) async fn catch_up(&self, seal: &Seal) -> Result<Checked, Failure> {
         let room = &*seal.room;
         let state = |kept: &KeptRoom| (kept.progress.rotations, kept.key_count(), kept.title().is_some());
@@ -199,7 +201,8 @@ impl Device {
         Ok(checked)
     }
 
-    /// At least one rotation behind `after`, with what was wrapped for `reader`.
+    /// Fetches at least one rotation after number `after`, with the room keys that were wrapped for
+    /// `reader`.
     pub(super) async fn rotations(
         &self,
         room: &str,
@@ -219,7 +222,7 @@ impl Device {
         self.fetch_lists(people).await
     }
 
-    /// Keeps the keys of the rotations behind `after` that these secrets open.
+    /// Stores the room keys that `secrets` can unwrap from the rotations after number `after`.
     pub(super) fn unwrap_keys(
         &self,
         room: &str,
@@ -234,7 +237,8 @@ impl Device {
         self.keep_keys(room, checked, keys.collect())
     }
 
-    /// Keeps what was shared with `reader` behind the share `after`; says whether there was any.
+    /// Stores the room keys that were shared with `reader` after share number `first`. Returns true
+    /// if there were any such shares.
     pub(super) async fn take_shares(
         &self,
         room: &str,
@@ -259,7 +263,8 @@ impl Device {
         }
     }
 
-    /// K9: only the key counts that all members were promised.
+    /// K9: stores only keys that match their rotation's commitment, which is the same for all
+    /// members.
     fn keep_keys(&self, room: &str, checked: &Checked, keys: Vec<(u64, RoomKey)>) -> Result<(), Failure> {
         self.keyring.cache(|kept| {
             for (number, key) in keys {
@@ -272,7 +277,8 @@ impl Device {
         })
     }
 
-    /// K3: the room is the one that was opened here, or the one that the link was made for.
+    /// K3: verifies that the room is the one that this device created, or the one for which its
+    /// invitation link was made.
     async fn check_beginning(&self, room: &str, checked: &Checked) -> Result<(), Failure> {
         let (is_own, link) = self.keyring.room(room, |kept| (kept.is_own, kept.link()));
         if is_own {
@@ -285,7 +291,8 @@ impl Device {
         Ok(())
     }
 
-    /// Who would get the next key, and how far the state had come.
+    /// Fetches and verifies the roster that would receive the next room key. Also returns the block
+    /// at which the replicas responded.
     pub(crate) async fn plan(&self, room: &str, checked: &Checked) -> Result<(Plan, Sequence), Failure> {
         for _ in 0..PLANS_TRIED {
             let (ChatAnswer::Roster { next }, sequence) =
@@ -310,13 +317,13 @@ impl Device {
         Err(behind())
     }
 
-    /// Reads the first entries behind the newest rotations, until a title stands there.
+    /// Searches for the room's title in the first entries after each of the newest rotations.
     pub(super) async fn find_title(&self, room: &str, checked: &Checked) -> Result<(), Failure> {
         let newest = checked.number();
         for number in (newest.saturating_sub(TITLED_WITHIN) + 1..=newest).rev() {
             let Some(rotation) = checked.key(number).filter(|_| !room.starts_with('@')) else { break };
             let (is_found, has_key) = self.keyring.room(room, |kept| {
-                // A guest's title has no number, and may be an old one.
+                // A title taken from an invitation link has no number, and may be outdated.
                 let is_numbered = kept.title().is_some_and(|title| title.number > 0);
                 (kept.progress.titled >= number && is_numbered, kept.key(&rotation.id).is_some())
             });

@@ -1,11 +1,11 @@
-//! Sealed rooms. Commands see none of it: all that they read passes `open`, and all that they send
-//! passes `send`.
+//! End-to-end encryption of rooms, which the code calls sealing. It is transparent to commands:
+//! everything they read passes through `open`, and everything they send through `send`.
 //!
-//! `keyring` is what this device keeps, `lists` and `look` check what replicas say of devices and
-//! rosters, `write` seals, `unsent` is what waits for that, and `names` is what people type for a
-//! room whose name in the log is random. `tend` does what nobody asks for: this device's encryption
-//! key, and `share`, the room keys that others lack. `notebook` keeps one's own devices alike,
-//! and `guest` comes in by a link.
+//! `keyring` stores this device's keys. `lists` and `look` verify the device lists and rosters that
+//! replicas report. `write` encrypts, `unsent` queues operations until then, and `names` maps typed
+//! names to random room IDs. `tend` does background maintenance: it renews this device's encryption
+//! key, and uses `share` to send room keys to devices that lack them. `notebook` synchronises the
+//! user's devices, and `guest` joins through a link.
 
 mod admit;
 mod freshness;
@@ -38,10 +38,10 @@ use outvote_command::failure::Failure;
 use outvote_types::PublicKey;
 use std::sync::Arc;
 
-/// The first rules that know sealed rooms.
+/// The first rules version that supports encrypted rooms.
 const SEALING_RULES: u16 = 5;
 
-/// This terminal under one name.
+/// This client as one of a user's devices, with its signing key and keyring.
 pub(crate) struct Device {
     reader: Reader,
     keys: Arc<KeyPair>,
@@ -49,12 +49,12 @@ pub(crate) struct Device {
 }
 
 impl Device {
-    /// None for a reader without a name.
+    /// Returns the reader's device, or `None` if the reader has no user.
     pub(crate) fn of(reader: &Reader) -> Option<Self> {
         Some(Self { keys: reader.keys.clone()?, keyring: reader.keyring.clone()?, reader: reader.clone() })
     }
 
-    /// The speaker's, who must have a name.
+    /// Returns the current user's device. Fails if there is no user.
     pub(crate) async fn speaking(speaker: &Speaker) -> Result<Self, Failure> {
         speaker.sender()?;
         Self::of(&speaker.reader().await?).ok_or_else(nobody)
@@ -72,7 +72,8 @@ impl Device {
         Ok(self.reader.person().await?.unwrap_or(self.key()))
     }
 
-    /// Whether the chat knows sealed rooms. Once it did, no replica's word changes that.
+    /// Returns true if the chat supports encrypted rooms. Once this device has seen that it does,
+    /// replicas cannot downgrade it by claiming otherwise.
     pub(crate) async fn can_seal(&self) -> Result<bool, Failure> {
         let was_awake = self.keyring.read(|kept| kept.secrets.iter().any(|secret| secret.is_set));
         Ok(was_awake || self.reader.rules().await? >= SEALING_RULES)

@@ -1,5 +1,6 @@
-//! What people type for a room whose name in the log is random: the title that it had when this
-//! device met it. Once used it stays, so that scripts go on and no later room takes it over.
+//! Local names for encrypted rooms, which replicas know only by a random ID. A room's local name is
+//! the title that it had when this device first saw it. Once used, the name stays fixed, so that
+//! scripts keep working and no later room can take it over.
 
 use super::Device;
 use super::keyring::{Kept, KeptRoom, Keyring};
@@ -14,17 +15,18 @@ use outvote_command::output::note;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Behind a name, this means the room that is called so in the log.
+/// The suffix that selects the room that replicas know by this name, instead of an encrypted room
+/// with the same local name.
 const IN_LOG: &str = "~open";
-/// Digits that tell a room from another one of its title.
+/// How many digits of its ID distinguish a room from another with the same title.
 const TAG_DIGITS: usize = 4;
 
-/// The sealed rooms' names at one moment, by their names in the log.
+/// A snapshot of the encrypted rooms' local names, by room ID.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Names(BTreeMap<String, String>);
 
 impl Names {
-    /// What is typed for a room.
+    /// Returns the name that the user types for a room.
     pub(crate) fn of(&self, room: &str) -> String {
         match self.0.get(room) {
             Some(name) => name.clone(),
@@ -33,7 +35,7 @@ impl Names {
         }
     }
 
-    /// The room that is typed so.
+    /// Returns the ID of the room that a typed name refers to.
     pub(crate) fn room(&self, typed: &str) -> Option<String> {
         let called =
             |name: &str| self.0.iter().find(|(_, known)| *known == name).map(|(room, _)| room.clone());
@@ -41,7 +43,7 @@ impl Names {
         called(typed).or_else(|| called(&composed(typed))).or_else(in_log)
     }
 
-    /// The words with these names in place of the random ones.
+    /// Replaces the room IDs in a text with local names.
     pub(crate) fn in_words(&self, words: &str) -> String {
         self.0
             .iter()
@@ -52,7 +54,7 @@ impl Names {
         self.0.iter().fold(failure, |failure, (room, name)| failure.with(room, &escape_name(name)))
     }
 
-    /// Gives each `room` its name here, and the one in the log as `room_id`.
+    /// Replaces each `room` field with the local name, and adds the ID as `room_id`.
     pub(crate) fn in_json(&self, value: &mut Value) {
         match value {
             Value::Array(values) => values.iter_mut().for_each(|value| self.in_json(value)),
@@ -81,23 +83,25 @@ impl Keyring {
         })
     }
 
-    /// The room that is typed so, if that is known without a question.
+    /// Resolves a typed room name, if that is possible without querying the replicas.
     pub(crate) fn known_room(&self, typed: &str) -> Option<String> {
         let is_known = self.read(|kept| kept.public.contains(typed) || kept.rooms.contains_key(typed));
         self.named_room(typed).or_else(|| is_known.then(|| typed.into()))
     }
 
-    /// The room that has this name here, and keeps it from now on.
+    /// Returns the room with this local name, and marks the name as used so that it stays fixed.
     fn named_room(&self, typed: &str) -> Option<String> {
         let room = self.names().room(typed)?;
         if self.room(&room, |kept| kept.name.is_some() && !kept.is_typed) {
-            // Where that cannot be written, no other name can.
+            // A write error is harmless: if the file is not writable, the name cannot be reassigned
+            // either.
             let _ = self.update(|kept| kept.room(&room).is_typed = true);
         }
         Some(room)
     }
 
-    /// Only replicas say so: a seal, or a name such as sealed rooms have, outweighs that.
+    /// Returns true if the room is known to be public. That is only the replicas' claim, so known
+    /// encryption or a name typical of encrypted rooms overrides it.
     pub(crate) fn is_public(&self, room: &str) -> bool {
         let may_be_sealed = self.is_sealed(room) || is_direct(room) || is_drawn_name(room);
         !may_be_sealed && self.read(|kept| kept.public.contains(room))
@@ -107,7 +111,8 @@ impl Keyring {
         self.room(room, |kept| kept.since.is_some() || kept.is_own)
     }
 
-    /// The sealed titles. A title that is the room's name here is left out.
+    /// Returns the titles of the encrypted rooms. A title that equals the room's local name is
+    /// returned as empty.
     pub(crate) fn titles(&self) -> BTreeMap<String, Title> {
         self.read(|kept| {
             let titles = kept.rooms.iter().filter_map(|(room, kept)| {
@@ -119,15 +124,16 @@ impl Keyring {
         })
     }
 
-    /// The title of a sealed room.
+    /// Returns the title of an encrypted room.
     pub(crate) fn title(&self, room: &str) -> Option<Title> {
         self.room(room, |kept| kept.title()).map(|line| line.title)
     }
 
-    /// Draws the name of a new room, which is typed as `name` from now on.
+    /// Generates the random ID of a new room, and gives it the local name `name`.
     pub(crate) fn begin_room(&self, name: &str, title: Title) -> Result<String, Failure> {
         let room = hex::encode(primitives::random::<16>());
-        // In place of the name of a person, or of another room, it would lead words astray.
+        // Tag a name that looks like a user or another room's ID, or messages could go to the wrong
+        // place.
         let name = &if is_plain(name) { name.into() } else { tagged(name, &room, TAG_DIGITS) };
         self.update(|kept| {
             for (old, known) in kept.rooms.iter_mut().filter(|(_, known)| known.name.as_ref() == Some(name)) {
@@ -140,17 +146,17 @@ impl Keyring {
         Ok(room)
     }
 
-    /// Whether a room's name was drawn here, and it is not seen sealed yet.
+    /// Returns true if this device generated the room's ID but has not yet seen the room encrypted.
     pub(crate) fn is_being_opened(&self, room: &str) -> bool {
         self.room(room, |kept| kept.is_own && kept.since.is_none())
     }
 
-    /// Frees the name of a room that was left, or that did not come to be.
+    /// Frees the local name of a room that the user left, or whose creation failed.
     pub(crate) fn forget_name(&self, room: &str) -> Result<(), Failure> {
         self.update(|kept| kept.rooms.get_mut(room).into_iter().for_each(|room| room.name = None))
     }
 
-    /// That a room is public saves a question and no more, so it need not be written.
+    /// Records that a room is public. This only saves a query, so write errors are ignored.
     pub(crate) fn note_public(&self, room: &str) {
         let _ = self.update(|kept| kept.public.insert(room.into()));
     }
@@ -164,7 +170,7 @@ fn tagged(title: &str, room: &str, digits: usize) -> String {
     format!("{title}~{}", room.get(..digits).unwrap_or(room))
 }
 
-/// A name for a room that means nothing else here.
+/// Returns a local name for a room that does not collide with any other known room.
 fn free_name(kept: &Kept, listed: &BTreeSet<String>, room: &str, title: &str) -> String {
     let is_free = |name: &String| {
         let is_given = kept.rooms.values().any(|other| other.name.as_ref() == Some(name));
@@ -176,7 +182,7 @@ fn free_name(kept: &Kept, listed: &BTreeSet<String>, room: &str, title: &str) ->
 }
 
 impl Device {
-    /// Names those of these rooms whose titles are known by now.
+    /// Assigns local names to those of these rooms whose titles are now known.
     pub(super) async fn name_rooms(&self, rooms: &[&str]) -> Result<(), Failure> {
         let lacks =
             |room: &&str| self.keyring.room(room, |kept| kept.name.is_none() && kept.title().is_some());
@@ -185,7 +191,7 @@ impl Device {
         if rooms.is_empty() {
             return Ok(());
         }
-        // Asking for a room by this title would tell it to the replicas.
+        // List all rooms, because querying one by its title would reveal the title to the replicas.
         let listed = rooms::listed(&self.reader).await?.into_iter().map(|view| view.room).collect();
         let mut second = Vec::new();
         self.keyring.cache(|kept| {
@@ -196,8 +202,8 @@ impl Device {
                 }
                 let title = kept.room(room).title().map(|line| line.title.title).unwrap_or_default();
                 let name = free_name(kept, &listed, room, &title);
-                // Whoever invites first to a room of some title gets no words that are meant for
-                // the second.
+                // Also tag an earlier room with this title whose name is still unused. Otherwise
+                // whoever invites the user first would receive messages meant for the second room.
                 let is_rival = |(other, known): &(&String, &mut KeptRoom)| {
                     *other != room && !known.is_typed && known.name.as_ref() == Some(&title)
                 };
@@ -220,8 +226,7 @@ impl Device {
         Ok(())
     }
 
-    /// The sealed room that is typed so, by its name here or by its title; none if that is no such
-    /// room's.
+    /// Resolves a local name or title to an encrypted room. Returns `None` if no such room matches.
     pub(crate) async fn sealed_room(&self, typed: &str) -> Result<Option<String>, Failure> {
         self.look_at_all().await?;
         let (names, title) = (self.keyring.names(), composed(typed));
@@ -236,7 +241,8 @@ impl Device {
         let in_log = rooms::listed(&self.reader).await?.into_iter().find(|view| view.room == title);
         match (&titled[..], in_log) {
             ([room], None) => Ok(Some((*room).clone())),
-            // Whoever invites somebody cannot take a name over that they use.
+            // Prefer the existing private room, so that an inviter cannot take over a name that the
+            // user already uses.
             (_, Some(view)) if view.access != Access::Public => Ok(None),
             (_, in_log) => {
                 let others = in_log.map(|view| format!("{}{IN_LOG}", view.room));
@@ -247,7 +253,8 @@ impl Device {
         }
     }
 
-    /// The room that is typed so, where [`Keyring::known_room`] does not say.
+    /// Resolves a typed room name by querying the replicas, for names that [`Keyring::known_room`]
+    /// cannot resolve.
     pub(crate) async fn find_room(&self, typed: &str) -> Result<Option<String>, Failure> {
         let in_log = typed.strip_suffix(IN_LOG);
         if in_log.is_none()

@@ -1,5 +1,6 @@
-//! Read marks, wishes and drafts travel between one's devices as lines of the notebook, the direct
-//! room with oneself.
+//! Synchronises read positions, notification levels and drafts between a user's devices. They are
+//! sent as encrypted notes in the notebook, which is the user's direct message room with
+//! themselves.
 
 use super::Device;
 use super::keyring::Hex;
@@ -10,12 +11,12 @@ use outvote_chat::{ChatOperation, MAX_PAGE, ReadMark, direct_name};
 use outvote_command::failure::Failure;
 use std::collections::BTreeMap;
 
-/// Entries of the notebook that a device reads which knows none of it.
+/// How many of the latest notebook entries a new device reads.
 const READ_BACK: u64 = 1000;
-/// The wishes, by their numbers in a note.
+/// The notification levels, indexed by their number in a note.
 const LEVELS: [Option<Level>; 4] = [None, Some(Level::Always), Some(Level::Mentions), Some(Level::Never)];
 
-/// What this terminal has noted about rooms.
+/// This device's read positions, notification levels and drafts.
 #[derive(Clone, PartialEq)]
 struct Own {
     marks: BTreeMap<String, u64>,
@@ -23,7 +24,8 @@ struct Own {
     drafts: BTreeMap<String, String>,
 }
 
-/// What a note is about: a later one of the same takes its place.
+/// Returns the key that identifies a note's subject. A later note with the same key replaces the
+/// earlier one.
 fn subject(note: &Note) -> String {
     match note {
         Note::Read { room, .. } => format!("read {room}"),
@@ -60,7 +62,7 @@ impl Own {
         marks.chain(wishes).chain(self.drafts.iter().map(draft)).collect()
     }
 
-    /// Takes a note, and gives it as this terminal would write it.
+    /// Applies a note, and returns it in the form in which this client would write it.
     fn take(&mut self, note: Note) -> Note {
         match &note {
             Note::Read { room, next } => {
@@ -82,7 +84,7 @@ impl Own {
     }
 }
 
-/// Catches up with all sealed rooms, and with what this person's other devices have noted.
+/// Brings all encrypted rooms up to date, and applies the notes from the user's other devices.
 pub(crate) async fn learn_news(speaker: &Speaker) -> Result<(), Failure> {
     let Some(device) = Device::of(&speaker.reader().await?) else { return Ok(()) };
     device.look_at_all().await?;
@@ -95,7 +97,7 @@ impl Device {
         Ok(direct_name(&me, &me))
     }
 
-    /// What is noted here, and not in the notebook.
+    /// Returns the local changes that are not in the notebook yet.
     fn untold(&self, own: &Own) -> Vec<Note> {
         let mut notes = own.notes();
         self.keyring.read(|kept| notes.retain(|note| kept.noted.get(&subject(note)) != Some(&Hex::of(note))));
@@ -116,7 +118,8 @@ impl Device {
             let next =
                 if from == 0 && end > READ_BACK + last.index { end - READ_BACK } else { last.index + 1 };
             let before = Own::of(speaker)?;
-            // What was changed here meanwhile is told next, and so is the later.
+            // Local changes win over incoming notes, because they will be written next and so
+            // become the latest.
             let (mut own, changed): (_, Vec<_>) =
                 (before.clone(), self.untold(&before).iter().map(subject).collect());
             let since = self.keyring.room(&room, |kept| kept.since).unwrap_or(0);
@@ -139,7 +142,7 @@ impl Device {
         Ok(())
     }
 
-    /// Reads the notebook, and writes there what is new here, if there is a device to read it.
+    /// Reads the notebook, and then writes the local changes to it if the user has another device.
     pub(super) async fn exchange_notes(&self, speaker: &Speaker) -> Result<(), Failure> {
         self.read_notes(speaker).await?;
         let (me, mut notes) = (self.person().await?, self.untold(&Own::of(speaker)?));

@@ -1,4 +1,4 @@
-//! The one way in for all that commands read: sealed lines become what they say.
+//! Decrypts and authenticates entries. Everything that commands read passes through this module.
 
 use super::Device;
 use super::keyring::KeptRoom;
@@ -11,36 +11,39 @@ use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 
-/// The content of an entry that shows nothing: a reaction to no message.
+/// Placeholder content that clients do not display: a reaction without a target message.
 pub(crate) const NOTHING: [u8; 1] = [2];
-/// Salts that one command remembers at most.
+/// The maximum number of salts that one command remembers for replay detection.
 const SALTS_MAX: usize = 1 << 20;
 
-/// What a command has met while it read.
+/// The state that a command accumulates while decrypting.
 #[derive(Default)]
 pub(crate) struct Met {
-    /// The lowest index at which each salt counted.
+    /// The lowest index of a valid entry with each salt. A later entry with the same salt is a
+    /// replay.
     salts: BTreeMap<[u8; 32], u64>,
-    /// What was told already.
+    /// The warnings that have already been printed.
     told: BTreeSet<String>,
     /// The rooms in which the replicas have shown a false name.
     pub(super) misnamed: BTreeSet<String>,
 }
 
 impl Device {
-    /// The entries with what they say. What does not open or does not count shows nothing.
+    /// Decrypts entries. An entry that cannot be decrypted or authenticated gets placeholder
+    /// content, which is not displayed.
     pub(crate) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
         let mut entries = self.open_with_notes(room, entries).await?;
         self.correct_names(room, &mut entries);
         if self.keyring.is_sealed(room) {
-            // Titles, notes, and what is left of a deleted line about another one.
+            // Hide titles, notebook notes, and the remains of deleted entries that referred to
+            // another message.
             let is_unseen = |entry: &&mut EntryView| matches!(entry.content[..], [5..=7, ..]);
             entries.iter_mut().filter(is_unseen).for_each(|entry| entry.content = NOTHING.into());
         }
         Ok(entries)
     }
 
-    /// The same with the notebook's lines.
+    /// Like `open`, but keeps the notebook's notes.
     pub(super) async fn open_with_notes(
         &self,
         room: &str,
@@ -73,12 +76,13 @@ impl Device {
         lines.any(lacks)
     }
 
-    /// What opens one line of a room.
+    /// Derives the secret that decrypts one entry, if this device has the room key.
     pub(crate) fn secret(&self, room: &str, line: &Sealed<'_>) -> Option<Secret> {
         Some(self.keyring.room(room, |kept| kept.key(&line.rotation))?.secret_of(line))
     }
 
-    /// What a stored line says, if this is its secret and a device of its author has signed it.
+    /// Decrypts a stored entry with its secret. Returns `None` unless the secret fits and one of
+    /// the author's devices signed the entry.
     pub(crate) async fn open_by_secret(
         &self,
         stored: &EntryView,
@@ -91,7 +95,7 @@ impl Device {
             .map(|opened| opened.content))
     }
 
-    /// As [`Device::open`], with the keys that are here.
+    /// Like [`Device::open`], but uses only the keys that this device already has.
     pub(super) async fn open_known(
         &self,
         room: &str,
@@ -103,7 +107,8 @@ impl Device {
         };
         let opened: Vec<Option<Opened>> = entries.iter().map(open).collect();
         let counting = self.counting(room, &entries, &opened).await?;
-        // Nobody signs where a seal stands, but no sealed line comes before it.
+        // The index at which encryption began is unsigned, but it cannot be later than the first
+        // valid encrypted entry.
         let first =
             entries.iter().zip(&counting).filter(|(_, counts)| **counts).map(|(entry, _)| entry.index).min();
         if first.is_some() && first < self.keyring.room(room, |kept| kept.since) {
@@ -120,7 +125,7 @@ impl Device {
                 // Nobody signs a deleted message, so only its kind is kept.
                 None if entry.hidden => entry.content.truncate(1),
                 None if is_note => {}
-                // What stands open behind the seal, no member has signed.
+                // Hide entries that no member has signed, such as plaintext after encryption began.
                 None if entry.index >= since || Sealed::is_kind_of(&entry.content) => {
                     (entry.content, entry.notify) = (NOTHING.into(), Vec::new());
                 }
@@ -130,8 +135,8 @@ impl Device {
         Ok(entries)
     }
 
-    /// K10: which lines are signed by a device of their author, who was in the room, and are no
-    /// copies.
+    /// K10: returns, for each entry, whether it is valid: signed by a device of its author, who was
+    /// in the room, and not a replay.
     async fn counting(
         &self,
         room: &str,
@@ -170,7 +175,8 @@ impl Device {
         Ok(entries.iter().zip(signed).map(counts).collect())
     }
 
-    /// An opened content. A title is taken here, and shows nothing.
+    /// Returns decrypted content for display. A title is stored in the keyring instead, and is not
+    /// displayed.
     fn shown(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Failure> {
         let Some(line) = TitleLine::read(&content) else { return Ok(content) };
         let number =
@@ -189,7 +195,7 @@ impl Device {
         Ok(NOTHING.into())
     }
 
-    /// Says once that messages are missing which are meant for this person.
+    /// Warns once if messages that this user is entitled to read cannot be decrypted yet.
     fn tell_of_unread(&self, room: &str, entries: &[EntryView]) {
         let (checked, first) = (self.checked(room), self.keyring.room(room, |kept| kept.progress.first_key));
         let is_missing = |entry: &&EntryView| {
@@ -211,11 +217,11 @@ impl Device {
         }
     }
 
-    /// Opens the latest message of each of one's rooms.
+    /// Decrypts the latest message in each room summary.
     pub(crate) async fn open_latest(&self, rooms: &mut [RoomSummary]) -> Result<(), Failure> {
         for summary in rooms.iter_mut().filter(|summary| self.keyring.is_sealed(&summary.room)) {
             let Some(mut entry) = summary.latest.take() else { continue };
-            // A long one is listed by its kind alone.
+            // A summary contains only the kind byte of a long message, so fetch the whole entry.
             if Sealed::is_kind_of(&entry.content) && entry.content.len() == 1 {
                 let place = (Some(entry.index.saturating_add(1)), entry.index.checked_sub(1));
                 let whole = self.reader.stored_entries(&summary.room, place, 1).await;

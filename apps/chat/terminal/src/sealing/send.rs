@@ -1,5 +1,5 @@
-//! The one way out for all that commands send: in the order in which it was typed, each once, and
-//! sealed where the room is.
+//! Sends operations in the order in which they were typed, exactly once, and encrypted if their
+//! room is. Everything that commands send passes through this module.
 
 use super::unsent::{Unsent, Waiting};
 use super::{Device, Keyring};
@@ -15,20 +15,21 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// The pause before something is tried again that did not work.
+/// The delay before retrying a failed attempt.
 const RETRY: Duration = Duration::from_millis(300);
-/// What fails within this time, as with a demonstration that is stopped, is not kept.
+/// If connecting fails within this time, as it does for a stopped demo, the operation is not
+/// queued.
 const AT_ONCE: Duration = Duration::from_millis(1_200);
 
-/// An operation that stands.
+/// A committed operation.
 pub(crate) struct Sent {
     pub(crate) answer: ChatAnswer,
     pub(crate) sequence: Sequence,
-    /// Its bytes in the block.
+    /// The operation's bytes as they appear in the block.
     pub(crate) said: Vec<u8>,
 }
 
-/// The room that an operation is about.
+/// Returns the room that an operation refers to.
 pub(super) fn room_of(operation: &ChatOperation) -> Option<&str> {
     match operation {
         ChatOperation::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
@@ -36,7 +37,8 @@ pub(super) fn room_of(operation: &ChatOperation) -> Option<&str> {
     }
 }
 
-/// Whether it may leave as it is, whatever has happened in its room meanwhile.
+/// Returns true if the operation can be sent unchanged, whatever has happened in its room
+/// meanwhile.
 fn is_plain(operation: &ChatOperation, keyring: &Keyring) -> bool {
     use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
     let Some(room) = room_of(operation) else { return true };
@@ -45,13 +47,13 @@ fn is_plain(operation: &ChatOperation, keyring: &Keyring) -> bool {
         CreateRoom { .. } => !(is_known && is_drawn_name(room)),
         Admit { .. } | CreateTicket { .. } => false,
         Post { .. } | PostContent { .. } | Invite { .. } | RenameRoom { .. } => is_public,
-        // What is not known may be a title, which must stand in no block.
+        // An unknown name may be an encrypted room's title, which must never appear in a block.
         _ => is_public || is_known,
     }
 }
 
-/// Whether an operation that waited in the outbox is one that nobody typed so: people hear of what
-/// it was made from.
+/// Returns true for operations that the encryption layer generated. Their outcomes are not
+/// reported, because the user hears about the operation that they typed instead.
 pub(crate) fn is_told_otherwise(operation: &[u8]) -> bool {
     use ChatOperation::{Admit, PostContent, RequestKeys, RotateKey, SetEncryptionKey, ShareKeys};
     match ChatOperation::decode(operation) {
@@ -63,8 +65,9 @@ pub(crate) fn is_told_otherwise(operation: &[u8]) -> bool {
     }
 }
 
-/// K8: what takes the nonce of a sealed line that has waited, and is always refused. Replicas would
-/// refuse the line too if somebody has gone since, but one of them could pass it on.
+/// K8: returns a substitute for a stale encrypted message, which consumes its nonce and is always
+/// rejected. Replicas would also reject the message if a member has left since, but a lying replica
+/// could pass it on to that member.
 pub(crate) fn stand_in(operation: &[u8]) -> Option<Vec<u8>> {
     match ChatOperation::decode(operation) {
         Ok(ChatOperation::PostContent { room, content, .. }) if Sealed::is_kind_of(&content) => {
@@ -74,14 +77,15 @@ pub(crate) fn stand_in(operation: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// Keeps in this folder of what waits that an operation from the outbox was refused.
+/// Records in the queue directory `unsent` that an operation from the outbox was rejected.
 pub(crate) fn note_refused(unsent: &Path, operation: &[u8]) {
     if let Ok(ChatOperation::PostContent { content, .. }) = ChatOperation::decode(operation) {
         Unsent(unsent.into()).note_refused(&Digest::of(&content));
     }
 }
 
-/// Sends an operation behind all that waits, however long that takes. It is on disk before.
+/// Sends an operation after all pending ones, without a timeout. The operation is saved to disk
+/// first.
 pub(crate) async fn send(speaker: &Speaker, operation: &ChatOperation) -> Result<Sent, Failure> {
     let (sender, unsent) = (speaker.sender()?, Unsent(speaker.file(UNSENT)?));
     let keyring = speaker.keyring()?;
@@ -109,7 +113,7 @@ pub(crate) async fn send(speaker: &Speaker, operation: &ChatOperation) -> Result
     sent
 }
 
-/// Sends all that waits, however long that takes.
+/// Sends all pending operations, without a timeout.
 pub(crate) async fn push(speaker: &Speaker) -> Result<(), Failure> {
     send_before(speaker, &Unsent(speaker.file(UNSENT)?), u64::MAX).await?;
     if speaker.sender()?.waiting()?.is_empty() { Ok(()) } else { flush(speaker).await }
@@ -120,7 +124,8 @@ async fn send_before(speaker: &Speaker, unsent: &Unsent, end: u64) -> Result<(),
         let Some(mut waiting) = unsent.take(number).await? else { continue };
         let was_tried = !waiting.attempts.is_empty();
         let sent = deliver(speaker, &mut waiting).await;
-        // Of what had reached the outbox as it is, the outbox has told.
+        // If the operation had reached the outbox unchanged, the outbox has already reported its
+        // outcome.
         let is_sealed = room_of(&waiting.operation).is_some_and(|room| speaker.is_sealed(room));
         let is_post =
             matches!(waiting.operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
@@ -132,11 +137,12 @@ async fn send_before(speaker: &Speaker, unsent: &Unsent, end: u64) -> Result<(),
     Ok(())
 }
 
-/// Waits until all has its outcome that is in the outbox now: who was removed by it is then.
+/// Waits until everything now in the outbox has an outcome, so that any pending removal of a member
+/// has taken effect.
 async fn flush(speaker: &Speaker) -> Result<(), Failure> {
     let sender = speaker.sender()?;
     let before = sender.waiting()?;
-    // The outbox passes over what other tasks see to.
+    // Poll, because `Sender::flush` skips requests that other tasks are handling.
     let is_left = || Ok::<_, Failure>(sender.waiting()?.iter().any(|operation| before.contains(operation)));
     while is_left()? {
         sender.flush().await?;
@@ -147,7 +153,7 @@ async fn flush(speaker: &Speaker) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Tries until the operation stands or is refused.
+/// Retries until the operation is committed or finally rejected.
 async fn deliver(speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failure> {
     let mut told = String::new();
     loop {

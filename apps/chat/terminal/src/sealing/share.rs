@@ -1,4 +1,4 @@
-//! Room keys for devices that no rotation has reached: asking for them, and handing them over.
+//! Requests and shares the room keys that a device did not receive through a rotation.
 
 use super::Device;
 use super::look::behind;
@@ -42,7 +42,7 @@ impl Recipients<'_> {
 }
 
 impl Device {
-    /// The numbers of the keys that this person may have, and that are not here.
+    /// Returns the numbers of the room keys that this user is entitled to but this device lacks.
     pub(crate) fn missing(&self, seal: &Seal, checked: &Checked) -> Vec<u64> {
         let lacks = |number: &u64| {
             checked
@@ -52,7 +52,8 @@ impl Device {
         (seal.first_key..=checked.number()).filter(lacks).collect()
     }
 
-    /// K9: asks for what is missing, once a day unless some of it comes.
+    /// K9: requests the missing room keys. The request is repeated at most once a day, unless some
+    /// keys arrive.
     pub(super) async fn request_missing(&self, speaker: &Speaker, seal: &Seal) -> Result<(), Failure> {
         let (room, now) = (&*seal.room, now_us());
         let missing = self.missing(seal, &self.checked(room));
@@ -65,8 +66,8 @@ impl Device {
         self.keyring.update(|kept| kept.room(room).progress.asked = Some((now, first, last)))
     }
 
-    /// K7: answers what others asked for. A command that stays gives the other members a moment,
-    /// so that mostly one answers.
+    /// K7: answers other devices' key requests. A long-running command (`stays`) waits a
+    /// pseudorandom time first, so that usually only one member answers.
     pub(super) async fn answer_requests(
         &self,
         speaker: &Speaker,
@@ -117,7 +118,8 @@ impl Device {
         room: &str,
         to: Recipients<'_>,
     ) -> Result<usize, Failure> {
-        // K7: an old state could still have somebody who was removed. Joining again does nothing.
+        // K7: a stale response could still list a removed member. Commit a no-op `Join`, and
+        // require a roster at least as recent.
         let ordered = speaker.submit(None, &ChatOperation::Join { room: room.into() }).await?.sequence;
         let checked = self.look(room).await?.ok_or_else(behind)?.checked;
         let (plan, sequence) = self.plan(room, &checked).await?;
@@ -150,11 +152,12 @@ impl Device {
                 _ => {}
             }
         }
-        // It knows none of the notes either.
+        // The new device has none of the notebook's notes either, so send them all again.
         self.keyring.update(|kept| kept.noted.clear())
     }
 
-    /// Takes all that was wrapped for a recovery code of this person, or shared with it.
+    /// Fetches and stores all room keys that were wrapped for, or shared with, one of the user's
+    /// recovery codes.
     pub(crate) async fn take_from_code(&self, code: PublicKey, secret: DecryptionKey) -> Result<(), Failure> {
         let secrets = [secret];
         for Seal { room, .. } in self.look_at_all().await? {

@@ -1,5 +1,5 @@
-//! What a device does although nobody asks for it: behind each command, and meanwhile in those that
-//! stay.
+//! Background key maintenance, which runs after each command and periodically during long-running
+//! ones.
 
 use super::Device;
 use super::keyring::{Keyring, OwnSecret};
@@ -10,20 +10,21 @@ use outvote_command::time_words::{DAY_US, now_us};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// K11: for so long an encryption key is used.
+/// K11: the lifetime of a device's encryption key.
 const WEEK_US: u64 = 7 * DAY_US;
-/// How long a command goes on behind its answer at most. What is left, the next one does.
+/// The time limit for maintenance after a command's result. The next command does any remaining
+/// work.
 const AFTERWARDS: Duration = Duration::from_secs(6);
-/// How often a command that stays looks whether there is something to do.
+/// How often a long-running command runs the maintenance.
 const TEND_EVERY: Duration = Duration::from_secs(2);
 
-/// Does what is due, behind a command that has reached the replicas. Nobody waits for it, so what
-/// fails is left to the next one.
+/// Runs the maintenance after a command that reached the replicas. Errors are ignored, because the
+/// next command tries again.
 pub(crate) async fn after_command(speaker: &Speaker) {
     let _ = timeout(AFTERWARDS, async { tend(&speaker.anew().await?, false).await }).await;
 }
 
-/// Does what becomes due, for ever.
+/// Runs the maintenance periodically, forever.
 pub(crate) async fn keep_tending(speaker: &Speaker) -> std::convert::Infallible {
     loop {
         let _ = tend(speaker, true).await;
@@ -50,7 +51,7 @@ async fn tend(speaker: &Speaker, stays: bool) -> Result<(), Failure> {
         })?;
     }
     for seal in &seals {
-        // One room that refuses does not stand in the way of the others.
+        // Ignore errors, so that one room's failure does not block the others.
         let _ = device.request_missing(speaker, seal).await;
         let _ = device.answer_requests(speaker, seal, stays).await;
     }
@@ -58,13 +59,14 @@ async fn tend(speaker: &Speaker, stays: bool) -> Result<(), Failure> {
 }
 
 impl Keyring {
-    /// The encryption key of a device that is about to be listed.
+    /// Returns the encryption key of a device that is about to be added to a device list.
     pub(crate) fn first_encryption_key(&self) -> Result<[u8; 32], Failure> {
         self.next_encryption_key([0; 32]).map(|(key, _)| key)
     }
 
-    /// The encryption key that this device is to have, where the chat has `current`, and whether
-    /// that is a stranger to it. Its secret is on disk.
+    /// Returns the encryption key that this device should use, given that the replicas list
+    /// `current`. The flag is true if this device lacks the secret for `current`. The returned
+    /// key's secret is already on disk.
     fn next_encryption_key(&self, current: [u8; 32]) -> Result<([u8; 32], bool), Failure> {
         self.update(|kept| {
             let now = now_us();
@@ -83,8 +85,8 @@ impl Keyring {
 }
 
 impl Device {
-    /// K11: sees to it that the chat has an encryption key of this device that is not a week old,
-    /// and gives it.
+    /// K11: ensures that the replicas list an encryption key for this device that is less than a
+    /// week old, and returns that key.
     pub(super) async fn wake(&self, speaker: &Speaker) -> Result<[u8; 32], Failure> {
         let person = self.person().await?;
         self.fetch_lists([person].into()).await?;

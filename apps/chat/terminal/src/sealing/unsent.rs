@@ -1,8 +1,8 @@
-//! K8: what waits to be sent into a room that may be sealed. It waits as it was typed, one file
-//! each, since only a fresh look tells who may read it.
+//! K8: the queue of operations for rooms that may be encrypted. Each is stored unencrypted in its
+//! own file, because only a fresh roster determines who may read it.
 //!
-//! A command holds the lock of its file until it is sent or the command ends. So each sends in its
-//! turn, and takes on what commands before it left behind.
+//! A command holds its file's lock until the operation is sent or the command exits. Commands
+//! therefore send in order, and take over operations that earlier commands left behind.
 
 use outvote_chat::ChatOperation;
 use outvote_command::failure::Failure;
@@ -15,43 +15,44 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Operations that wait at most.
+/// The maximum number of queued operations.
 const WAITING_MAX: usize = 1000;
-/// Bytes of one file that are read at most.
+/// The maximum number of bytes read from one queue file.
 const BYTES_MAX: u64 = 4 << 20;
-/// How often it is looked whether another command is through.
+/// How often to check whether another command has released its file.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// The line of a file whose room is as it was typed.
+/// The line that marks a queued operation whose room name is still unresolved.
 const UNPLACED: &str = "unplaced";
-/// The file with the digests of contents that were refused. It goes with the last that waits.
+/// The file with the digests of rejected contents. It is deleted when the queue becomes empty.
 const REFUSED: &str = "refused.txt";
 
-/// The folder of one identity.
+/// The queue directory of one identity.
 pub(super) struct Unsent(pub(super) PathBuf);
 
-/// One operation, which no other command sends while this is there.
+/// A queued operation. While this value exists, its lock stops other commands from sending the
+/// operation.
 pub(super) struct Waiting {
     pub(super) operation: ChatOperation,
-    /// Whether its room is as it was typed, and so may be a sealed room's title.
+    /// True if the room name is unresolved, and so may be an encrypted room's title.
     pub(super) is_unplaced: bool,
-    /// Under which it has left before, if it has.
+    /// The earlier attempts to send this operation.
     pub(super) attempts: Vec<Attempt>,
-    /// Its place in the order, and its file unless that could not be written.
+    /// The position in the queue. `file` is `None` if the operation could not be saved.
     number: u64,
     file: Option<(File, PathBuf)>,
 }
 
-/// That something was handed to the outbox.
+/// A record that the operation was passed to the outbox.
 #[derive(Clone, Copy)]
 pub(super) struct Attempt {
-    /// It stands in a later block than this, or nowhere.
+    /// If the attempt was committed, its block number is greater than this.
     pub(super) after: u64,
-    /// The digest of its content as it left.
+    /// The digest of the content as it was sent.
     pub(super) content: Digest,
 }
 
 impl Unsent {
-    /// The numbers of what waits, ascending.
+    /// Returns the numbers of the queued operations in ascending order.
     pub(super) fn numbers(&self) -> Vec<u64> {
         let files = fs::read_dir(&self.0).into_iter().flatten().flatten();
         let mut numbers: Vec<u64> =
@@ -60,20 +61,21 @@ impl Unsent {
         numbers
     }
 
-    /// Notes that a content stands nowhere. Any command may learn that, whoever made the attempt.
+    /// Records that a content was rejected. Any command may learn this, not only the one that sent
+    /// it.
     pub(super) fn note_refused(&self, content: &Digest) {
         let file = File::options().append(true).create(true).mode(0o600).open(self.0.join(REFUSED));
-        // Without the note, the attempt is one whose outcome is not known.
+        // If the write fails, the attempt merely counts as having an unknown outcome.
         let _ = file.and_then(|mut file| file.write_all(format!("{}\n", content.to_hex()).as_bytes()));
     }
 
-    /// Those of these attempts that are not known to be refused.
+    /// Returns the attempts that are not known to have been rejected.
     pub(super) fn unrefused(&self, attempts: &[Attempt]) -> Vec<Attempt> {
         let refused = files::read(&self.0.join(REFUSED), files::SECRETS_BYTES_MAX).unwrap_or_default();
         attempts.iter().copied().filter(|attempt| !refused.contains(&attempt.content.to_hex())).collect()
     }
 
-    /// Puts an operation on disk, behind all that waits.
+    /// Saves an operation durably at the end of the queue.
     pub(super) fn keep(&self, operation: &ChatOperation, is_unplaced: bool) -> Result<Waiting, Failure> {
         files::create_private_folder(&self.0)?;
         let cannot = |error| files::cannot("write to", &self.0, &error);
@@ -104,7 +106,8 @@ impl Unsent {
         Ok(Waiting { number, file: Some((file, path)), ..Waiting::in_memory(operation, is_unplaced) })
     }
 
-    /// Waits for the command that sees to this one, and gives it if that has left it behind.
+    /// Waits for the lock on a queued operation. Returns the operation if the command that held it
+    /// left it unsent.
     pub(super) async fn take(&self, number: u64) -> Result<Option<Waiting>, Failure> {
         let path = self.0.join(number.to_string());
         let mut file = match File::options().read(true).append(true).open(&path) {
@@ -127,7 +130,7 @@ impl Unsent {
                 path.display()
             ))
         })?;
-        // What a crash cut short has not left.
+        // Skip a line that a crash truncated: that attempt was never sent.
         let attempts = lines.filter_map(|line| {
             let (after, content) = line.split_once(' ')?;
             Some(Attempt { after: after.parse().ok()?, content: Digest::from_hex(content)? })
@@ -144,7 +147,8 @@ impl Unsent {
 }
 
 impl Waiting {
-    /// One that is lost with this command, behind all others.
+    /// Creates an entry at the end of the queue that is not saved, and so is lost when the command
+    /// exits.
     pub(super) fn in_memory(operation: &ChatOperation, is_unplaced: bool) -> Self {
         Self { operation: operation.clone(), is_unplaced, attempts: Vec::new(), number: u64::MAX, file: None }
     }
@@ -153,7 +157,8 @@ impl Waiting {
         self.number
     }
 
-    /// Notes an attempt before it is made: whoever goes on after a crash looks for it first.
+    /// Records an attempt durably before it is made, so that after a crash the next command checks
+    /// whether it was committed.
     pub(super) fn note(&mut self, attempt: Attempt) -> Result<(), Failure> {
         if let Some((file, path)) = &mut self.file {
             let line = format!("\n{} {}", attempt.after, attempt.content.to_hex());
@@ -164,7 +169,7 @@ impl Waiting {
         Ok(())
     }
 
-    /// It is sent, or never will be.
+    /// Removes the operation from the queue, once it is committed or finally rejected.
     pub(super) fn finish(self) -> Result<(), Failure> {
         let Some((_lock, path)) = self.file else { return Ok(()) };
         fs::remove_file(&path).map_err(|error: io::Error| files::cannot("remove", &path, &error))?;

@@ -1,4 +1,4 @@
-//! What an operation becomes in a sealed room, once it is its turn.
+//! Converts a queued operation into its form for an encrypted room, and sends it.
 
 use super::Device;
 use super::freshness::Moment;
@@ -17,14 +17,14 @@ use outvote_command::identities::UNSENT;
 use outvote_command::time_words::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, Sequence, WallTime};
 
-/// How often a key is made for one operation before the replicas are given time.
+/// How many key rotations are tried for one operation before backing off.
 const ROTATIONS_TRIED: usize = 4;
 
-/// A sealed room as `f + 1` replicas have just signed it.
+/// A recent view of an encrypted room's key state, signed by `f + 1` replicas.
 pub(crate) struct Look {
     pub(crate) seal: Seal,
     pub(crate) checked: Checked,
-    /// The key to seal under, unless the next writer has to make one.
+    /// The room key to encrypt with, or `None` if the key must be rotated first.
     key: Option<RoomKey>,
     asked: Moment,
     pub(super) sequence: Sequence,
@@ -35,7 +35,7 @@ pub(super) fn is_direct(room: &str) -> bool {
 }
 
 impl Device {
-    /// Sends an operation as its room takes it now.
+    /// Sends a queued operation in the form that its room currently requires.
     pub(super) async fn carry_out(&self, speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failure> {
         use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
         let mut operation = waiting.operation.clone();
@@ -90,10 +90,11 @@ impl Device {
         }
     }
 
-    /// Finds the room of what was typed while no replica could be asked.
+    /// Resolves a room name that was typed while the replicas were unreachable.
     async fn resolve(&self, operation: &mut ChatOperation, is_unplaced: bool) -> Result<(), Failure> {
         let Some(room) = room_in(operation) else { return Ok(()) };
-        // Sealed rooms come first: a question would show the title, and an open room may have it.
+        // Check encrypted rooms first, because a query would reveal the title, and an unencrypted
+        // room may have the same name.
         if is_unplaced && let Some(found) = self.find_room(room).await? {
             *room = found;
             return Ok(());
@@ -113,7 +114,8 @@ impl Device {
         }
     }
 
-    /// K4: how a room stands; none if it is not sealed.
+    /// K4: fetches and verifies a room's current key state. Returns `None` if the room is not
+    /// encrypted.
     pub(crate) async fn look(&self, room: &str) -> Result<Option<Look>, Failure> {
         let asked = Moment::now();
         let (mut seals, sequence) = self.seals(&[room]).await?;
@@ -127,14 +129,14 @@ impl Device {
         Ok(Some(Look { seal, checked, key, asked, sequence }))
     }
 
-    /// The same for who is about to write: a room that is sealed from its first line on gets its
-    /// first key here. Nothing is said to a room that does not take it.
+    /// Like `look`, but for writing. It creates the first key of a room that must be encrypted from
+    /// the start, and fails if the room is not safe to write to.
     pub(crate) async fn look_to_write(&self, speaker: &Speaker, room: &str) -> Result<Option<Look>, Failure> {
         if let Some(look) = self.look(room).await? {
             return if self.is_misnamed(room) { Err(stopped(Stop::Lie(Lie::Name))) } else { Ok(Some(look)) };
         }
         if self.keyring.room(room, |kept| kept.since.is_some()) {
-            // Mostly this person was put out, and is told so.
+            // Usually the user was removed from the room, and this query returns that error.
             self.reader.ask(&ChatQuestion::Room { room: room.into() }).await?;
             return Err(behind());
         }
@@ -145,7 +147,7 @@ impl Device {
         }
     }
 
-    /// Whether what is said in a room has to be sealed.
+    /// Returns true if messages to this room must be encrypted.
     pub(crate) async fn takes_sealed(&self, room: &str) -> Result<bool, Failure> {
         Ok(!self.seals(&[room]).await?.0.is_empty() || self.is_sealed_from_the_start(room).await?)
     }
@@ -160,8 +162,8 @@ impl Device {
         Ok(self.keyring.is_sealed(room) || is_private && self.can_seal().await?)
     }
 
-    /// Makes a new room key, and gives a look that has it or a later one. K5: it is kept and used
-    /// only once it stands.
+    /// Rotates the room key, and returns a `Look` at that rotation or a later one. K5: the key is
+    /// stored and used only after the rotation is committed.
     pub(crate) async fn rotate(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
         self.wake(speaker).await?;
         let (plan, key) = (self.plan(room, &self.checked(room)).await?.0, RoomKey::generate());
@@ -169,14 +171,16 @@ impl Device {
         speaker.submit(None, &operation).await?;
         self.keyring.update(|kept| kept.room(room).keep_key(&id, &key))?;
         let mut look = self.look(room).await?.ok_or_else(behind)?;
-        // A clock that is a week ahead would find every key too old.
+        // Use the new key directly, because a local clock that is a week ahead would consider every
+        // key expired.
         if look.seal.id == id && !look.seal.is_outdated {
             look.key = Some(key);
         }
         Ok(look)
     }
 
-    /// Seals a room, unless somebody else is quicker.
+    /// Turns on encryption for a room by creating its first key, unless another member does so
+    /// first.
     pub(crate) async fn first_rotation(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
         loop {
             match self.rotate(speaker, room).await {
@@ -189,13 +193,14 @@ impl Device {
         }
     }
 
-    /// Who is in a sealed room, by their own signatures.
+    /// Returns an encrypted room's current roster, verified against the members' own signatures.
     pub(crate) async fn roster_now(&self, room: &str) -> Result<Option<Roster>, Failure> {
         let Some(look) = self.look(room).await? else { return Ok(None) };
         Ok(Some(self.plan(room, &look.checked).await?.0.roster().clone()))
     }
 
-    /// A look under whose key a line may be sealed at once. The title stands behind it.
+    /// Returns a fresh `Look` whose key can be used immediately. It rotates the key if necessary,
+    /// and posts the title after this user's own rotation.
     pub(crate) async fn ready(&self, speaker: &Speaker, mut look: Look) -> Result<Look, Failure> {
         let (room, me) = (look.seal.room.clone(), self.person().await?);
         for _ in 0..=ROTATIONS_TRIED {
@@ -217,18 +222,18 @@ impl Device {
         Err(Failure::pending("the replicas answer too slowly"))
     }
 
-    /// A look that is ready, in a room that is sealed or is to be.
+    /// Returns a ready `Look` for a room that is encrypted or must become so.
     pub(crate) async fn look_to_seal(&self, speaker: &Speaker, room: &str) -> Result<Look, Failure> {
         self.ready(speaker, self.look_to_write(speaker, room).await?.ok_or_else(misfit)?).await
     }
 
-    /// A content under the key of a look that is ready.
+    /// Encrypts `content` with the key of a `Look` that `ready` returned.
     pub(crate) fn seal(&self, look: &Look, content: &[u8]) -> Result<Vec<u8>, Failure> {
         let sealed = look.key.as_ref().and_then(|key| key.seal(&look.seal.id, &self.keys, content));
         sealed.ok_or_else(|| Failure::usage("this is too long: send it in parts"))
     }
 
-    /// Sends a line that names nobody, and that is not kept.
+    /// Encrypts and sends an entry without mentions, bypassing the queue of unsent operations.
     pub(super) async fn say(&self, speaker: &Speaker, look: &Look, content: &[u8]) -> Result<Sent, Failure> {
         let (room, content) =
             (look.seal.room.clone(), Blob::new(self.seal(look, content)?).ok_or_else(misfit)?);
@@ -253,7 +258,8 @@ impl Device {
         Ok(sent)
     }
 
-    /// K8: a line is sealed now, for those who are there now, unless it stands already.
+    /// K8: encrypts a message for the room's current members and sends it, unless an earlier
+    /// attempt was committed.
     async fn post(
         &self,
         speaker: &Speaker,
@@ -288,7 +294,8 @@ impl Device {
         speaker.submit(None, &operation).await.inspect_err(|failure| note_end(failure, &digest))
     }
 
-    /// The entry that one of these attempts became, if one did. All of them have their outcomes.
+    /// Returns the entry that one of these attempts created, if any. All of the attempts must
+    /// already have an outcome.
     async fn standing(
         &self,
         room: &str,
@@ -302,7 +309,8 @@ impl Device {
             let (entries, _, sequence) = self.reader.stored_entries(room, (before, None), MAX_PAGE).await?;
             let found =
                 entries.iter().filter(|entry| entry.key == me && entry.sequence > after).find(|entry| {
-                    // What was deleted since cannot be compared, and is not wanted back.
+                    // A deleted entry cannot be compared. Assume that it was this message, so that
+                    // it is not posted again.
                     entry.hidden && unrefused.iter().any(|attempt| entry.sequence > attempt.after)
                         || attempts.iter().any(|attempt| attempt.content == Digest::of(&entry.content))
                 });
@@ -329,7 +337,7 @@ impl Device {
         }
     }
 
-    /// Opens a room, seals it and gives it its title. Each step may have been done before.
+    /// Creates a room, turns on encryption and posts the title. Each step is idempotent.
     async fn create(
         &self,
         speaker: &Speaker,
@@ -347,7 +355,8 @@ impl Device {
         Ok(Sent { answer: ChatAnswer::RoomCreated { room: room.into() }, sequence, said: operation.encode() })
     }
 
-    /// A new title stands right behind a new key, where every device looks for it.
+    /// Posts a new title directly after a key rotation, because that is where devices search for
+    /// it.
     async fn rename(&self, speaker: &Speaker, look: Look, title: Title) -> Result<Sent, Failure> {
         let room = look.seal.room;
         rename::check(&self.reader, &room, &title).await?;
@@ -362,7 +371,7 @@ impl Device {
     }
 }
 
-/// The room that an operation names, which is there already.
+/// Returns the room name in an operation that refers to an existing room.
 fn room_in(operation: &mut ChatOperation) -> Option<&mut String> {
     use ChatOperation as Op;
     match operation {

@@ -1,12 +1,12 @@
-//! What is being written, with its cursor.
+//! The text field in which the user types a message.
 
 use outvote_chat::MAX_TEXT_BYTES;
 
-/// A text of some lines.
+/// An editable multi-line text with a cursor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Input {
     text: String,
-    /// The cursor stands before the character that begins at this byte.
+    /// The cursor position, as a byte offset at a character boundary.
     at: usize,
 }
 
@@ -15,17 +15,18 @@ impl Input {
         &self.text
     }
 
-    /// What stands before the cursor, and behind it.
+    /// Returns the text before and after the cursor.
     pub(super) fn around(&self) -> (&str, &str) {
         self.text.split_at(self.at)
     }
 
-    /// Takes all of it; nothing is left.
+    /// Returns the text and clears the field.
     pub(super) fn take(&mut self) -> String {
         std::mem::take(self).text
     }
 
-    /// Writes at the cursor; says whether there was room for it.
+    /// Inserts text at the cursor. Returns false, and inserts nothing, if the message would become
+    /// too long.
     pub(super) fn insert(&mut self, text: &str) -> bool {
         let fits = self.text.len() + text.len() <= MAX_TEXT_BYTES;
         if fits {
@@ -35,7 +36,7 @@ impl Input {
         fits
     }
 
-    /// Writes a character, if there is room for it.
+    /// Inserts a character at the cursor, unless the message would become too long.
     pub(super) fn push(&mut self, character: char) {
         self.insert(character.encode_utf8(&mut [0; 4]));
     }
@@ -48,12 +49,12 @@ impl Input {
         self.at += self.around().1.chars().next().map_or(0, char::len_utf8);
     }
 
-    /// To the beginning of the line.
+    /// Moves the cursor to the beginning of the line.
     pub(super) fn home(&mut self) {
         self.at = self.around().0.rfind('\n').map_or(0, |end| end + 1);
     }
 
-    /// To the end of the line.
+    /// Moves the cursor to the end of the line.
     pub(super) fn end(&mut self) {
         let behind = self.around().1;
         self.at += behind.find('\n').unwrap_or(behind.len());
@@ -64,14 +65,14 @@ impl Input {
         self.delete_before(last_of(self.around().0));
     }
 
-    /// Deletes the character behind the cursor.
+    /// Deletes the character after the cursor.
     pub(super) fn delete(&mut self) {
         if !self.around().1.is_empty() {
             self.text.remove(self.at);
         }
     }
 
-    /// Deletes the word before the cursor, and the blanks behind it.
+    /// Deletes the word before the cursor, with any white space that follows it.
     pub(super) fn delete_word(&mut self) {
         let before = self.around().0;
         let is_blank = |(_, character): &(usize, char)| character.is_whitespace();
@@ -80,7 +81,7 @@ impl Input {
         self.delete_before(before.len() - rest);
     }
 
-    /// Deletes the line before the cursor.
+    /// Deletes from the beginning of the line to the cursor.
     pub(super) fn delete_line(&mut self) {
         let before = self.around().0;
         self.delete_before(before.len() - before.rfind('\n').map_or(0, |end| end + 1));
@@ -92,7 +93,7 @@ impl Input {
     }
 }
 
-/// Bytes of a text's last character.
+/// Returns the length in bytes of a text's last character.
 fn last_of(text: &str) -> usize {
     text.chars().next_back().map_or(0, char::len_utf8)
 }

@@ -1,31 +1,31 @@
-//! What keys do.
+//! Handles key, paste and focus events.
 
 use super::state::State;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
 use std::time::Instant;
 
-/// What is to be done outside the screen.
+/// An action that an event requests from the main loop.
 pub(super) enum Wish {
-    /// End the command.
+    /// Quit the interface.
     Leave,
-    /// Follow this room.
+    /// Start showing this room's messages.
     Look(String),
-    /// Open this room.
+    /// Create a room with this name.
     Create(String),
-    /// Do what was typed behind a `/`.
+    /// Run a slash command, given without its `/`.
     Do(String),
     /// Send a message.
     Send {
-        /// Names it until its fate is known.
+        /// Identifies the message in the outbox until its outcome is known.
         id: u64,
-        /// Where.
+        /// The destination room.
         room: String,
-        /// What.
+        /// The message text.
         text: String,
     },
 }
 
-/// Changes what is shown, and says what else is to be done.
+/// Updates the state for a terminal event, and returns any action for the main loop.
 pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
     let key = match event {
         Event::Key(key) if key.kind == KeyEventKind::Press => key,
@@ -54,7 +54,7 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
         KeyCode::Up | KeyCode::Down if !state.input.text().is_empty() => {}
         KeyCode::Tab | KeyCode::Down => return go(state, 1),
         KeyCode::BackTab | KeyCode::Up => return go(state, -1),
-        // What Alt-Enter and Ctrl-J are in most programs.
+        // Alt-Enter and Ctrl-J insert a line break, as in most programs.
         KeyCode::Enter if key.modifiers.contains(KeyModifiers::ALT) => state.input.push('\n'),
         KeyCode::Char('j') if with_control => state.input.push('\n'),
         KeyCode::Enter if is_command(state.input.text()) => {
@@ -80,7 +80,8 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
     None
 }
 
-/// Whether this is no text but a command: `/` and a word. A path, as in `/etc/hosts`, is a text.
+/// Returns true if the input is a slash command: `/` followed by a word. A path such as
+/// `/etc/hosts` is an ordinary message.
 fn is_command(input: &str) -> bool {
     let word = input.strip_prefix('/').and_then(|line| line.split_whitespace().next());
     !input.contains('\n') && word.is_some_and(|word| !word.contains('/')) || input == "/"

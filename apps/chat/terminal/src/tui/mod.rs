@@ -1,7 +1,8 @@
-//! `outvote chat tui`: the chat on the whole terminal.
+//! `outvote chat tui`: the full-screen terminal interface.
 //!
-//! `state` is what is known, `keyboard` changes it and what is written (`input`), `view` draws it
-//! in `rows`, `notices` tells what came while nobody looks, `work` talks to the cluster meanwhile.
+//! `state` holds the model. `keyboard` updates it and the text field (`input`), and `view` draws it
+//! using `rows`. `notices` sends notifications while the terminal has no focus, and `work` talks to
+//! the cluster in the background.
 
 mod input;
 mod keyboard;
@@ -30,13 +31,13 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout, timeout_at};
 use work::{Update, Worker};
 
-/// How long the keyboard's thread waits before it looks whether the command is over.
+/// How long the keyboard thread blocks before it checks whether the interface has closed.
 const KEYBOARD_POLL: Duration = Duration::from_millis(200);
-/// How long what was sent last is waited for before the command ends.
+/// How long to wait on exit for messages that are still being sent.
 const FAREWELL_MAX: Duration = Duration::from_secs(2);
-/// How long the screen waits for what was noted on other devices before it opens.
+/// How long to wait at startup for state synchronised from the user's other devices.
 const NEWS_MAX: Duration = Duration::from_secs(3);
-/// Keys and updates that wait for the screen at most.
+/// The capacity of the channels for key events and for updates.
 const QUEUE: usize = 256;
 
 /// Opens a full-screen view of the chat, with rooms, live messages and the replicas' status.
@@ -70,7 +71,7 @@ impl Tui {
             Some(room) => Some(speaker.room(room).await?),
             None => None,
         };
-        // Without an answer the screen opens all the same, and says what is wrong.
+        // If the replicas do not respond, the interface still opens and displays the problem.
         let _ = timeout(NEWS_MAX, sealing::learn_news(&speaker)).await;
         let me = devices::kept_person(&speaker).unwrap_or(sender.key());
         let mut state = State::new(sender.name().into(), me, speaker.read_marks()?, room.clone());
@@ -79,13 +80,14 @@ impl Tui {
         state.people = reader.known_people();
         state.take_drafts(drafts.clone());
         let worker = Worker::start(Arc::clone(&speaker), reader, room, updates.clone());
-        // Before the terminal is taken: a command that is told to end gives it back.
+        // Install the signal handlers before entering raw mode, so that a signal always restores
+        // the terminal.
         let stop = Stop::listen()?;
         let mut terminal = ratatui::try_init().map_err(Failure::failed)?;
         let marks = PasteMarks::begin();
         let notices = Notices::begin(self.bell);
         take_notes(Some(Box::new(move |words| {
-            // A screen that is so far behind has more to show than this.
+            // Drop the note if the queue is full: the screen already has a backlog to display.
             let _ = updates.try_send(Update::note(words));
         })));
         let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop);
@@ -108,13 +110,13 @@ impl Tui {
     }
 }
 
-/// The terminal marks what is pasted until this is dropped: its lines are no keys, and send
-/// nothing.
+/// Enables bracketed paste until dropped, so that a pasted line break does not act as Enter and
+/// send the message.
 struct PasteMarks;
 
 impl PasteMarks {
     fn begin() -> Self {
-        // A terminal that does not know this goes on as it was.
+        // Terminals without bracketed paste are unaffected.
         let _ = execute!(stdout(), EnableBracketedPaste);
         Self
     }
@@ -126,7 +128,7 @@ impl Drop for PasteMarks {
     }
 }
 
-/// Draws after whatever happened, until somebody leaves.
+/// Runs the event loop, redrawing after every event until the user quits.
 async fn live(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
@@ -162,7 +164,7 @@ async fn live(
             () = stop.told() => break,
         }
     }
-    // The links end with the command, and with them whatever has not left yet.
+    // Wait briefly for messages that are still being sent, because exiting closes the connections.
     let end = Instant::now() + FAREWELL_MAX;
     while state.outbox.messages().iter().any(Outgoing::is_sending)
         && let Ok(Some(update)) = timeout_at(end, news.recv()).await
@@ -172,7 +174,8 @@ async fn live(
     Ok(())
 }
 
-/// Reads the keyboard on a thread of its own: a terminal's input cannot be awaited everywhere.
+/// Reads terminal events on a dedicated thread, because asynchronous terminal input is not
+/// portable.
 fn listen() -> mpsc::Receiver<Event> {
     let (sender, keys) = mpsc::channel(QUEUE);
     std::thread::spawn(move || {

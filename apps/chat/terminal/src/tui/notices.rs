@@ -1,5 +1,5 @@
-//! What is told outside of the screen: how much is unread in the window's title, and what came
-//! while nobody looked as a notification of the desktop.
+//! Shows the unread count in the window title, and sends desktop notifications for messages that
+//! arrive while the user is not watching.
 
 use super::state::{News, State};
 use crate::notify::{Level, Levels};
@@ -13,27 +13,27 @@ use ratatui::crossterm::style::Print;
 use ratatui::crossterm::terminal::SetTitle;
 use std::io::stdout;
 
-/// Characters of a message that a notification shows.
+/// How many characters of a message a notification shows.
 const SHOWN: usize = 120;
-/// Terminals keep the title that they had, and have it back at the end.
+/// The escape sequences that save the terminal's title and restore it on exit.
 const KEEP_TITLE: &str = "\u{1b}[22;2t";
 const OLD_TITLE: &str = "\u{1b}[23;2t";
 
-/// The window's title and the notifications, until this is dropped.
+/// Manages the window title and notifications. Dropping it restores the title.
 pub(super) struct Notices {
     title: String,
-    /// Whether the terminal rings with each of them.
+    /// True if each notification also rings the terminal bell.
     rings: bool,
 }
 
 impl Notices {
     pub(super) fn begin(rings: bool) -> Self {
-        // A terminal that does not know these goes on as it was.
+        // Terminals that do not support these sequences ignore them.
         let _ = execute!(stdout(), EnableFocusChange, Print(KEEP_TITLE));
         Self { title: String::new(), rings }
     }
 
-    /// Tells what came since the last time.
+    /// Updates the title, and sends notifications for messages that arrived since the last call.
     pub(super) fn tell(&mut self, state: &mut State, speaker: &Speaker) {
         let title = match state.unread() {
             0 => "Outvote".to_string(),
@@ -49,11 +49,12 @@ impl Notices {
         }
         let levels = speaker.levels().unwrap_or_default();
         for one in news.iter().filter(|one| is_wanted(one, &levels)) {
-            // Nothing that strangers wrote ends it early, or begins it: some terminals take a
-            // number there for a command.
+            // Untrusted text is escaped so that it cannot end the sequence early. It also never
+            // comes first, because some terminals treat a leading number as a command.
             let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", in_words(one));
             if is_set("TMUX") {
-                // It hands on only what is wrapped so, and only with `allow-passthrough on`.
+                // tmux forwards only wrapped escape sequences, and only with `allow-passthrough
+                // on`.
                 notification = format!("\u{1b}Ptmux;\u{1b}{notification}\u{1b}\\");
             }
             let _ = execute!(stdout(), Print(notification));

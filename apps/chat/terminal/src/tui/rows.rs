@@ -1,19 +1,19 @@
-//! Lines in rows as wide as their place. What goes on in the next row is indented, so that nothing
-//! that somebody wrote passes for the beginning of another message.
+//! Wraps lines to the available width. Continuation rows are indented, so that a message's text
+//! cannot pose as the start of another message.
 
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-/// Narrower rows are not indented: little would fit into them.
+/// The minimum width for indenting. Narrower rows would have too little space left.
 const INDENTED_FROM: usize = 30;
 
-/// The line in rows of so many columns, broken between words where that is possible.
+/// Wraps a line into rows of at most `columns` columns, breaking between words where possible.
 pub(super) fn rows(line: &Line<'_>, columns: usize, indent: usize) -> Vec<Line<'static>> {
     let indent = if columns < INDENTED_FROM { 0 } else { indent };
     let mut rows = Rows { columns: columns.max(1), indent, done: Vec::new(), row: Vec::new(), taken: 0 };
     let (mut word, mut is_blank) = (Vec::new(), false);
     for grapheme in line.styled_graphemes(Style::default()) {
-        // Another kind of blank holds words together.
+        // Break only at ordinary spaces, so that non-breaking spaces keep words together.
         let blank = grapheme.symbol == " ";
         if blank != is_blank {
             rows.add(std::mem::take(&mut word), is_blank);
@@ -33,12 +33,12 @@ struct Rows {
     indent: usize,
     done: Vec<Line<'static>>,
     row: Vec<Span<'static>>,
-    /// Columns of the row that are taken.
+    /// The number of columns used in the current row.
     taken: usize,
 }
 
 impl Rows {
-    /// Adds a word, or the blanks between two of them, which are of no use at a row's end.
+    /// Adds a word or a run of spaces. Spaces at a line break are dropped.
     fn add(&mut self, word: Vec<Span<'static>>, is_blank: bool) {
         let width: usize = word.iter().map(Span::width).sum();
         if self.taken + width > self.columns && self.taken > self.indent {

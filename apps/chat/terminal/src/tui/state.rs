@@ -1,4 +1,4 @@
-//! What is known on the screen.
+//! The state of the full-screen interface.
 
 use super::input::Input;
 use super::work::Update;
@@ -12,49 +12,51 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// Entries of a room that are kept at most while its end is shown.
+/// The maximum number of entries kept in memory while the view is at the end of a room.
 const KNOWN_MAX: usize = 20_000;
-/// For so long after a key, its typist is taken to look at the screen.
+/// How long after a key press the user is assumed to be watching the screen.
 const WATCHED_AFTER_KEY: Duration = Duration::from_secs(5);
 
-/// What there is to say besides the messages, until the next key.
+/// A status or error text, which is shown until the next key press.
 #[derive(Debug)]
 pub(super) struct Notice {
     pub(super) words: String,
-    /// Whether something was not done.
+    /// True if the notice reports a failure.
     pub(super) is_bad: bool,
 }
 
-/// A message that somebody else wrote just now.
+/// A new message from another user, which may trigger a notification.
 #[derive(Debug)]
 pub(super) struct News {
     pub(super) room: String,
     pub(super) title: String,
     pub(super) is_direct: bool,
-    /// Of which messages the reader is told there, unless they wished otherwise.
+    /// The room's default notification level, which applies unless the user chose another.
     pub(super) usual: Level,
-    /// Whether it names the reader.
+    /// True if the message mentions the user.
     pub(super) is_to_me: bool,
-    /// None for an edit in a room that is not shown: the list of rooms only counts those.
+    /// The message. `None` for an edit in a room that is not on screen, because the room list only
+    /// counts those.
     pub(super) entry: Option<EntryView>,
 }
 
-/// Everything that is shown.
+/// All the data that the interface displays.
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) me: String,
     pub(super) key: PublicKey,
     pub(super) rooms: RoomList,
-    /// Whether the rooms were listed at all.
+    /// True once the first room list has arrived.
     is_listed: bool,
     pub(super) room: Option<String>,
     pub(super) timeline: Timeline,
     pub(super) outbox: Outbox,
     pub(super) status: Value,
     pub(super) input: Input,
-    /// What was begun in other rooms.
+    /// The drafts of the rooms that are not on screen.
     drafts: BTreeMap<String, Input>,
-    /// Whether somebody looks at this terminal. Some never tell, such as tmux as it comes.
+    /// Whether the terminal has the focus. `None` if it does not report focus, as with tmux by
+    /// default.
     pub(super) has_focus: Option<bool>,
     /// When the last key was pressed.
     pub(super) typed_at: Option<Instant>,
@@ -62,23 +64,24 @@ pub(super) struct State {
     pub(super) names: Names,
     /// The rooms that this device knows to be end-to-end encrypted.
     pub(super) encrypted: BTreeSet<String>,
-    /// The index behind the last entry that was heard of, for each room.
+    /// For each room, the index after the last entry that was considered for a notification.
     heard: BTreeMap<String, u64>,
-    /// What came since this was looked at last.
+    /// The new messages that `Notices` has not processed yet.
     pub(super) news: Vec<News>,
-    /// An invitation link that was made here: among other columns it cannot be copied.
+    /// An invitation link created in this session. It is printed on exit, because it cannot be
+    /// copied from a multi-column screen.
     pub(super) link: Option<String>,
     pub(super) trouble: Option<String>,
     pub(super) notice: Option<Notice>,
-    /// How many rows of the screen lie between what is shown of the room and its end.
+    /// How many rows the view is scrolled up from the end of the room.
     pub(super) back: usize,
-    /// So many rows one goes back at once. The view knows how many there are.
+    /// The number of rows that `PageUp` and `PageDown` scroll. It is set during drawing.
     pub(super) page: usize,
-    /// The index behind the last entry that was drawn.
+    /// The index after the last entry that was drawn.
     pub(super) drawn: u64,
-    /// Whether the first entry that is known is near what is shown.
+    /// True if the view is scrolled close to the oldest loaded entry.
     pub(super) is_near_first: bool,
-    /// Before which entry earlier ones were asked for last.
+    /// The index before which older entries were last requested.
     asked_before: u64,
 }
 
@@ -113,7 +116,7 @@ impl State {
         }
     }
 
-    /// Takes in what the worker found. Gives the room that is to be followed now, if that changes.
+    /// Applies an update from the background worker. Returns the room to switch to, if it changes.
     pub(super) fn learn(&mut self, update: Update) -> Option<String> {
         match update {
             Update::Rooms { rooms, names, encrypted } => {
@@ -124,7 +127,8 @@ impl State {
                 self.rooms.replace(rooms);
                 self.is_listed = true;
                 if self.room.is_none() {
-                    // No messages come that would end it.
+                    // Clear the error here, because without a room no entries will arrive to clear
+                    // it.
                     self.trouble = None;
                     return self.neighbour(0).inspect(|first| self.enter(first));
                 }
@@ -148,7 +152,7 @@ impl State {
                 self.note_read();
                 self.settle();
             }
-            // Of a room that was left meanwhile.
+            // Ignore entries for a room that is no longer on screen.
             Update::Entries { .. } => {}
             Update::Status(status) => self.status = status,
             Update::Fate { id, sending } => {
@@ -175,7 +179,7 @@ impl State {
         None
     }
 
-    /// The index behind the last entry of the room that is known.
+    /// Returns the index after the last loaded entry of the current room.
     pub(super) fn next(&self) -> u64 {
         self.timeline.span().map_or(0, |(_, last)| last + 1)
     }
@@ -184,14 +188,14 @@ impl State {
         self.rooms.room(room)
     }
 
-    /// Notes a message that came since its room was heard of last, unless it is the reader's own.
+    /// Queues a notification for an entry, unless it was seen before or is the user's own.
     fn note_news(&mut self, room: &RoomSummary, entry: &EntryView, is_to_me: bool) {
         let heard = self.heard.entry(room.room.clone()).or_default();
         if entry.index < *heard {
             return;
         }
         *heard = entry.index + 1;
-        // An edit is news to those whom it names.
+        // An edit notifies only the users whom it mentions.
         if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
         {
             self.push_news(room, Some(entry), is_to_me);
@@ -204,15 +208,15 @@ impl State {
         self.news.push(News { room: room.room.clone(), title, is_direct, usual, is_to_me, entry });
     }
 
-    /// Notes what is new in the rooms as they are listed now.
+    /// Queues notifications for the activity that a new room list shows.
     fn compare(&mut self, rooms: &[RoomSummary]) {
         for room in rooms {
             let heard = self.heard.get(&room.room).copied();
             if heard.is_some() && self.room.as_ref() == Some(&room.room) {
-                // Each entry of the room that is shown comes by itself.
+                // The current room's entries arrive individually through `Update::Entries`.
                 continue;
             }
-            // In a room that is new here only what was said to the reader is news.
+            // In a newly listed room, only direct messages trigger a notification.
             if let Some(heard) = heard.or((self.is_listed && room.direct.is_some()).then_some(0)) {
                 let is_named = room.mentions > self.known(&room.room).map_or(0, |known| known.mentions);
                 match &room.latest {
@@ -228,56 +232,59 @@ impl State {
         }
     }
 
-    /// Messages that were not read, in all rooms.
+    /// Returns the total number of unread messages in all rooms.
     pub(super) fn unread(&self) -> u32 {
         self.rooms.rooms().iter().map(|room| room.unread).fold(0, u32::saturating_add)
     }
 
-    /// Whether somebody sees what comes. Where the terminal does not tell, keys are the only sign.
+    /// Returns true if the user is watching the screen. If the terminal does not report focus, a
+    /// recent key press decides.
     pub(super) fn is_watched(&self) -> bool {
         self.has_focus.unwrap_or_else(|| self.typed_at.is_some_and(|at| at.elapsed() < WATCHED_AFTER_KEY))
     }
 
-    /// What is in sight is read.
+    /// Marks the current room as read, if its end is on screen and the terminal has not lost the
+    /// focus.
     pub(super) fn note_read(&mut self) {
         if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus != Some(false)) {
             self.rooms.read(room);
         }
     }
 
-    /// What is shown among the messages is not shown as an own one on its way any more, and not a
-    /// moment earlier.
+    /// Removes sent messages from the pending list once they appear in the timeline, and no
+    /// earlier.
     fn settle(&mut self) {
         if let Some(room) = &self.room {
             self.outbox.settle(room, self.next());
         }
     }
 
-    /// Before which entry earlier ones are wanted, if the first that is known is near.
+    /// Returns the index before which to load older entries, if the view is near the oldest loaded
+    /// one.
     pub(super) fn wanted_before(&mut self) -> Option<u64> {
         let (first, _) = self.timeline.span()?;
         let is_wanted = self.is_near_first && (1..self.asked_before).contains(&first);
         is_wanted.then(|| self.asked_before = first).map(|()| first)
     }
 
-    /// Whether there is no room to write in.
+    /// Returns true if the room list has arrived and there is no room to write in.
     pub(super) fn has_no_room(&self) -> bool {
         self.is_listed && self.room.is_none()
     }
 
-    /// Takes what was typed as the name of the first room.
+    /// Takes the typed text as the name of the first room to create.
     pub(super) fn name_room(&mut self) -> Option<String> {
         let name = self.input.take();
         Some(composed(name.trim())).filter(|name| !name.is_empty())
     }
 
-    /// Goes to another room.
+    /// Switches to another room.
     pub(super) fn enter(&mut self, room: &str) {
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
             self.trouble = None;
             (self.back, self.drawn, self.asked_before) = (0, 0, u64::MAX);
-            // What was begun in one room is not said in another.
+            // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
             let begun = std::mem::replace(&mut self.input, draft);
             if let Some(left) = self.room.replace(room.into()) {
@@ -286,7 +293,7 @@ impl State {
         }
     }
 
-    /// Goes on with what was begun earlier, or on another device.
+    /// Restores drafts from an earlier session or from another device.
     pub(super) fn take_drafts(&mut self, drafts: BTreeMap<String, String>) {
         for (room, text) in drafts {
             let is_shown = self.room.as_ref() == Some(&room);
@@ -295,21 +302,22 @@ impl State {
         }
     }
 
-    /// What is begun in each room. What was, and is not any more, is an empty text.
+    /// Returns each room's draft. A draft that was in `before` and is now gone is returned as an
+    /// empty text.
     pub(super) fn drafts(&self, before: &BTreeMap<String, String>) -> BTreeMap<String, String> {
         let all = self.drafts.iter().chain(self.room.iter().map(|room| (room, &self.input)));
         let kept = all.filter(|(room, input)| !input.text().is_empty() || before.contains_key(*room));
         kept.map(|(room, input)| (room.clone(), input.text().into())).collect()
     }
 
-    /// What people call the room that is shown.
+    /// Returns the display name of the current room.
     pub(super) fn title(&self) -> Option<String> {
         let room = self.room.as_ref()?;
         let title = self.known(room).map(|known| rooms::title(known, &self.people, &self.names));
         Some(title.unwrap_or_else(|| outvote_chat::terminal::escape_name(&self.names.of(room)).into()))
     }
 
-    /// The room `step` places further down the list.
+    /// Returns the room `step` positions further down the list, wrapping around.
     pub(super) fn neighbour(&self, step: isize) -> Option<String> {
         let rooms = self.rooms.rooms();
         let count = isize::try_from(rooms.len()).ok().filter(|count| *count > 0)?;
@@ -321,9 +329,9 @@ impl State {
         rooms.get(usize::try_from(next).unwrap_or(0)).map(|room| room.room.clone())
     }
 
-    /// Takes what was pasted into the message that is being written, with its lines.
+    /// Inserts pasted text into the text field, keeping its line breaks.
     pub(super) fn paste(&mut self, text: &str) {
-        // Terminals send a line's end as the key would.
+        // Terminals send pasted line breaks as carriage returns, like the Enter key.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         if !self.input.insert(text.trim_end_matches('\n')) {
             let words = format!("too long to be pasted: a message has at most {MAX_TEXT_BYTES} bytes");
@@ -331,14 +339,14 @@ impl State {
         }
     }
 
-    /// Takes what was typed as a message on its way.
+    /// Moves the typed text into the outbox, and returns its ID, room and text.
     pub(super) fn submit(&mut self) -> Option<(u64, String, String)> {
         let room = self.room.clone()?;
         if self.input.text().trim().is_empty() {
             return None;
         }
         let text = self.input.take();
-        // Two strokes stand for one at the beginning of a text.
+        // A leading `//` escapes a message that starts with a slash.
         let text = if text.starts_with("//") { text[1..].into() } else { text };
         self.back = 0;
         Some((self.outbox.add(&room, &text), room, text))

@@ -1,4 +1,5 @@
-//! Drawing. What strangers wrote is escaped: nothing in it reaches the terminal as a command.
+//! Draws the interface. Untrusted text is escaped, so that it cannot send control sequences to the
+//! terminal.
 
 use super::input::Input;
 use super::rows::rows as rows_of;
@@ -17,24 +18,25 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph, Wrap};
 use serde_json::Value;
 
-/// Columns of the lists on the left and on the right.
+/// The widths of the room list on the left and the replica list on the right.
 const ROOMS_WIDTH: u16 = 20;
 const REPLICAS_WIDTH: u16 = 34;
-/// A terminal narrower than this shows no replicas, and one still narrower the messages alone.
+/// The minimum terminal widths for showing the replica list and the room list.
 const WITH_REPLICAS: u16 = 90;
 const WITH_ROOMS: u16 = 70;
-/// Lines of the message that is being written which are shown at most.
+/// The maximum height of the text field in lines.
 const INPUT_LINES_MAX: usize = 6;
 const TAB_COLUMNS: usize = 8;
 const CURSOR: char = '\u{258f}';
-/// Before each further line of a message, so that none passes for the beginning of another one.
+/// The indentation of a message's continuation lines, so that none can pose as the start of another
+/// message.
 const INDENT: &str = "           ";
 const ENCRYPTED: &str = "end-to-end encrypted";
 const GREY: Style = Style::new().fg(Color::DarkGray);
-/// What names the reader.
+/// The style of text that mentions the user.
 const TO_ME: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
 
-/// Draws everything, and notes in the state how far one can scroll.
+/// Draws the whole screen, and updates the scroll limits in `state`.
 pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
     let lines = state.input.text().split('\n').count().min(INPUT_LINES_MAX);
     let input = Constraint::Length(u16::try_from(lines + 2).unwrap_or(u16::MAX));
@@ -59,7 +61,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
     frame.render_widget(Paragraph::new(written).block(Block::bordered().title(title)), input);
 }
 
-/// What is being written, as far as there is room for it: the cursor is always in sight.
+/// Returns the visible part of the text field, scrolled so that the cursor is in view.
 fn written(input: &Input, columns: usize, rows: usize) -> String {
     let (before, behind) = input.around();
     let at = before.matches('\n').count();
@@ -67,7 +69,7 @@ fn written(input: &Input, columns: usize, rows: usize) -> String {
     let lines: Vec<&str> = shown.split('\n').collect();
     let lines = lines.iter().skip(at.min(lines.len().saturating_sub(rows))).take(rows);
     let line = |line: &&str| match line.split_once(CURSOR) {
-        // Of a long line the part before the cursor is what is being written.
+        // In a long line, keep the text just before the cursor visible.
         Some((before, behind)) => {
             format!("{}{CURSOR}{}", end_of(&one_line(before), columns), one_line(behind))
         }
@@ -76,7 +78,7 @@ fn written(input: &Input, columns: usize, rows: usize) -> String {
     lines.map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// The end of a text that fits into so many columns, of which some characters take two.
+/// Returns the longest suffix of `text` that fits into `columns`. Some characters take two columns.
 fn end_of(text: &str, columns: usize) -> &str {
     let mut taken = 0;
     let fits = |(_, character): &(usize, char)| {
@@ -87,7 +89,7 @@ fn end_of(text: &str, columns: usize) -> &str {
     &text[start..]
 }
 
-/// The text, or as much of it as fits into so many columns.
+/// Truncates `text` with an ellipsis if it is wider than `columns`.
 fn beginning_of(text: &str, columns: usize) -> String {
     if Span::raw(text).width() <= columns {
         return text.into();
@@ -105,7 +107,7 @@ fn beginning_of(text: &str, columns: usize) -> String {
 fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let rooms = state.rooms.rooms();
     let [columns, rows] = [area.width, area.height].map(|side| usize::from(side.saturating_sub(2)));
-    // The room that is shown is in sight, however many there are.
+    // Scroll the list so that the current room is always visible.
     let here = rooms.iter().position(|room| Some(&room.room) == state.room.as_ref()).unwrap_or(0);
     let lines = rooms.iter().skip((here + 1).saturating_sub(rows)).map(|room| {
         let is_here = Some(&room.room) == state.room.as_ref();
@@ -129,7 +131,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     let next = state.next();
     let drawn = std::mem::replace(&mut state.drawn, next);
     if state.back > 0 {
-        // What came since moves nothing that is being read.
+        // Compensate for new messages, so that the text that the user is reading does not move.
         let came = rows_back(state, width).take_while(|(index, _)| *index >= drawn);
         let more: usize = came.map(|(_, rows)| rows.len()).sum();
         state.back += more;
@@ -139,11 +141,11 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     let below = std::iter::once((remarks(state), 0)).chain(here.map(|one| (outgoing(one), INDENT.len())));
     let below = below.map(|(lines, indent)| in_rows(&lines, width, indent));
     let all = below.chain(rows_back(state, width).map(|(_, rows)| rows));
-    // From the newest back until the area is full: what cannot be seen is not laid out, however
-    // much of it there is.
+    // Lay out from the newest row backwards until the area is full, so that off-screen messages
+    // cost nothing.
     let mut all = all.flat_map(|rows| rows.into_iter().rev());
     let mut shown: Vec<Line<'_>> = all.by_ref().take(height + state.back).collect();
-    // Earlier ones are brought before somebody turns to their page.
+    // Load older entries one page before the user scrolls to them.
     let is_near_first = all.take(state.page).count() < state.page;
     let back = state.back.min(shown.len().saturating_sub(height));
     shown.drain(..back);
@@ -151,7 +153,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     shown.reverse();
     (state.back, state.is_near_first) = (back, is_near_first);
     let is_encrypted = state.room.as_ref().is_some_and(|room| state.encrypted.contains(room));
-    // A title is cut short rather than allowed to push the label out of sight.
+    // Truncate the title so that the encryption label always stays visible.
     let label = |title: String| {
         if is_encrypted {
             format!("{} ─ {ENCRYPTED}", beginning_of(&title, width.saturating_sub(ENCRYPTED.len() + 5)))
@@ -171,8 +173,8 @@ fn in_rows(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>
     lines.iter().flat_map(|line| rows_of(line, width, indent)).collect()
 }
 
-/// The rows of a room from the last one back, each item's with its index, and below that of its day
-/// where it is the first of one.
+/// Yields each timeline item's index and rows, newest first. The first item of a day includes the
+/// day's heading.
 fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line<'static>>)> + '_ {
     let mut items = state.timeline.items().rev().peekable();
     std::iter::from_fn(move || {
@@ -201,15 +203,15 @@ fn time_of(item: &Item) -> u64 {
     }
 }
 
-/// The lines of a message, below that which it answers.
+/// Formats a message, preceded by a quote of the message that it replies to.
 fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
-    // What it answers is shown, and need not be said.
+    // If the original message is quoted, the text needs no reply marker.
     let answered = message.reply.and_then(|index| state.timeline.item(index));
     let answered = answered.map(|item| state.people.name_in(item));
     let reply = message.reply.filter(|_| answered.is_none());
     let mut lines = text(&MessageItem { reply, ..message.clone() }.in_words());
     if let Some(first) = lines.first_mut() {
-        // In the place of the indent.
+        // The number and time replace the first line's indentation.
         let number = format!("#{}", message.index);
         first.spans[0] = Span::styled(format!("{number:>5} {}", clock(message.time_us)), GREY);
         let author = format!(" {} ", escape_name(&message.speaker()));
@@ -232,13 +234,13 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     lines
 }
 
-/// The lines of a text, each behind the indent.
+/// Splits a text into indented lines.
 fn text(text: &str) -> Vec<Line<'static>> {
     let line = |line| Line::from(vec![Span::raw(INDENT), Span::raw(one_line(line))]);
     text.split('\n').map(|text| text.strip_suffix('\r').unwrap_or(text)).map(line).collect()
 }
 
-/// A line of a text, with blanks for its tabs, up to the columns where terminals go on after one.
+/// Escapes one line of text, and expands its tabs to spaces.
 fn one_line(line: &str) -> String {
     let mut parts = line.split('\t').map(escape);
     let mut shown = parts.next().unwrap_or_default().into_owned();
@@ -266,7 +268,7 @@ fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
     lines
 }
 
-/// What is to be said besides the messages.
+/// Returns the hints, errors and notices that are shown below the messages.
 fn remarks(state: &State) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     if state.has_no_room() {

@@ -1,5 +1,5 @@
-//! What goes on behind the screen: looking at the room, the list of rooms and the replicas, and
-//! sending.
+//! The interface's background tasks, which poll the current room, the room list and the replicas'
+//! status, and send messages.
 
 use crate::reader::Reader;
 use crate::sealing::{self, Device, Names};
@@ -15,14 +15,14 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-/// How often the room is looked at.
+/// How often the current room is polled.
 const LOOK_EVERY: Duration = Duration::from_millis(300);
-/// How often the replicas and the list of rooms are.
+/// How often the replicas' status and the room list are polled.
 const GATHER_EVERY: Duration = Duration::from_secs(1);
-/// A message that takes longer is shown as pending.
+/// A message that is not confirmed within this time is shown as pending.
 const PROMPT: Duration = Duration::from_secs(2);
 
-/// News for the screen.
+/// An update from a background task to the interface.
 pub(super) enum Update {
     /// The list of rooms.
     Rooms {
@@ -33,62 +33,62 @@ pub(super) enum Update {
         /// The ids of the encrypted rooms.
         encrypted: Vec<String>,
     },
-    /// Entries of a room, new ones or earlier ones.
+    /// Entries of a room, either new ones or older ones loaded for scrolling.
     Entries {
-        /// Which room.
+        /// The room that the entries belong to.
         room: String,
-        /// Which.
+        /// The decrypted entries.
         entries: Vec<EntryView>,
     },
-    /// The cluster, as `outvote status` shows it.
+    /// The cluster's status report, as used by `outvote status`.
     Status(Value),
-    /// An own message stands, or does not (yet).
+    /// The delivery status of one of the user's messages has changed.
     Fate {
-        /// Which.
+        /// The message's ID in the outbox.
         id: u64,
-        /// What became of it.
+        /// The new delivery status.
         sending: Sending,
     },
-    /// Something does not work at the moment.
+    /// An error from polling, which is shown until polling succeeds again.
     Trouble(String),
-    /// What came of something that was asked for besides.
+    /// The result of a slash command, or another note for the user.
     Told {
-        /// In a sentence.
+        /// The text to display.
         words: String,
-        /// Whether it was not done.
+        /// True if the command failed.
         is_bad: bool,
-        /// The room that is to be shown from now on, if it is another one.
+        /// The room to switch to, if any.
         room: Option<String>,
-        /// An invitation link that was made.
+        /// The invitation link that the command created, if any.
         link: Option<String>,
     },
 }
 
 impl Update {
-    /// That something was not done, and why.
+    /// Creates an update that reports a failure.
     fn refused(why: impl ToString) -> Self {
         Self::Told { words: why.to_string(), is_bad: true, room: None, link: None }
     }
 
-    /// Something to be known.
+    /// Creates an update with an informational note.
     pub(super) fn note(words: impl Into<String>) -> Self {
         Self::Told { words: words.into(), is_bad: false, room: None, link: None }
     }
 }
 
-/// Hears what became of messages that had waited since earlier commands. Those that are agreed on
-/// show in their rooms.
+/// Returns a listener for the outcomes of messages that earlier commands left pending. It reports
+/// only rejections, because committed messages appear in their rooms.
 pub(super) fn listener(updates: &mpsc::Sender<Update>) -> Listener {
     let updates = updates.clone();
     Arc::new(move |is_rejected, words| {
         if is_rejected {
-            // A screen that is so far behind has more to show than this.
+            // Drop the update if the queue is full: the screen already has a backlog to display.
             let _ = updates.try_send(Update::refused(words));
         }
     })
 }
 
-/// Talks to the cluster on tasks of its own.
+/// Talks to the cluster on background tasks, so that the interface never blocks.
 pub(super) struct Worker {
     pub(super) speaker: Arc<Speaker>,
     reader: Reader,
@@ -118,17 +118,17 @@ impl Worker {
         Self { speaker, reader, room, marks, updates }
     }
 
-    /// Follows another room from now on.
+    /// Switches polling to another room.
     pub(super) fn look(&self, room: String) {
         self.room.send_replace(Some(room));
     }
 
-    /// How far the rooms were read, for the next list of them.
+    /// Sets the read positions from which the next room list counts unread messages.
     pub(super) fn note_read(&self, marks: Vec<ReadMark>) {
         self.marks.send_if_modified(|known| (*known != marks).then(|| *known = marks).is_some());
     }
 
-    /// Brings earlier entries of a room.
+    /// Fetches the page of entries before the index `before`.
     pub(super) fn look_back(&self, room: String, before: u64) {
         let (reader, updates) = (self.reader.clone(), self.updates.clone());
         tokio::spawn(async move {
@@ -136,12 +136,12 @@ impl Worker {
                 Ok((entries, ..)) => Update::Entries { room, entries },
                 Err(failure) => Update::refused(failure),
             };
-            // It is not read once the command has ended.
+            // Sending fails only if the interface has already closed.
             let _ = updates.send(update).await;
         });
     }
 
-    /// Opens a room for everybody. Once it is agreed on it is listed, like any other.
+    /// Creates a public room. It appears in the room list once it is committed.
     pub(super) fn create(&self, room: String) {
         let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
         tokio::spawn(async move {
@@ -156,11 +156,11 @@ impl Worker {
         });
     }
 
-    /// Does what was typed behind a `/` where this room is shown, under this title.
+    /// Runs a slash command. `room` and `title` are those of the room on screen.
     pub(super) fn carry_out(&self, line: String, room: Option<String>, title: Option<String>) {
         let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
         tokio::spawn(async move {
-            // The name of a direct room is for programs.
+            // Replace a direct message room's internal name with its title in the output.
             let (name, title) = (room.clone().unwrap_or_default(), title.unwrap_or_default());
             let in_titles = |words: String| {
                 if name.starts_with('@') { words.replace(&name, &title) } else { words }
@@ -184,7 +184,7 @@ impl Worker {
         });
     }
 
-    /// Sends a message; its fate comes as an update.
+    /// Sends a message. Its delivery status arrives as an `Update::Fate`.
     pub(super) fn send(&self, id: u64, room: String, text: String) {
         let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
         tokio::spawn(async move {
@@ -199,7 +199,8 @@ impl Worker {
             };
             let sending = match finished.map(|sent| sent.answer) {
                 Ok(ChatAnswer::Posted { index, .. }) => Sending::Agreed { index },
-                // A newer chat answers something else: whatever the room shows next will do.
+                // A newer chat may respond differently. With index 0, the message counts as
+                // displayed at the room's next update.
                 Ok(_) => Sending::Agreed { index: 0 },
                 Err(failure) => {
                     let reason =
@@ -217,12 +218,12 @@ async fn follow(
     mut looked_at: watch::Receiver<Option<String>>,
     updates: mpsc::Sender<Update>,
 ) {
-    // The index behind the last entry of the room that was brought.
+    // `next` is the index after the last entry that was fetched.
     let (mut next, mut keys) = (None, 0);
     loop {
         let room = looked_at.borrow().clone();
         if let Some(room) = room {
-            // What could not be read at first is read again once its keys have come.
+            // When more room keys arrive, reload the entries that could not be decrypted before.
             let here = reader.keyring.as_ref().map_or(0, |keyring| keyring.key_count(&room));
             if std::mem::replace(&mut keys, here) < here {
                 next = None;
@@ -245,7 +246,8 @@ async fn follow(
                 if changed.is_err() {
                     return;
                 }
-                // A room that is entered begins anew, also one that was left only a moment ago.
+                // Reload from scratch on every room switch, even for a room that the user only just
+                // left.
                 next = None;
             }
             () = tokio::time::sleep(LOOK_EVERY) => {}
