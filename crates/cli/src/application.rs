@@ -1,5 +1,5 @@
-//! Which application a home's state belongs to: one program runs both, and state of one is noise to
-//! the other.
+//! Records which application a replica directory belongs to. This program contains two
+//! applications, and neither can interpret the other's state.
 
 use crate::failure::Failure;
 use crate::files;
@@ -25,12 +25,12 @@ impl App {
         }
     }
 
-    /// The one with this name, if this program has it.
+    /// Returns the built-in application with this name, if there is one.
     pub(crate) fn named(name: &str) -> Option<Self> {
         [Self::Chat, Self::Kv].into_iter().find(|app| app.word() == name)
     }
 
-    /// The application itself.
+    /// Creates an instance of the application.
     pub(crate) fn boxed(self) -> Box<dyn Application> {
         match self {
             Self::Chat => Box::new(outvote_chat::Chat),
@@ -38,13 +38,14 @@ impl App {
         }
     }
 
-    /// The application of a replica's home: the one to which it belongs, otherwise the wanted one,
-    /// otherwise the chat. A home never changes sides.
+    /// Returns the application that a replica directory belongs to. For a new directory this is
+    /// `wanted`, or else the chat. Fails if `wanted` differs from the recorded application.
     pub(crate) fn of_home(home: &Path, wanted: Option<Self>) -> Result<Self, Failure> {
         let home = Home::new(home);
         let (shown, path) = (home.root().display(), home.application_file());
         let owner = match home.application() {
-            // The chat's and the store's name stands in their homes before there is any state.
+            // This program records the application's name before creating any state, so unnamed
+            // state comes from another program.
             Ok(None) if wanted.is_none() && home.root().join("data/state.redb").exists() => {
                 return Err(Failure::usage(format!(
                     "{shown} holds the state of an application that another program ran: start that one. If it was the chat or the \
@@ -75,8 +76,8 @@ impl App {
         }
     }
 
-    /// As [`App::of_home`], and the home belongs to it from now on: also where it is started
-    /// without being told which one.
+    /// Like [`App::of_home`], but also records the application in the directory, so that later
+    /// starts do not need `--app`.
     pub(crate) fn claim(home: &Path, wanted: Option<Self>) -> Result<Self, Failure> {
         let app = Self::of_home(home, wanted)?;
         let home = Home::new(home);

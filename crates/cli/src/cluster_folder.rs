@@ -1,4 +1,5 @@
-//! The homes of a whole cluster in one folder: what `demo` and `testnet` make.
+//! A cluster directory, as created by `demo` and `testnet`, which contains the directories of all
+//! replicas.
 
 use crate::failure::Failure;
 use crate::files::{self, CONFIG_BYTES_MAX};
@@ -20,51 +21,52 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// The replicas' ports lie this far above the pages'.
+/// The offset from a replica's HTTP port to its peer port.
 const LINK_PORT_OFFSET: u16 = 100;
-/// Whose the machines of a demonstration are, until somebody says otherwise in its committee file.
+/// The default machine names of a demo, used unless its committee file has names.
 const DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
-/// Says where the state was saved last.
+/// The file that records the path of the latest snapshot.
 const SAVED_FILE: &str = "saved-in";
-/// Replicas in one such folder at most: the ports must not meet.
+/// The maximum number of replicas in a cluster directory. With more, HTTP and peer ports would
+/// overlap.
 const REPLICAS_MAX: usize = 100;
-/// The first replica's page in a new home.
+/// The default HTTP port of the first replica.
 pub(crate) const FIRST_PORT: u16 = 4000;
-/// Replicas whose demo was killed may hold their ports for so long, and how often they are looked
-/// at.
+/// How long to wait for the replicas of a killed demo to release their ports. `LOOK_EVERY` is the
+/// polling interval.
 const PORTS_PATIENCE: Duration = Duration::from_secs(3);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// Where a replica listens.
+/// The addresses on which a replica listens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Listens {
-    /// For replicas and clients.
+    /// The address for other replicas and clients.
     pub(crate) links: SocketAddr,
-    /// For its page.
+    /// The address of the web server.
     pub(crate) http: SocketAddr,
 }
 
-/// What a new cluster is to be.
+/// The settings of a new cluster.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Founding {
     pub(crate) mode: Mode,
     pub(crate) replicas: usize,
-    /// The first one's page; the others follow.
+    /// The first replica's HTTP port. The others use the following ports.
     pub(crate) first_port: u16,
-    /// Whether its replicas may be told to lie.
+    /// True if `outvote traitor` may make the replicas lie.
     pub(crate) demo: bool,
     pub(crate) parameters: Parameters,
 }
 
 impl Founding {
-    /// An ordinary one of replicas that may lie.
+    /// Returns the settings of a Byzantine-mode cluster with default parameters.
     pub(crate) fn of(replicas: usize, first_port: u16) -> Self {
         let (mode, parameters) = (Mode::Byzantine, Parameters::default());
         Self { mode, replicas, first_port, demo: false, parameters }
     }
 }
 
-/// A cluster's folder.
+/// A directory that contains a committee file and one subdirectory per replica.
 #[derive(Clone, Debug)]
 pub(crate) struct ClusterFolder {
     root: PathBuf,
@@ -79,18 +81,19 @@ impl ClusterFolder {
         self.root.join("committee.toml")
     }
 
-    /// The replicas' homes, in order, as far as they exist.
+    /// Returns the existing replica directories in order.
     pub(crate) fn homes(&self) -> Vec<PathBuf> {
         self.numbered_homes().into_iter().map(|(_, home)| home).collect()
     }
 
-    /// The same, each with its replica's number: one that is gone takes no other one's place.
+    /// Like `homes`, but with each directory's number, so that a missing directory does not shift
+    /// the others.
     pub(crate) fn numbered_homes(&self) -> Vec<(usize, PathBuf)> {
         (0..REPLICAS_MAX).map(|id| (id, self.home(id))).filter(|(_, home)| home.is_dir()).collect()
     }
 
-    /// The homes of this committee's members, each with its place there. After a change that is not
-    /// the number in its name.
+    /// Returns the directories of this committee's members, with their replica IDs. After a
+    /// membership change, an ID can differ from the number in the directory's name.
     pub(crate) fn homes_of(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
         if file.committee.epoch.0 == 0 {
             return self.numbered_homes();
@@ -108,7 +111,7 @@ impl ClusterFolder {
         self.root.join(format!("replica-{id}"))
     }
 
-    /// Makes the homes, all of them or none.
+    /// Creates all replica directories, or none if anything fails.
     #[cfg(feature = "laboratory")]
     pub(crate) fn create(&self, founding: Founding) -> Result<CommitteeFile, Failure> {
         let (file, folder) = self.make(founding, None)?;
@@ -116,22 +119,22 @@ impl ClusterFolder {
         Ok(file)
     }
 
-    /// The same, for who has more to do before they are kept. With a snapshot they go on from its
-    /// state.
+    /// Like `create`, but the directories are removed again unless the caller keeps the returned
+    /// `NewFolder`. If a snapshot is given, the replicas start from its state.
     pub(crate) fn make(
         &self,
         founding: Founding,
         from: Option<&Source>,
     ) -> Result<(CommitteeFile, NewFolder), Failure> {
         let count = founding.replicas;
-        // Too many for any cluster, or too few for this mode.
+        // Reject too many replicas for any cluster, or too few for this mode.
         Quorum::of(founding.mode, count).map_err(Failure::usage)?;
         if count > REPLICAS_MAX {
             return Err(Failure::usage(format!(
                 "{count} replicas are too many for one machine: at most {REPLICAS_MAX}"
             )));
         }
-        // The last one's are the highest: nothing is begun that would find no ports.
+        // Check the last replica's ports, which are the highest, before creating anything.
         addresses(founding.first_port, count - 1)?;
         let refused = |what| Failure::usage(format!("{} {what}: choose another folder", self.root.display()));
         if self.committee_path().is_file() {
@@ -164,7 +167,7 @@ impl ClusterFolder {
             }
         };
         let file = file.with_http(pages);
-        // Before the file by which a cluster is known: with that, half a state would pass for one.
+        // Copy the state before writing the committee file, which marks the cluster as complete.
         if let Some(from) = from {
             from.fill(&self.homes(), &file.committee, &handovers)?;
         }
@@ -172,12 +175,13 @@ impl ClusterFolder {
         Ok(file)
     }
 
-    /// Writes the committee file for clients and into every home.
+    /// Writes the committee file into every replica directory, and into the cluster directory for
+    /// clients.
     fn install(&self, text: &str) -> Result<(), Failure> {
         let own = self.homes().into_iter().map(|home| Home::new(home).committee());
-        // The one by which a cluster is known comes last.
+        // The top-level file marks the cluster as complete, so it is written last.
         for path in own.chain([self.committee_path()]) {
-            // What is there already costs no start a flush.
+            // Skip unchanged files, so that a normal start needs no fsync.
             if committee_text(&path).is_ok_and(|there| there == text) {
                 continue;
             }
@@ -186,38 +190,40 @@ impl ClusterFolder {
         files::create_private_folder(&self.root.join("client/identities"))
     }
 
-    /// Whether somebody wants the demonstration here to begin again now. That is asked once.
+    /// Returns true if a request to restart the demo from scratch is due, and consumes that
+    /// request.
     pub(crate) fn take_wish_to_start_over(&self) -> bool {
         StartOver::read(&self.root).is_some_and(|wish| wish.wait.is_zero()) && self.drop_wish_to_start_over()
     }
 
-    /// Removes that wish, due or not, and says whether there was one.
+    /// Removes any request to start over, even one that is not due yet. Returns true if there was
+    /// one.
     pub(crate) fn drop_wish_to_start_over(&self) -> bool {
         StartOver::remove(&self.root).unwrap_or(false)
     }
 
-    /// Notes where the state of this cluster was saved.
+    /// Records the path of the snapshot in which this cluster was saved.
     pub(crate) fn note_saved(&self, file: &Path) {
         let file = std::path::absolute(file).unwrap_or_else(|_| file.into());
-        // It is for people, and the snapshot is whole without it.
+        // Errors are ignored: the record is only a hint, and the snapshot is complete without it.
         let _ = fs::write(self.root.join(SAVED_FILE), file.to_string_lossy().as_bytes());
     }
 
-    /// Where it was saved last.
+    /// Returns the path of the latest snapshot, if one was saved.
     pub(crate) fn saved(&self) -> Option<String> {
         files::read(&self.root.join(SAVED_FILE), CONFIG_BYTES_MAX).ok()
     }
 
-    /// What lies here is a whole cluster, whatever somebody left who was killed while making or
-    /// abandoning it.
+    /// Marks the directory as a complete cluster, clearing any marker left by a process that was
+    /// killed while creating or abandoning it.
     pub(crate) fn confirm(&self) {
         new_folder::confirm(&self.root);
     }
 
-    /// Gives up the cluster: the next one that is made here takes its place. Where none could be
-    /// made, it stays.
+    /// Marks the cluster for replacement by the next one created here. Fails, leaving the cluster
+    /// intact, if no new cluster could be created in this directory.
     pub(crate) fn abandon(&self) -> Result<(), Failure> {
-        // Another demo may have begun to run here.
+        // Take the lock, because another demo may have started here.
         let _held = self.hold()?;
         if let Some(stranger) = new_folder::stranger_in(&self.root, is_part)? {
             let stranger = stranger.display();
@@ -230,7 +236,7 @@ impl ClusterFolder {
         fs::remove_file(&path).map_err(|error| files::cannot("remove", &path, &error))
     }
 
-    /// Keeps the folder for this process until the file is dropped, or the process ends in any way.
+    /// Locks the directory until the returned file is dropped or the process exits.
     pub(crate) fn hold(&self) -> Result<File, Failure> {
         let folder = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
         match folder.try_lock() {
@@ -238,13 +244,14 @@ impl ClusterFolder {
                 "a demo runs in {} already: stop it, or choose another --home and another --port",
                 self.root.display()
             ))),
-            // Where the file system knows no locks, the replicas' own still keep each home for one
-            // process.
+            // If the file system cannot lock the directory, each replica's own lock still prevents
+            // duplicate processes.
             Err(TryLockError::Error(_)) | Ok(()) => Ok(folder),
         }
     }
 
-    /// Where the replicas are to listen: from this port on, or where their configurations say.
+    /// Returns the replicas' listen addresses, derived from `first_port` if given and otherwise
+    /// from their configurations.
     pub(crate) fn listens(&self, first_port: Option<u16>) -> Result<Vec<Listens>, Failure> {
         let one = |(id, home): (usize, PathBuf)| match first_port {
             Some(port) => addresses(port, id),
@@ -253,8 +260,8 @@ impl ClusterFolder {
         self.numbered_homes().into_iter().map(one).collect()
     }
 
-    /// Lets the replicas listen there, and everybody know: addresses are not part of the
-    /// committee's identity.
+    /// Writes these addresses into the replicas' configurations and the committee files. Addresses
+    /// are not part of the committee's identity, so they can change freely.
     pub(crate) fn move_to(&self, places: &[Listens]) -> Result<(), Failure> {
         let path = self.committee_path();
         let mut file = outvote::load_committee(&path)?;
@@ -267,7 +274,8 @@ impl ClusterFolder {
             if configured(&home)? != *place {
                 let path = Home::new(&home).config();
                 let text = files::read(&path, CONFIG_BYTES_MAX)?;
-                // Whole or not at all: half a configuration is one with other settings.
+                // Replace the file atomically, because a truncated configuration would silently
+                // have different settings.
                 files::replace_public(&path, readdressed(&text, *place).as_bytes())?;
             }
             let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
@@ -280,11 +288,12 @@ impl ClusterFolder {
     }
 }
 
-/// Finds out now whether the replicas can listen: each alone would only say so in its log.
+/// Checks that all ports are free before starting, because a replica would report the failure only
+/// in its log.
 pub(crate) fn check_ports(places: &[Listens]) -> Result<(), Failure> {
     let began = Instant::now();
     let first = places.first().map_or(FIRST_PORT, |place| place.http.port());
-    // Far enough for a hundred replicas and their links.
+    // Suggest a port that is far enough away for a hundred replicas' HTTP and peer ports.
     let other = if first < 60_000 { first + 1000 } else { FIRST_PORT };
     for address in places.iter().flat_map(|place| [place.http, place.links]) {
         while let Err(error) = TcpListener::bind(address) {
@@ -305,13 +314,13 @@ pub(crate) fn check_ports(places: &[Listens]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Where a replica's own configuration lets it listen, whatever this process's environment says.
+/// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
 fn configured(home: &Path) -> Result<Listens, Failure> {
     let network = NodeConfig::load_with(&Home::new(home).config(), [])?.network;
     Ok(Listens { links: network.listen, http: network.http })
 }
 
-/// How this machine itself reaches what listens there.
+/// Returns the address with which this machine can connect to a local listen address.
 fn dialled(address: SocketAddr) -> String {
     if address.ip().is_unspecified() {
         SocketAddr::from((Ipv4Addr::LOCALHOST, address.port())).to_string()
@@ -320,7 +329,8 @@ fn dialled(address: SocketAddr) -> String {
     }
 }
 
-/// The configuration with other addresses; everything else, people's own changes included, stays.
+/// Replaces the listen addresses in a configuration, preserving all other lines, including the
+/// user's edits.
 fn readdressed(text: &str, Listens { links, http }: Listens) -> String {
     let lines = text.lines().map(|line| match line.split('=').next().map(str::trim) {
         Some("listen") => format!("listen = \"{links}\""),
@@ -330,7 +340,7 @@ fn readdressed(text: &str, Listens { links, http }: Listens) -> String {
     lines.collect::<Vec<_>>().join("\n") + "\n"
 }
 
-/// What is made in such a folder.
+/// Returns true if a file with this name belongs in a cluster directory.
 fn is_part(name: &str) -> bool {
     let is_home = name.strip_prefix("replica-").is_some_and(|id| id.parse::<usize>().is_ok());
     let is_draft = name.strip_prefix("committee.toml").is_some_and(|rest| rest.starts_with(DRAFT_ENDING));
@@ -356,8 +366,8 @@ fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
     MemberEntry { member, address: address.to_string() }
 }
 
-/// Fresh random bytes that make this cluster differ from every other, marked with the rules that
-/// its chat begins with.
+/// Generates the random salt that makes this cluster's ID unique, marked with the chat's initial
+/// rules version.
 pub(crate) fn salt(rules: u16) -> Result<[u8; 32], Failure> {
     let mut salt = [0; 32];
     getrandom::fill(&mut salt).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;

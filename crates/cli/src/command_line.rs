@@ -1,5 +1,5 @@
-//! What holds for the arguments of all commands: an empty variable is an unset one, and `~` is the
-//! user's folder also where no shell has replaced it.
+//! Argument handling for all commands: an empty environment variable counts as unset, and `~` in a
+//! path is expanded even if the shell did not do so.
 
 use crate::home_folder::{default_client_home, expanded, is_set};
 use clap::builder::{PathBufValueParser, Resettable, TypedValueParser as _};
@@ -12,7 +12,7 @@ use std::path::PathBuf;
 /// default.
 const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "committee"];
 
-/// Reads these words by this grammar.
+/// Parses the arguments `words` with the clap definition `command`.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     words: impl IntoIterator<Item = OsString>,
@@ -25,7 +25,8 @@ pub(crate) fn parse<T: FromArgMatches>(
     T::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 
-/// `help NAME` as `NAME --help`, which is also answered where another program has that command.
+/// Rewrites `help NAME` as `NAME --help`, which also works for commands that are delegated to
+/// another executable.
 pub(crate) fn with_help_last(mut words: Vec<OsString>) -> Vec<OsString> {
     if words.len() > 2 && words[1] == "help" {
         words.remove(1);

@@ -1,12 +1,12 @@
-//! The desktop that a person at this terminal sees, if there is one.
+//! Opens the web app in the user's browser.
 
 use std::env;
 use std::io::{IsTerminal as _, stdout};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
-/// Opens an address in the person's browser. Without a desktop, or a person, nothing happens: the
-/// address was printed.
+/// Opens a URL in the user's browser. Does nothing without a local desktop and a terminal, since
+/// the URL is also printed.
 pub(crate) fn open(address: &str) {
     let is_set = |name: &str| env::var_os(name).is_some_and(|value| !value.is_empty());
     let is_mac = cfg!(target_os = "macos");
@@ -16,7 +16,8 @@ pub(crate) fn open(address: &str) {
     }
     let program = if is_mac { "open" } else { "xdg-open" };
     let quiet = || Stdio::null();
-    // In a group of its own: Ctrl-C here would otherwise close the browser, with all its tabs.
+    // Use a separate process group, or Ctrl-C in this terminal would close the browser with all its
+    // tabs.
     let _ = Command::new(program)
         .arg(address)
         .process_group(0)

@@ -1,5 +1,5 @@
-//! Log lines on their way to standard error. A thread of its own writes them, so that whoever reads
-//! them slowly, or not at all, stops no thread of the replica: what finds no room is dropped and
+//! A non-blocking writer for log lines. A dedicated thread writes them to standard error, so that a
+//! slow or stalled reader never blocks the replica. Lines that overflow the queue are dropped and
 //! counted.
 
 use std::io::{self, Write};
@@ -8,20 +8,20 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::Duration;
 
-/// Lines that wait for the reader at most.
+/// The capacity of the queue, in lines.
 const LINES_WAITING_MAX: usize = 8192;
-/// A longer line is cut, so that what waits is bounded in bytes, too.
+/// Longer lines are truncated, so that the queue is also bounded in bytes.
 const LINE_BYTES_MAX: usize = 4096;
-/// How long the end of a process waits for a reader that does not read.
+/// How long the process waits on exit for a stalled reader.
 const FLUSH_PATIENCE: Duration = Duration::from_secs(1);
 
 enum Job {
     Line(Vec<u8>),
-    /// All that came before is written: says so.
+    /// Asks the thread to signal once all earlier lines are written.
     Flush(SyncSender<()>),
 }
 
-/// Where log lines are given. Cheap to clone, never waits.
+/// The handle to which log lines are written. It is cheap to clone and never blocks.
 #[derive(Clone)]
 pub(crate) struct LogLines {
     jobs: SyncSender<Job>,
@@ -29,15 +29,14 @@ pub(crate) struct LogLines {
     is_writing: Arc<AtomicBool>,
 }
 
-/// Waits, when it is dropped, until the lines so far are written, if anybody reads them.
+/// A guard that waits on drop until the queued lines are written, unless the reader has stalled.
 pub(crate) struct Flushed(LogLines);
 
 impl LogLines {
-    /// Starts the thread that writes. Keep the second part for as long as there is something to
-    /// say.
+    /// Starts the writer thread. Keep the returned guard until logging ends.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the thread cannot be spawned.
     pub(crate) fn start() -> io::Result<(Self, Flushed)> {
         let (jobs, waiting) = sync_channel(LINES_WAITING_MAX);
         let lines = Self { jobs, lost: Arc::default(), is_writing: Arc::default() };
@@ -51,7 +50,7 @@ impl LogLines {
 fn write_all(waiting: &Receiver<Job>, lost: &AtomicU64, is_writing: &AtomicBool) {
     let mut out = io::stderr();
     for job in waiting {
-        // That this cannot be said is no reason to stop.
+        // Write errors are ignored, because a logging failure must not stop the replica.
         match job {
             Job::Line(line) => {
                 is_writing.store(true, Ordering::Relaxed);
@@ -73,7 +72,7 @@ fn write_all(waiting: &Receiver<Job>, lost: &AtomicU64, is_writing: &AtomicBool)
 }
 
 impl Write for LogLines {
-    /// Takes one whole line: the subscriber writes each in one piece.
+    /// Queues one whole line. The tracing subscriber writes each line with a single call.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut kept = line[..line.len().min(LINE_BYTES_MAX)].to_vec();
         if kept.len() < line.len() {
@@ -94,8 +93,8 @@ impl Drop for Flushed {
     fn drop(&mut self) {
         let (done, written) = sync_channel(1);
         if self.0.jobs.try_send(Job::Flush(done)).is_ok() {
-            // A reader that does not read holds up no end. On a busy machine the thread that writes
-            // may only have had no turn yet.
+            // Give up only if the thread is blocked in a write. On a busy machine, it may just not
+            // have been scheduled yet.
             while written.recv_timeout(FLUSH_PATIENCE) == Err(RecvTimeoutError::Timeout)
                 && !self.0.is_writing.load(Ordering::Relaxed)
             {}

@@ -1,7 +1,8 @@
 //! The `outvote` command.
 //!
-//! One file per command in `commands/`. `outvote-chat-terminal` has the commands of the chat, and
-//! `outvote-command` what all commands share: output, exit codes, the home that is meant.
+//! Each command has its own file in `commands/`. The chat commands are in `outvote-chat-terminal`.
+//! `outvote-command` has the code that all commands share: output, exit codes and the selection of
+//! the directory. This crate is internal to Outvote.
 
 mod application;
 mod cluster_folder;
@@ -31,8 +32,8 @@ use outvote_command::{
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Much is allocated and freed on other threads; this allocator does it at half the cost of the
-/// system's.
+/// Replicas often free memory on a different thread than allocated it, which mimalloc does at half
+/// the cost of the system allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -100,8 +101,8 @@ enum Command {
     Snapshot(commands::snapshot::Snapshot),
     Testnet(commands::testnet::Testnet),
 
-    // The laboratory. Clap knows one list of commands; `with_laboratory` shows these in one of
-    // their own.
+    // The testing and benchmark commands. Clap supports only one list of commands, so these are
+    // hidden and `with_laboratory` lists them separately.
     /// Simulates whole clusters with faults and liars.
     #[command(hide = true)]
     Sim(commands::laboratory::Sim),
@@ -123,8 +124,8 @@ enum Command {
     Attack(commands::laboratory::Attack),
 }
 
-/// The command line's grammar. Its help lists what users need first, and the laboratory under a
-/// heading of its own.
+/// Builds the command-line parser. Its help lists the everyday commands first, and the testing and
+/// benchmark commands under their own heading.
 fn with_laboratory() -> clap::Command {
     let command = Arguments::command();
     let of_laboratory = command.get_subcommands().filter(|one| one.is_hide_set());
@@ -145,8 +146,8 @@ fn with_laboratory() -> clap::Command {
     command.help_template(template)
 }
 
-/// What the command line says. Options without a command are the demo's, which is what runs then:
-/// `outvote --port 5000`.
+/// Parses the command line. Options without a command are passed to `demo`, as in `outvote --port
+/// 5000`.
 fn parsed() -> Result<Arguments, clap::Error> {
     let words = command_line::with_help_last(std::env::args_os().collect());
     let words = text_arguments::in_order(words, &Arguments::command());
@@ -156,7 +157,7 @@ fn parsed() -> Result<Arguments, clap::Error> {
         }
         let mut words: Vec<OsString> = std::env::args_os().collect();
         words.insert(1, "demo".into());
-        // Where the demo does not know it either, it was not meant.
+        // If `demo` does not know the option either, report the original error.
         command_line::parse(with_laboratory(), words).map_err(|as_demo| match as_demo.kind() {
             ErrorKind::UnknownArgument => error,
             _ => as_demo,
@@ -170,7 +171,8 @@ fn main() -> ExitCode {
     let arguments = match parsed() {
         Ok(arguments) => arguments,
         Err(error) => {
-            // Help and version are no failures; everything else is wrong usage.
+            // Clap reports `--help` and `--version` as errors, but they exit with 0. All other
+            // errors are usage errors.
             let code = if error.use_stderr() { failure::USAGE } else { 0 };
             let _ = error.print();
             return ExitCode::from(code);

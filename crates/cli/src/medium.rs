@@ -1,16 +1,14 @@
-//! On what a folder lies: some kinds of disks forget, or are somebody else's.
+//! Detects file systems that are unsuitable for replica data, because they are volatile or remote.
 
 use std::path::{Path, PathBuf};
 
-/// Where the data of the replica with this home lies: that may be another disk than the rest of it
-/// is on.
+/// Returns a replica's data directory, which may be on a different disk than `home`.
 pub(crate) fn data_of(home: &Path) -> PathBuf {
     let data = home.join("data");
     if data.is_dir() { data } else { home.into() }
 }
 
-/// The numbers by which Linux tells file systems apart, with what they are to a program that relies
-/// on them.
+/// The Linux magic numbers of unsuitable file systems, each with a description.
 #[cfg(target_os = "linux")]
 const UNFIT: [(i128, &str); 8] = [
     (0x0102_1994, "memory (tmpfs)"),
@@ -23,16 +21,16 @@ const UNFIT: [(i128, &str); 8] = [
     (0x0102_1997, "another machine's disk (9P)"),
 ];
 
-/// What the folder lies on, if a replica should not keep its promises there: memory forgets them
-/// when the power fails, and a disk on the network is a second machine that has to be there and to
-/// tell the truth.
+/// Describes the directory's file system if it is unsuitable for persisted voting state. Memory
+/// loses the state on power failure, and a network disk is a second machine that must be available
+/// and honest.
 #[cfg(target_os = "linux")]
 pub(crate) fn unfit(folder: &Path) -> Option<&'static str> {
     let kind = i128::from(rustix::fs::statfs(folder).ok()?.f_type) & 0xffff_ffff;
     UNFIT.iter().find(|(number, _)| *number == kind).map(|(_, name)| *name)
 }
 
-/// Elsewhere it is not known.
+/// Returns `None`, because the file system type is detected only on Linux.
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn unfit(_: &Path) -> Option<&'static str> {
     None

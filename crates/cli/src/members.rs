@@ -1,5 +1,5 @@
-//! What a report says of the members, in a friend's words: who is away, what the next failure would
-//! mean, and which changes are open.
+//! Describes a status report's membership information in plain words: offline replicas, the effect
+//! of another failure, and pending membership changes.
 
 use crate::following::FETCH_ADVICE;
 use crate::home_folder::HomeFolder;
@@ -10,20 +10,20 @@ use outvote_command::identities::Identities;
 use serde_json::Value;
 use std::path::Path;
 
-/// Digits of a change that people type.
+/// How many digits of a change ID are displayed for users to type.
 const SHORT_DIGITS: usize = 8;
 
-/// The entries of a list in a report.
+/// Iterates over the array field `name` of a report. A missing field counts as empty.
 pub(crate) fn list<'a>(report: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     report[name].as_array().into_iter().flatten()
 }
 
-/// As much of a change's identity as finds it.
+/// Shortens a change ID for display.
 pub(crate) fn short(id: &str) -> String {
     id.chars().filter(char::is_ascii_hexdigit).take(SHORT_DIGITS).collect()
 }
 
-/// Such as `replica 3 (dee's machine)`.
+/// Formats a replica's name, such as `replica 3 (dee's machine)`.
 pub(crate) fn called(replica: &Value) -> String {
     match replica["name"].as_str().filter(|name| !name.is_empty()) {
         Some(name) => format!("replica {} ({}'s machine)", replica["id"], escape_name(name)),
@@ -31,12 +31,13 @@ pub(crate) fn called(replica: &Value) -> String {
     }
 }
 
-/// Whether neither this machine nor another member reaches it.
+/// Returns true if neither this machine nor any other replica can reach the replica.
 pub(crate) fn is_away(replica: &Value) -> bool {
     replica["reachable"] != true && list(replica, "reached_by").next().is_none()
 }
 
-/// Such as `has been away for 3 days, since 2027-01-04`, if the others say so.
+/// Describes how long a replica has been offline, if its peers report that. An example is `has been
+/// away for 3 days, since 2027-01-04`.
 pub(crate) fn absence(replica: &Value) -> Option<String> {
     let since = replica["away_since_us"].as_u64()?;
     let long = now_us().saturating_sub(since);
@@ -44,12 +45,12 @@ pub(crate) fn absence(replica: &Value) -> Option<String> {
     Some(format!("has been away for {}{date}", span(long)))
 }
 
-/// What gives a member's place to a new machine.
+/// Returns advice on how to replace the replica with this ID.
 pub(crate) fn replacing(id: &Value) -> String {
     format!("`outvote committee replace {id} NEW.json` gives its place to a new home (docs/members.md)")
 }
 
-/// What the next failure would mean, while a vote is missing and the others go on.
+/// Describes the effect of another failure, if a vote is missing but a quorum remains.
 pub(crate) fn next_failure(report: &Value) -> Option<String> {
     let votes = Votes::count(report);
     let voting = votes.there + votes.hidden;
@@ -63,7 +64,8 @@ pub(crate) fn next_failure(report: &Value) -> Option<String> {
     })
 }
 
-/// What the owner of a former member must know before switching it off or deleting its directory.
+/// Returns advice for the operator of a former member, to follow before shutting it down or
+/// deleting its directory.
 pub(crate) fn retirement_advice(home: &Path) -> String {
     let names = Identities::of(&HomeFolder { home: home.into() }).names();
     let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
@@ -87,7 +89,7 @@ pub(crate) fn retirement_advice(home: &Path) -> String {
 pub(crate) const BROWSER_KEYS: &str = "Anyone who uses the web app at this machine's address loses their name and rooms when it \
     stops, unless they first link a device at another machine or save a recovery code";
 
-/// Whether no member answers at the addresses that are known here.
+/// Returns true if no replica responds at the addresses in the local committee file.
 pub(crate) fn is_out_of_reach(report: &Value) -> bool {
     list(report, "replicas").all(|replica| replica["reachable"] != true)
 }
@@ -113,7 +115,7 @@ impl Obstacle {
     }
 }
 
-/// Whether a quorum has approved this change.
+/// Returns true if a quorum has approved this change.
 pub(crate) fn is_agreed(change: &Value) -> bool {
     !text(change, "waits_for").is_empty()
 }
@@ -153,14 +155,14 @@ pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
     format!("change {id}: {}.{approved} {state}", parts.join(", "))
 }
 
-/// The same description, followed by the remedy if an operator has to act.
+/// Like `change_in_words`, followed by the remedy if an operator has to act.
 pub(crate) fn change_with_remedy(change: &Value, report: &Value) -> String {
     let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
     let remedy = remedy.map(|remedy| format!("\n  what to do: {remedy}")).unwrap_or_default();
     format!("{}{remedy}", change_in_words(change, report))
 }
 
-/// H20: two borders of one epoch.
+/// H20: describes a fork in which one epoch has two different final blocks.
 pub(crate) fn fork_in_words(fork: &Value) -> String {
     let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
     format!(
@@ -170,7 +172,7 @@ pub(crate) fn fork_in_words(fork: &Value) -> String {
     )
 }
 
-/// All of it, a line each.
+/// Returns all membership remarks for `outvote status`.
 pub(crate) fn remarks(report: &Value) -> Vec<String> {
     let mut remarks = Vec::new();
     let can_change = Votes::count(report).supply() == VoteSupply::Enough;

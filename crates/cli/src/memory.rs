@@ -1,14 +1,12 @@
-//! What this process knows stays in its memory: keys lie there.
+//! Protects this process's memory, which contains secret keys.
 
 use rustix::process::{Resource, Rlimit, setrlimit};
 
-/// From now on no core file is written of this process, and no other process of the same user may
-/// read its memory or trace it. Its children begin so, too. Who runs everything on the machine may
-/// do as before.
+/// Disables core dumps, and prevents other processes of the same user from reading this process's
+/// memory or tracing it. Child processes start with the same settings. Root is not restricted.
 pub(crate) fn keep_private() {
     let nothing = Rlimit { current: Some(0), maximum: Some(0) };
-    // Where the system refuses it there is nothing else to be done: the keys are as safe as that
-    // system keeps them.
+    // This is best effort: if the system refuses, the keys have only its default protection.
     let _ = setrlimit(Resource::Core, nothing);
     #[cfg(any(target_os = "linux", target_os = "android"))]
     {

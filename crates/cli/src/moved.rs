@@ -1,17 +1,18 @@
-//! The mark in a home whose state went into a snapshot. Starting it again could grow a second
-//! history beside that of the new cluster.
+//! Marks a replica directory whose state was saved in a snapshot. Restarting that replica could
+//! create a second history alongside the successor cluster's.
 
 use crate::failure::Failure;
 use crate::files;
 use crate::output::{confirm, note};
 use std::path::Path;
 
-/// How the state left a home.
+/// How a replica's state got into a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Moved {
-    /// It was saved, perhaps only as a copy: scripts that stop, save and start go on working.
+    /// The state was saved, possibly just as a backup. Scripts that stop, save and restart keep
+    /// working.
     Saved,
-    /// Its owner signed for a move.
+    /// The operator signed the state for a move to a new cluster.
     Signed,
 }
 
@@ -27,7 +28,7 @@ impl Moved {
         files::replace_public(&home.join(self.file()), b"")
     }
 
-    /// Lets a replica start if its home has no mark, or its owner wants it all the same.
+    /// Succeeds if the directory has no marker, or if the operator confirms or forces the start.
     pub(crate) fn check(home: &Path, is_forced: bool) -> Result<(), Failure> {
         let marks = [Self::Signed, Self::Saved];
         let Some(mark) = marks.into_iter().find(|mark| home.join(mark.file()).exists()) else {
@@ -46,7 +47,7 @@ impl Moved {
         if !is_forced && !confirm("Start it all the same?").unwrap_or(mark == Self::Saved) {
             return Err(Failure::usage("not started: start the new cluster's home, or add --anyway"));
         }
-        // A mark that cannot be removed only asks again.
+        // If a marker cannot be removed, the next start just asks again.
         marks.iter().for_each(|mark| drop(std::fs::remove_file(home.join(mark.file()))));
         Ok(())
     }

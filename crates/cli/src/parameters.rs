@@ -1,9 +1,10 @@
-//! What the members agree on when a committee is made.
+//! The command-line options for the cluster-wide parameters that are fixed when a committee is
+//! created.
 
 use clap::Args;
 use outvote_types::Parameters;
 
-/// The numbers in the committee file; `outvote config explain` says what each means.
+/// The parameters in the committee file. `outvote config explain` describes each one.
 #[derive(Clone, Copy, Debug, Args)]
 #[command(next_help_heading = "Agreed by all members")]
 pub(crate) struct Agreed {

@@ -1,17 +1,17 @@
-//! Files that people take for receipts and for evidence: wrapped by mail, or something else.
+//! Handles files given as receipts or evidence: repairs line wrapping by mail programs, and
+//! recognises files of the wrong kind.
 
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// What is said of a receipt that was taken for something else.
+/// The hint for a receipt that was passed to the wrong command.
 pub(crate) const IS_RECEIPT: &str = "it is a receipt: check it with `outvote receipt verify`";
-/// What is said of evidence that was taken for something else.
+/// The hint for evidence that was passed to the wrong command.
 pub(crate) const IS_EVIDENCE: &str =
     "it is evidence that a replica lied: check it with `outvote evidence verify`";
 
-/// The text with its strings on one line each. JSON has no line breaks in strings, so each was put
-/// there on the way, by a program that wraps long lines. Whether the text is what it was, its
-/// signatures tell.
+/// Removes line breaks inside JSON strings. Valid JSON has none, so they come from a program that
+/// wrapped long lines. The signatures later show whether the repaired text is authentic.
 pub(crate) fn unwrapped(text: &str) -> Cow<'_, str> {
     let mut whole = String::new();
     let (mut rest, mut is_changed) = (text, false);
@@ -27,7 +27,7 @@ pub(crate) fn unwrapped(text: &str) -> Cow<'_, str> {
             whole.push_str(inside);
         }
         let Some(after) = after.strip_prefix('"') else {
-            // It has no end: its reader says so.
+            // Leave an unterminated string for the JSON parser to report.
             return Cow::Borrowed(text);
         };
         whole.push('"');
@@ -49,7 +49,7 @@ pub(crate) fn without_secret(text: &str) -> (Cow<'_, str>, Option<String>) {
     }
 }
 
-/// Where the quotation mark stands that ends a string, or the length of it all.
+/// Returns the offset of a string's closing quotation mark, or the text's length if there is none.
 fn end_of_string(text: &str) -> usize {
     let mut is_escaped = false;
     let end = text.bytes().position(|byte| {
@@ -60,7 +60,7 @@ fn end_of_string(text: &str) -> usize {
     end.unwrap_or(text.len())
 }
 
-/// Digits follow each other at once; words had a blank between them where their line was wrapped.
+/// Rejoins the lines of a wrapped string: hexadecimal digits directly, and words with a space.
 fn join(inside: &str, whole: &mut String) {
     let lines = inside.lines().map(str::trim).filter(|line| !line.is_empty());
     let is_digits =
@@ -69,7 +69,7 @@ fn join(inside: &str, whole: &mut String) {
     whole.push_str(&lines.collect::<Vec<_>>().join(between));
 }
 
-/// What a file is that was taken for a receipt or for evidence, if it is something else of ours.
+/// Identifies which kind of Outvote file `text` is, and returns a hint on how to use it.
 pub(crate) fn mistaken_for(text: &str) -> Option<&'static str> {
     let Ok(value) = serde_json::from_str::<Value>(text) else {
         return text.contains("[[member]]").then_some("it is a committee file: name it after `--committee`");

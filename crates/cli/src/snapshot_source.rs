@@ -1,4 +1,4 @@
-//! What `--from` names: a snapshot whose signatures hold, and the clusters that go on from it.
+//! The snapshot that `--from` names, and the creation of a successor cluster from it.
 
 use crate::application::App;
 use crate::failure::Failure;
@@ -9,12 +9,12 @@ use outvote_session::handovers_in;
 use outvote_types::{Handover, Handovers};
 use std::path::{Path, PathBuf};
 
-/// What a home's database takes for each byte of a snapshot, roughly.
+/// The approximate size of a replica's database per byte of snapshot.
 const DATABASE_SHARE: u64 = 3;
-/// The room that the rest of a home takes, with its log.
+/// The disk space for the rest of a replica directory, including its log.
 const HOME_BYTES: u64 = 32 << 20;
 
-/// A snapshot to go on from.
+/// A snapshot, with verified signatures, from which a new cluster starts.
 pub(crate) struct Source {
     path: PathBuf,
     snapshot: Snapshot,
@@ -25,7 +25,7 @@ impl Source {
         Ok(Self { path: path.into(), snapshot: Snapshot::open(path)? })
     }
 
-    /// Refuses the state of an application that is not in this program.
+    /// Fails if the snapshot belongs to an application that this program does not include.
     pub(crate) fn check_application(&self) -> Result<(), Failure> {
         let name = self.snapshot.application();
         if App::named(&name).is_some() {
@@ -38,12 +38,13 @@ impl Source {
         )))
     }
 
-    /// Whether a cluster with these handovers went on from this very snapshot.
+    /// Returns true if a cluster with these handovers started from exactly this snapshot.
     pub(crate) fn led_to(&self, handovers: &[Handover]) -> bool {
         self.snapshot.led_to(handovers)
     }
 
-    /// The committee of these members that goes on from here, and all handovers up to it.
+    /// Creates the successor cluster's committee file, and returns it with the chain of handovers
+    /// that leads to it.
     pub(crate) fn successor(
         &self,
         mode: Mode,
@@ -60,12 +61,12 @@ impl Source {
         Ok((CommitteeFile::parse(&text).map_err(Failure::usage)?, handovers_in(&text)))
     }
 
-    /// Finds out now whether so many homes will have room.
+    /// Checks in advance that the disk has space for `homes` replica directories.
     pub(crate) fn check_room(&self, folder: &Path, homes: usize) -> Result<(), Failure> {
         let bytes = std::fs::metadata(&self.path).map(|file| file.len()).unwrap_or_default();
         let needed = bytes.saturating_mul(DATABASE_SHARE).saturating_add(HOME_BYTES);
         let needed = needed.saturating_mul(homes as u64);
-        // Where the system does not say, a full disk says it later.
+        // If the free space is unknown, continue. A full disk will cause an error later.
         let Ok(disk) = rustix::fs::statvfs(folder) else { return Ok(()) };
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         if free >= needed {
@@ -79,7 +80,7 @@ impl Source {
         )))
     }
 
-    /// Puts the state into new homes, and gives them to its application.
+    /// Copies the state into new replica directories, and records its application in them.
     pub(crate) fn fill(
         &self,
         homes: &[PathBuf],
@@ -92,13 +93,13 @@ impl Source {
         Ok(copied?)
     }
 
-    /// Gives a home the state back with which its cluster began.
+    /// Restores a cluster's initial state into one replica directory.
     pub(crate) fn restore(&self, home: &Home) -> Result<(), Failure> {
         Ok(with_bar("copying the state", |tell| self.snapshot.restore_telling(home, tell))?)
     }
 }
 
-/// Shows how many bytes are through while something is done.
+/// Runs `work` with a spinner that shows how many bytes it has processed.
 pub(crate) fn with_bar<T>(what: &'static str, work: impl FnOnce(&dyn Fn(u64)) -> T) -> T {
     let bar = ProgressBar::new_spinner().with_message(what);
     let done = work(&|bytes| bar.set_message(format!("{what}: {} MiB", bytes >> 20)));

@@ -1,5 +1,5 @@
-//! What one lie does to replicas that trust each other: their histories part, and each side is
-//! certain of its own.
+//! Detects a fork in a crash-tolerant (federated) cluster, where a single lie can give replicas
+//! conflicting histories that each considers final.
 
 use outvote_node::demo_folder;
 use outvote_types::Mode;
@@ -7,17 +7,17 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Replicas whose states differ, though they have executed as much: each side by itself.
+/// Groups of replicas that have different states after executing the same number of blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sides {
-    /// So many blocks.
+    /// The block at which the states were compared.
     pub(crate) executed: u64,
-    /// The smallest side first.
+    /// The replica IDs in each group, smallest group first.
     pub(crate) sides: Vec<Vec<u64>>,
 }
 
 impl Sides {
-    /// What a report shows of it.
+    /// Finds diverging states in a status report.
     pub(crate) fn found(report: &Value) -> Option<Self> {
         let mut at: BTreeMap<u64, BTreeMap<&str, Vec<u64>>> = BTreeMap::new();
         for replica in report["replicas"].as_array()? {
@@ -34,26 +34,27 @@ impl Sides {
         Some(Self { executed, sides })
     }
 
-    /// Who is on which side.
+    /// Lists the replicas on each side.
     pub(crate) fn in_words(&self) -> String {
         let sides: Vec<String> = self.sides.iter().map(|side| format!("replica {}", joined(side))).collect();
         sides.join(" against ")
     }
 }
 
-/// Histories that have parted.
+/// A fork of the log into conflicting histories.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Split {
-    /// From this block on they differ.
+    /// The first block in which the histories differ.
     from: u64,
-    /// Who signed both of them.
+    /// The replicas that signed both histories.
     liars: Vec<u64>,
     sides: Option<Sides>,
 }
 
 impl Split {
-    /// What a report shows of it: the proofs name block and liar. That both stories were believed
-    /// show the states, or honest replicas that have seen both and vote no more (X5).
+    /// Detects a fork in a status report. The evidence identifies the block and the liar. That both
+    /// versions were accepted is shown by diverging states, or by honest replicas that saw both and
+    /// stopped voting (X5).
     pub(crate) fn found(report: &Value) -> Option<Self> {
         // A lie in an earlier epoch cannot have split the history that led to this one.
         let proofs: Vec<&Value> =
@@ -72,7 +73,7 @@ impl Split {
         Some(Self { from: slots.min()?, liars, sides })
     }
 
-    /// What is wrong, as sentences without the last full stop.
+    /// Describes the fork, without a final full stop.
     pub(crate) fn in_words(&self) -> String {
         let sides = self.sides.as_ref().map_or(String::new(), |sides| format!(", {}", sides.in_words()));
         format!(
@@ -82,7 +83,7 @@ impl Split {
         )
     }
 
-    /// What to do.
+    /// Returns advice on recovering from a fork.
     pub(crate) fn cure(is_demo: bool, home: &Path) -> String {
         if is_demo {
             return format!(

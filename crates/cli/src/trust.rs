@@ -1,9 +1,9 @@
-//! `--mode`: how far the replicas of a new cluster trust each other.
+//! The `--mode` option, which selects the faults that a cluster tolerates.
 
 use clap::ValueEnum;
 use outvote_types::Mode;
 
-/// The kind of trust among the replicas.
+/// The fault tolerance mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Trust {
     /// Tolerates replicas that lie or crash. Needs at least four replicas.
@@ -13,7 +13,7 @@ pub(crate) enum Trust {
 }
 
 impl Trust {
-    /// How many replicas there are where nobody says it.
+    /// Returns the default number of replicas for this mode.
     pub(crate) const fn usual_replicas(self) -> usize {
         match self {
             Self::Byzantine => 4,

@@ -1,39 +1,40 @@
-//! Whether enough replicas vote, as far as a report tells.
+//! Determines from a status report whether enough replicas can vote.
 
 use crate::address::is_here;
 use outvote_node::clocks::costs_the_vote;
 use serde_json::Value;
 
-/// The replicas of a report, by what is known of their votes.
+/// The number of replicas in each voting condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Votes {
-    /// All of them.
+    /// The total number of replicas.
     pub(crate) n: u64,
-    /// So many decide.
+    /// The quorum size.
     pub(crate) needed: u64,
-    /// They answer, and vote.
+    /// Replicas that respond and can vote.
     pub(crate) there: u64,
-    /// They answer, and have lost their votes for good.
+    /// Replicas that respond but have permanently lost their vote.
     pub(crate) lost: u64,
-    /// They answer, and their clocks keep them from voting.
+    /// Replicas that respond but cannot vote because their clock is wrong.
     pub(crate) mistimed: u64,
-    /// They do not answer, and no other replica reaches them either: they are on this machine, or
-    /// in another cluster.
+    /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
+    /// they belong to another cluster.
     pub(crate) away: u64,
-    /// They do not answer here, and others reach them.
+    /// Replicas that this machine cannot reach, but other replicas can.
     pub(crate) hidden: u64,
-    /// They do not answer here, nor anybody who does: they may all the same reach each other.
+    /// Replicas that neither this machine nor any responding replica can reach. They may still
+    /// reach each other.
     pub(crate) unseen: u64,
 }
 
-/// Whether anything is agreed on.
+/// Whether the cluster has enough votes to commit blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum VoteSupply {
-    /// Enough replicas vote.
+    /// A quorum of replicas can vote.
     Enough,
-    /// Too few do.
+    /// Fewer than a quorum can vote.
     TooFew,
-    /// Those that this machine does not reach may agree without it.
+    /// The replicas that this machine cannot reach might form a quorum among themselves.
     Unknown,
 }
 
@@ -76,17 +77,17 @@ impl Votes {
         }
     }
 
-    /// Those that do not answer, for whatever reason.
+    /// Returns the number of replicas that do not respond to this machine, for any reason.
     pub(crate) fn silent(&self) -> u64 {
         self.away + self.hidden + self.unseen
     }
 
-    /// How many may be missing while the others decide.
+    /// Returns how many replicas may be missing without losing the quorum.
     pub(crate) fn spare(&self) -> u64 {
         self.n.saturating_sub(self.needed)
     }
 
-    /// What the replicas that are counted as voting do.
+    /// Describes the conditions that the replicas counted in `there` meet.
     pub(crate) fn condition(&self) -> &'static str {
         match (self.lost > 0, self.mistimed > 0) {
             (false, false) => "answer",
@@ -96,7 +97,8 @@ impl Votes {
         }
     }
 
-    /// Why nothing is agreed on, or why that cannot be told from here.
+    /// Explains why there is no quorum, or why this machine cannot tell. Returns `None` if there is
+    /// one.
     pub(crate) fn shortage(&self) -> Option<String> {
         let Self { n, needed, there, .. } = *self;
         match self.supply() {

@@ -1,4 +1,5 @@
-//! `outvote advise`: which kind of trust, how many replicas, and what that costs on this machine.
+//! `outvote advise`: recommends a mode and a number of replicas, and measures their cost on this
+//! machine.
 
 mod advice;
 mod questions;
@@ -12,7 +13,7 @@ use questions::Questions;
 use serde::{Deserialize, Serialize};
 use std::io::IsTerminal as _;
 
-/// Round trips above this are no network's.
+/// The longest plausible round-trip time, in milliseconds.
 const APART_MS_MAX: u32 = 60_000;
 
 /// Recommends a mode and a number of replicas, explains which faults they tolerate, and measures
@@ -39,7 +40,7 @@ pub(crate) struct Advise {
     no_measure: bool,
 }
 
-/// Who runs the machines, and whether one of them may lie.
+/// Which operators the user trusts not to lie.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Trusted {
     /// Any machine may lie or be taken over by an attacker.
@@ -50,7 +51,7 @@ pub(crate) enum Trusted {
     Mine,
 }
 
-/// What an advice rests on.
+/// The user's answers, on which the recommendation is based.
 #[derive(Clone, Copy, Debug)]
 struct Situation {
     trusted: Trusted,
@@ -59,22 +60,24 @@ struct Situation {
     ops_per_s: u32,
 }
 
-/// What was measured of one mode.
+/// The measurements for one mode.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Figures {
     pub(crate) mode: String,
     pub(crate) replicas: usize,
-    /// As many as it bears.
+    /// The maximum throughput.
     pub(crate) ops_per_s: f64,
-    /// The latencies are of this load; of as much as it bears where that is less.
+    /// The load at which the latencies were measured. If the cluster cannot sustain it, they were
+    /// measured at maximum throughput.
     pub(crate) at_ops_per_s: Option<u32>,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
-    /// Processor time of all processes, clients included.
+    /// CPU time per operation, summed over all processes including the clients.
     pub(crate) cpu_us_per_op: f64,
-    /// To the disks of all replicas.
+    /// Bytes written to disk per operation, summed over all replicas.
     pub(crate) written_bytes_per_op: f64,
-    /// From SIGKILL of the leader to the next change; none where no replica may be away.
+    /// The time from killing the leader with SIGKILL to the next commit. `None` if the cluster
+    /// tolerates no offline replica.
     pub(crate) failover_ms: Option<f64>,
 }
 
@@ -85,7 +88,8 @@ impl Advise {
         let situation = self.situation(&mut Questions::new(is_asked))?;
         let mut advice = Advice::of(situation)?;
         if output == Output::Text {
-            // First what is certain: the figures take a while, and Ctrl-C leaves them out.
+            // Print the recommendation first, because the measurements take a while and the user
+            // may interrupt them.
             line(&advice.in_words())?;
         }
         if !self.no_measure {

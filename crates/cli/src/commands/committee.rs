@@ -1,4 +1,4 @@
-//! `outvote committee`: who the members are, at first and later.
+//! `outvote committee`: creates the initial committee and changes its membership.
 
 mod change;
 mod create;
@@ -11,7 +11,7 @@ use crate::trust::Trust;
 use change::{Announce, Signing, Wanted};
 use clap::Subcommand;
 
-/// Work on a committee.
+/// The subcommands of `outvote committee`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Committee {
     /// Creates the committee file of a new cluster from its replicas' public identity files.

@@ -1,4 +1,4 @@
-//! `outvote config`: a replica's local configuration, checked, shown and explained.
+//! `outvote config`: checks, shows and explains a replica's local configuration.
 
 use crate::failure::Failure;
 use crate::files;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-/// A replica's configuration.
+/// The subcommands of `outvote config`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Config {
     /// Checks the configuration file, and reports any invalid line and how to fix it.
@@ -27,21 +27,21 @@ pub(crate) enum Config {
     Explain(Explain),
 }
 
-/// Checks.
+/// The arguments of `config check`.
 #[derive(Debug, Args)]
 pub(crate) struct Check {
     #[command(flatten)]
     folder: HomeFolder,
 }
 
-/// Shows.
+/// The arguments of `config show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
     #[command(flatten)]
     folder: HomeFolder,
 }
 
-/// Explains.
+/// The arguments of `config explain`.
 #[derive(Debug, Args)]
 pub(crate) struct Explain {
     /// The setting to explain, such as `batch.count_max`. Defaults to all settings.
@@ -71,7 +71,8 @@ impl Config {
     }
 }
 
-/// The configuration of a home, or of all homes of a cluster's folder.
+/// Returns the configuration file of a replica directory, or those of all replicas in a cluster
+/// directory.
 fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
     let own = Home::new(folder.path()).config();
     if files::is_there(&own)? {
@@ -133,7 +134,8 @@ impl Explain {
     }
 }
 
-/// What stands in the committee file instead.
+/// Describes the cluster-wide parameters, which are set in the committee file instead of the
+/// configuration.
 fn agreed() -> impl Iterator<Item = Value> {
     PARAMETERS.iter().map(|(key, default, about)| {
         let about = format!(
@@ -143,7 +145,7 @@ fn agreed() -> impl Iterator<Item = Value> {
     })
 }
 
-/// The settings of the commented file: what stands above each is what it means.
+/// Parses the commented default configuration. The comment above each setting is its explanation.
 fn explained(text: &str) -> Vec<Value> {
     let (mut section, mut about, mut found) = (String::new(), String::new(), Vec::new());
     for line in text.lines() {

@@ -1,4 +1,4 @@
-//! `outvote demo`: a cluster of processes on this machine, kept running until Ctrl-C.
+//! `outvote demo`: runs and supervises a local cluster of replica processes until Ctrl-C.
 
 use crate::application::App;
 use crate::cluster_folder::{ClusterFolder, FIRST_PORT, Founding, check_ports};
@@ -24,13 +24,14 @@ use tokio::signal::unix::{SignalKind, signal};
 mod greeting;
 mod supervised;
 
-/// How often dead replicas are looked for.
+/// How often to check for replica processes that have exited.
 const WATCH_EVERY: Duration = Duration::from_millis(200);
-/// How often a page that is to come is.
+/// How often to check whether the web server has started.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// How long an old chat may take to open its lobby before people are greeted all the same.
+/// How long to wait for a chat from an older version to create its lobby before printing the
+/// greeting anyway.
 const LOBBY_PATIENCE: Duration = Duration::from_secs(10);
-/// How long the page may be waited for without a word.
+/// How long to wait for the web server before printing a progress note.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// Runs a cluster on this machine, with one process per replica and the web app on port 4000.
@@ -68,12 +69,14 @@ pub(crate) struct Demo {
 impl Demo {
     pub(crate) fn run(mut self, output: Output) -> Result<(), Failure> {
         let folder = ClusterFolder::new(self.folder.path());
-        // Once: the system has another name for it when it was built anew.
+        // Look up the path only once, because the system reports a different one after the
+        // executable is rebuilt.
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let mut is_greeted = false;
         while self.run_one(&folder, &program, output, is_greeted)? {
             is_greeted = true;
-            // As many as there were, also if the home of one is gone.
+            // Start over with as many replicas as the committee had, even if one's directory is
+            // missing.
             let committee = self.folder.committee()?.committee;
             let (places, homes) = (folder.listens(None)?, folder.numbered_homes());
             let first = homes.first().zip(places.first());
@@ -91,8 +94,8 @@ impl Demo {
         Ok(())
     }
 
-    /// Runs what is in the folder, or a new cluster, until it is stopped; says whether another one
-    /// is to follow.
+    /// Runs the cluster in `folder`, creating it if necessary, until it is stopped. Returns true if
+    /// the user asked to start over with a new cluster.
     fn run_one(
         &self,
         folder: &ClusterFolder,
@@ -102,7 +105,8 @@ impl Demo {
     ) -> Result<bool, Failure> {
         let (made, held) = if folder.committee_path().is_file() {
             self.check_cluster(folder)?;
-            // Before anything in it is changed: another demo may run there.
+            // Lock the directory before changing anything, because another demo may be running in
+            // it.
             let held = folder.hold()?;
             folder.confirm();
             if let Some(file) = folder.saved() {
@@ -122,19 +126,19 @@ impl Demo {
         let _held = made.map_or(held, NewFolder::keep);
         let mut app = self.app;
         for home in folder.homes() {
-            // What the first one runs, all do: also if the demo that chose it ended before it had
-            // told the others.
+            // All replicas run the first replica's application, even if an earlier demo exited
+            // before recording it for the others.
             app = Some(App::claim(&home, app)?);
         }
-        // One that was not heeded, as when the demo was being stopped, was meant for what was there
-        // then.
+        // Discard any leftover request to start over, such as one made during shutdown. It was
+        // meant for the previous run.
         folder.drop_wish_to_start_over();
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         runtime.block_on(self.supervise(folder, program, output, is_greeted))
     }
 
-    /// What a new home is to hold.
+    /// Returns the settings for a new cluster.
     fn founding(&self) -> Founding {
         let mode = self.mode.unwrap_or(Trust::Byzantine);
         let replicas = self.replicas.unwrap_or(mode.usual_replicas());
@@ -142,7 +146,8 @@ impl Demo {
         Founding { mode: mode.into(), demo: true, ..Founding::of(replicas, port) }
     }
 
-    /// What is there must be a cluster, and of the size and mode that were asked for.
+    /// Checks that the existing directory contains a cluster that matches the requested size, mode
+    /// and snapshot.
     fn check_cluster(&self, folder: &ClusterFolder) -> Result<(), Failure> {
         let (home, committee) = (self.folder.path().display(), self.folder.committee()?.committee);
         let members = committee.members.len();
@@ -226,7 +231,8 @@ impl Demo {
         note("stopping all replicas (Ctrl-C once more kills them)");
         tokio::select! {
             () = stop(&mut replicas) => {}
-            // They are killed as they are let go of, which they bear.
+            // Dropping the handles kills the replicas, which is safe because they recover from
+            // crashes.
             _ = interrupt.recv() => return Ok(false),
             _ = terminate.recv(), if starts_over => return Ok(false),
         }
@@ -237,7 +243,7 @@ impl Demo {
         self.folder.path().join("replica-*/log.txt").display().to_string()
     }
 
-    /// Ends when people can begin: the first page answers, and the chat has its lobby.
+    /// Waits until the first replica's web server responds and the chat has its lobby.
     async fn is_ready(&self, pages: Vec<String>, is_whole: bool) {
         let Some(first) = pages.first() else { return };
         let mut said = Instant::now();
@@ -248,8 +254,8 @@ impl Demo {
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
-        // A chat that 0.1.0 stored opens its lobby once all replicas have approved newer rules.
-        // Where one is missing, that takes a week.
+        // A chat stored by version 0.1.0 creates its lobby once all replicas have approved newer
+        // rules. If a replica is missing, that takes a week, so do not wait.
         let end = Instant::now() + if is_whole { LOBBY_PATIENCE } else { Duration::ZERO };
         for page in &pages {
             while Instant::now() < end && !has_lobby(page).await {
@@ -259,7 +265,8 @@ impl Demo {
     }
 }
 
-/// Whether this replica's chat has begun; another application has nothing to begin.
+/// Returns true if this replica's chat is past rules version 1 and so has a lobby, or if it runs
+/// another application.
 async fn has_lobby(page: &str) -> bool {
     let answer = get(page, "/api/v1/rules").await.unwrap_or_default();
     !answer.is_empty() && !answer.contains("\"version\":1}")

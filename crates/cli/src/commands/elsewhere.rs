@@ -1,5 +1,5 @@
-//! Commands of the laboratory in a program that was built without it: the one that has it takes
-//! them over.
+//! Stubs for the testing and benchmark commands in a build without the `laboratory` feature. They
+//! delegate to the `outvote-laboratory` executable.
 
 use crate::commands::advise::Figures;
 use crate::failure::Failure;
@@ -12,16 +12,16 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The program with all commands.
+/// The executable that includes all commands.
 const PROGRAM: &str = "outvote-laboratory";
-/// How an installed program gets them.
+/// Instructions for installing a build that includes these commands.
 const INSTALL: &str = "run `cargo install --locked --profile dist --path crates/cli --features laboratory` \
     in a checkout of Outvote";
 
-/// What the first use costs.
+/// The build time, which is shown before the first use.
 const BUILD_TIME: &str = "Building it takes 3 to 7 minutes on two cores, once";
 
-/// Whatever such a command is told.
+/// The unparsed arguments of a delegated command.
 #[derive(Debug, Args)]
 #[command(disable_help_flag = true)]
 pub(crate) struct Elsewhere {
@@ -38,8 +38,8 @@ pub(crate) type Sim = Elsewhere;
 pub(crate) type Twins = Elsewhere;
 
 impl Elsewhere {
-    /// Becomes the program that has the laboratory, with the same words. Comes back only where that
-    /// fails.
+    /// Replaces this process with `outvote-laboratory`, passing the same arguments. Returns only on
+    /// failure, or after printing the short help.
     pub(crate) fn run(self, _: Output) -> Result<(), Failure> {
         let is_help = self.words.iter().any(|word| word == "--help" || word == "-h");
         let beside = beside()?;
@@ -55,8 +55,8 @@ impl Elsewhere {
     }
 }
 
-/// The figures of an advice, if the program that measures is there: they are worth half a minute,
-/// and no build.
+/// Runs the measurements for `outvote advise` if `outvote-laboratory` is already built. They take
+/// half a minute and do not justify a build of several minutes.
 pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, String> {
     let beside = beside().map_err(|failure| failure.to_string())?;
     if !beside.is_file() {
@@ -78,7 +78,8 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
     }
 }
 
-/// What can be said of the command without the laboratory: help never builds.
+/// Returns the help that is available without `outvote-laboratory`. Asking for help never starts a
+/// build.
 fn short_help() -> String {
     let grammar = crate::Arguments::command();
     let asked = std::env::args_os().find_map(|word| grammar.find_subcommand(word));
@@ -95,7 +96,8 @@ fn beside() -> Result<PathBuf, Failure> {
     Ok(std::env::current_exe().map_err(Failure::failed)?.with_file_name(PROGRAM))
 }
 
-/// The program beside this one. `cargo run` builds it before, so that it is as new as its sources.
+/// Returns the command that starts `outvote-laboratory`. Under `cargo run` it is rebuilt first, so
+/// that it matches its sources.
 fn program(beside: PathBuf) -> Result<Command, Failure> {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("laboratory");
     let cargo = std::env::var_os("CARGO");

@@ -1,4 +1,4 @@
-//! `outvote evidence`: proofs that a replica lied, for anybody to check.
+//! `outvote evidence`: lists, shows and verifies proofs that a replica lied.
 
 use crate::connection::runtime;
 use crate::failure::Failure;
@@ -15,13 +15,13 @@ use outvote_types::Evidence as Proof;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// Bytes of an evidence file at most: two openings of a view with all their certificates, in
-/// hexadecimal, with room.
+/// The maximum size of an evidence file. It fits two NEWVIEW messages with all their certificates
+/// in hexadecimal, with a margin.
 const FILE_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// What stands before the proof where it is shown to people.
+/// The label that precedes the proof in text output.
 const SIGNED_BYTES: &str = "signed bytes: ";
 
-/// Proofs of misbehaviour.
+/// The subcommands of `outvote evidence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Evidence {
     /// Lists the proofs that the replicas hold, including those from before a membership change.
@@ -36,14 +36,14 @@ pub(crate) enum Evidence {
     Verify(Verify),
 }
 
-/// Lists the proofs.
+/// The arguments of `evidence list`.
 #[derive(Debug, Args)]
 pub(crate) struct List {
     #[command(flatten)]
     folder: HomeFolder,
 }
 
-/// Shows one.
+/// The arguments of `evidence show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(crate) struct Show {
     id: String,
 }
 
-/// Checks one.
+/// The arguments of `evidence verify`.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     #[command(flatten)]
@@ -83,7 +83,7 @@ impl Evidence {
     }
 }
 
-/// The report of a cluster in which at least one replica answers.
+/// Gathers the cluster's status report. Fails if no replica responds.
 fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
     let (_, report) = runtime()?.block_on(following::survey(folder))?;
     if is_out_of_reach(&report) {
@@ -99,7 +99,7 @@ fn proofs(report: &Value) -> impl Iterator<Item = &Value> {
     list(report, "evidence").chain(list(report, "former_evidence"))
 }
 
-/// Where the lie was told. The epoch is named only if it is not the current one.
+/// Formats the view and slot of the lie. The epoch is included only if it is not the current one.
 pub(crate) fn position(evidence: &Value, current_epoch: &Value) -> String {
     let epoch = &evidence["epoch"];
     let earlier = if epoch == current_epoch { String::new() } else { format!("epoch {epoch}, ") };
@@ -179,7 +179,7 @@ impl Verify {
     fn read(&self) -> Result<Proof, Failure> {
         let text = files::read_proof(&self.file, FILE_BYTES_MAX)?;
         let text = proof_file::unwrapped(&text);
-        // What `evidence show` prints for people is kept as well.
+        // Also accept the text output of `evidence show`.
         let proof = text.split_once(SIGNED_BYTES).map_or(&*text, |(_, bytes)| bytes);
         read_evidence(proof).map_err(|why| {
             let file = self.file.display();

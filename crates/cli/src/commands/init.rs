@@ -1,4 +1,4 @@
-//! `outvote init`: one replica's home with fresh keys.
+//! `outvote init`: creates a replica directory with new keys.
 
 mod pasted;
 
@@ -20,10 +20,10 @@ use std::path::Path;
 
 /// The largest public identity file that is read, with room for a message around the identity.
 const PART_BYTES_MAX: u64 = 64 << 10;
-/// So much of what is no public part is shown.
+/// How many characters of an invalid public identity an error message quotes.
 const SHOWN_CHARACTERS: usize = 80;
 
-/// What the last field of a public part's line begins with.
+/// The prefix of the last field in the one-line form of a public identity.
 const RULES_FIELD: &str = "@rules=";
 
 /// Creates a replica directory with new keys, and prints its public identity for `committee
@@ -54,23 +54,23 @@ pub(crate) struct Init {
     again: bool,
 }
 
-/// What a member tells the others: nothing in it is secret.
+/// A replica's public identity, which its operator sends to the others. It contains no secrets.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublicPart {
-    /// Whose machine it is, if that was said.
+    /// The machine's name, or empty if none was given.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) name: String,
     /// The consensus key, hexadecimal.
     pub(crate) consensus_key: String,
     /// The link key, hexadecimal.
     pub(crate) link_key: String,
-    /// Where others dial it.
+    /// The address at which other replicas and clients connect.
     pub(crate) address: String,
-    /// Where its page is, which may be on its own machine alone.
+    /// The address of the web app, which may be a loopback address.
     pub(crate) http: String,
-    /// The newest rules of the chat that its program knows. Older programs do not say, and begin
-    /// with the first ones whatever they know.
+    /// The newest chat rules version that the replica's program supports. Older programs omit this
+    /// field and always start with version 1.
     pub(crate) rules: Option<NonZeroU16>,
 }
 
@@ -83,8 +83,8 @@ impl Init {
         let (keys, http, made) = if self.again {
             let home = Home::new(self.folder.path());
             let keys = home.keys()?;
-            // Somebody who is told of these keys uses them: no later `init` may take them for half
-            // of something.
+            // Once the keys are printed they may be in use, so a later `init` must not treat the
+            // directory as unfinished.
             new_folder::confirm(home.root());
             let http = NodeConfig::load_with(&home.config(), [])?.network.http;
             if home.has_address() {
@@ -107,19 +107,19 @@ impl Init {
             rules: NonZeroU16::new(NEWEST_RULES),
         };
         output.print(&public, |public| {
-            // The text form is what `committee create` takes too.
+            // `committee create` also accepts this text form.
             let PublicPart { name, consensus_key, link_key, address, http, .. } = public;
             let name = if name.is_empty() { String::new() } else { format!("@{name}") };
             format!("{consensus_key}@{link_key}@{address}@{http}{name}{RULES_FIELD}{NEWEST_RULES}")
         })?;
-        // Keys that were not printed are of no use, and would stand in the way of the same
-        // command.
+        // Keep the directory only now. Keys that were never printed are useless and would make a
+        // retry of this command fail.
         made.map(NewFolder::keep);
         Ok(())
     }
 }
 
-/// A name that stands in one word of a public part.
+/// Validates a machine name, which must fit into one field of the one-line public identity.
 fn owner(name: &str) -> Result<String, String> {
     if is_machine_name(name) && !name.contains(['@', ' ']) {
         return Ok(name.into());
@@ -128,7 +128,7 @@ fn owner(name: &str) -> Result<String, String> {
         .into())
 }
 
-/// A home that is there is refused, with the way to what may have been wanted.
+/// Converts an error, adding a hint about `--again` if the replica directory already exists.
 fn refused(error: NodeError) -> Failure {
     match error {
         NodeError::HomeExists { path } if Home::new(&path).consensus_key().exists() => {
@@ -142,7 +142,7 @@ fn refused(error: NodeError) -> Failure {
 }
 
 impl PublicPart {
-    /// The newest rules with which its program can begin a chat.
+    /// Returns the newest rules version with which this replica can start a chat.
     pub(crate) fn newest_rules(&self) -> u16 {
         self.rules.map_or(1, NonZeroU16::get)
     }
@@ -193,7 +193,8 @@ impl PublicPart {
     }
 }
 
-/// What was given for a public part, in a message: it may be anything, and long.
+/// Truncates and escapes an argument for an error message, since it may be long or contain
+/// anything.
 pub(crate) fn shown(given: &str) -> String {
     escape(&given.chars().take(SHOWN_CHARACTERS).collect::<String>()).into_owned()
 }

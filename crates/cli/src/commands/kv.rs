@@ -12,12 +12,12 @@ use outvote_kv::{KvAnswer, KvError, KvOperation, KvQuestion};
 use outvote_types::Answer;
 use serde_json::{Value, json};
 
-/// The name of the key under which this terminal writes.
+/// The name of the identity with which this client signs writes.
 const WRITER: &str = "kv";
-/// What the chat says to bytes that are none of its own.
+/// The error code with which the chat rejects operations that it cannot decode.
 const NOT_OURS: &str = "bad-operation";
 
-/// The key-value application, on a cluster that was started with `--app kv`.
+/// The subcommands of `outvote kv`, for a cluster that was started with `--app kv`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Kv {
     /// Stores a value under a key.
@@ -34,7 +34,7 @@ pub(crate) enum Kv {
     Cas(Cas),
 }
 
-/// Stores a value.
+/// The arguments of `kv put`.
 #[derive(Debug, Args)]
 pub(crate) struct Put {
     #[command(flatten)]
@@ -45,7 +45,7 @@ pub(crate) struct Put {
     value: String,
 }
 
-/// Shows a value.
+/// The arguments of `kv get`.
 #[derive(Debug, Args)]
 pub(crate) struct Get {
     #[command(flatten)]
@@ -54,7 +54,7 @@ pub(crate) struct Get {
     key: String,
 }
 
-/// Compare and set.
+/// The arguments of `kv cas`.
 #[derive(Debug, Args)]
 pub(crate) struct Cas {
     #[command(flatten)]
@@ -98,7 +98,7 @@ impl Get {
             (value.as_deref().map(in_json), self.folder.origin().number_of(answered.sequence));
         let result = json!({"key": self.key, "value": shown, "sequence": sequence.0});
         match &value {
-            // For a script in text mode, no value must not look like an empty one.
+            // In text mode, a script must be able to tell a missing key from an empty value.
             None if output == Output::Text => {
                 Err(Failure::failed(format!("there is nothing under `{}`", self.key)))
             }
@@ -108,7 +108,7 @@ impl Get {
 }
 
 async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> Result<(), Failure> {
-    // Before a key is made: none is left behind where there is no cluster.
+    // Check for a cluster first, so that no key is created in a directory without one.
     folder.committee()?;
     let (writer, is_new) = Identities::of(folder).load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
@@ -117,7 +117,7 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
     let finished = sender.say(operation.encode()).await?;
     if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == NOT_OURS) {
         if is_new {
-            // There it would pass for the key of somebody who chats.
+            // In a chat's directory, this key would be mistaken for a chat user's.
             sender.forget_identity();
         }
         return Err(misfit());
@@ -142,7 +142,7 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
     }
 }
 
-/// A change that was sent with this one, in a line.
+/// Describes the outcome of an earlier pending write that was sent along with this one.
 fn what_had_waited(operation: &[u8], outcome: Option<&Outcome>) -> String {
     let key = match outvote_types::decode(operation) {
         Ok(KvOperation::Put { key, .. } | KvOperation::Cas { key, .. }) => text_of(&key),
@@ -167,7 +167,8 @@ fn parse(answer: &Answer) -> Result<KvAnswer, Failure> {
     })
 }
 
-/// A value as JSON: text if it is text, otherwise an object with its hexadecimal digits.
+/// Converts a value to JSON: a string if it is UTF-8, and otherwise an object with the bytes in
+/// hexadecimal.
 fn in_json(value: &[u8]) -> Value {
     match std::str::from_utf8(value) {
         Ok(text) => text.into(),

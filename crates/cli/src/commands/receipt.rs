@@ -1,4 +1,4 @@
-//! `outvote receipt`: proofs that something was agreed, checked with no network.
+//! `outvote receipt`: fetches and verifies offline proofs that an operation was committed.
 
 mod get;
 mod verify;
@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::output::Output;
 use clap::Subcommand;
 
-/// Proofs that something was agreed.
+/// The subcommands of `outvote receipt`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Receipt {
     /// Verifies a receipt offline. Exits with code 0 if it is valid, and 1 otherwise.

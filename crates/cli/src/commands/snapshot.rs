@@ -1,5 +1,5 @@
-//! `outvote snapshot`: the state of a stopped cluster in a file, for another committee to go on
-//! from.
+//! `outvote snapshot`: saves a stopped cluster's state in a file, from which a new cluster can
+//! start.
 
 mod request;
 mod restore;
@@ -11,7 +11,7 @@ use crate::failure::Failure;
 use crate::output::Output;
 use clap::Subcommand;
 
-/// A cluster's state in a file.
+/// The subcommands of `outvote snapshot`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Snapshot {
     Request(request::Request),

@@ -20,7 +20,7 @@ use std::net::SocketAddr;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
-/// Open files besides the clients' connections that suffice at all bounds: HTTP, members,
+/// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
 const OPEN_FILES_BESIDES: u64 = 3072;
 
@@ -41,7 +41,7 @@ pub(crate) struct Start {
     /// may be running.
     #[arg(long)]
     anyway: bool,
-    /// Stops when standard input ends, so that a supervisor's death is noticed.
+    /// Stops when standard input is closed, so that the replica exits with its supervisor.
     #[arg(long, hide = true)]
     with_parent: bool,
 }
@@ -63,7 +63,7 @@ impl Start {
             );
         }
         raise_open_files(OPEN_FILES_BESIDES + node.config().limits.client_connections as u64);
-        // One thread for all sockets: on few cores more would only take turns with the replica's
+        // Use few network threads. On a small machine, more would only compete with the replica's
         // own threads.
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(network_threads())
@@ -76,10 +76,12 @@ impl Start {
     async fn serve(self, node: Node, app: App, output: Output) -> Result<(), Failure> {
         let network = node.config().network.clone();
         let http = network.http;
-        // Beforehand: a machine that has left deletes its key. The node says better what is wrong.
+        // Read the keys before starting, because a removed replica deletes its key. Any error is
+        // deferred, because the node reports it more clearly.
         let own = self.own();
         let mut running = node.start().await?;
-        // Before anybody hears that it runs: a signal that comes then must find it listening.
+        // Install the signal handlers before announcing the start, so that a signal sent in
+        // response is handled.
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         leave_to_command();
@@ -115,13 +117,13 @@ impl Start {
         Ok(())
     }
 
-    /// This home's public keys.
+    /// Reads this replica's public keys.
     fn own(&self) -> Result<Member, Failure> {
         let keys = Home::new(self.folder.path()).keys()?;
         Ok(Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() })
     }
 
-    /// The line for a program that started this one and waits until it serves.
+    /// Prints a JSON line that tells a parent program that the replica is serving.
     fn greet(
         &self,
         running: &RunningNode,
@@ -166,7 +168,7 @@ impl OwnerLinks {
     }
 }
 
-/// What this machine is to its cluster.
+/// Describes whether this replica is a current, former or future member of the committee.
 fn standing(handle: &NodeHandle, own: &Member) -> String {
     match handle.place() {
         Some(me) => format!("The members have changed: this machine is member {me}."),
@@ -184,7 +186,7 @@ fn standing(handle: &NodeHandle, own: &Member) -> String {
     }
 }
 
-/// Says what each change of the members makes of this machine. It never ends.
+/// Prints this replica's membership status after each membership change. Never returns.
 async fn tell_changes(handle: &NodeHandle, own: &Member) {
     loop {
         handle.until_after(handle.lineage().epoch()).await;
@@ -197,31 +199,31 @@ async fn tell_changes(handle: &NodeHandle, own: &Member) {
     }
 }
 
-/// Ends when standard input does; never if that was not asked for.
+/// Completes when standard input is closed. Never completes if `is_asked` is false.
 async fn parent_gone(is_asked: bool) {
     if !is_asked {
         return std::future::pending().await;
     }
     let (gone, waiting) = tokio::sync::oneshot::channel();
-    // A thread of its own, left behind at the end: the runtime would wait for a read that may never
-    // end.
+    // Use a detached thread, because on shutdown the runtime would wait for a blocking read that
+    // may never return.
     std::thread::spawn(move || {
         let mut buffer = [0; 64];
         while std::io::stdin().read(&mut buffer).is_ok_and(|count| count > 0) {}
-        // Nothing waits for it once the replica has ended.
+        // The receiver is gone if the replica has already stopped.
         let _ = gone.send(());
     });
-    // However the wait ends, the parent cannot be reached any more.
+    // A dropped sender also counts as a lost parent.
     let _ = waiting.await;
 }
 
-/// As many open files as the system lets this user have: a crowd of connections must never keep the
-/// log from its next file.
+/// Raises the limit on open files as far as allowed, so that many connections cannot prevent the
+/// log from opening its next file.
 fn raise_open_files(wanted: u64) {
     let limit = getrlimit(Resource::Nofile);
-    // Some systems have no highest number and yet refuse to be asked for it.
+    // Some systems have no hard limit but reject an unlimited soft limit, so fall back to `wanted`.
     for current in [limit.maximum, Some(wanted)] {
-        // Where it may not be raised, what there is has to do.
+        // If both attempts fail, the current limit stays.
         if setrlimit(Resource::Nofile, Rlimit { current, maximum: limit.maximum }).is_ok() {
             break;
         }

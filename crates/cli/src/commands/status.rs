@@ -1,4 +1,4 @@
-//! `outvote status`: the cluster as seen from here, each replica asked for itself.
+//! `outvote status`: queries each replica for its own status and prints a table.
 
 use crate::connection::runtime;
 use crate::failure::Failure;
@@ -13,7 +13,7 @@ use outvote_chat::terminal::escape_name;
 use outvote_types::{Mode, Quorum};
 use serde_json::Value;
 
-/// The cluster as seen from here.
+/// The arguments of `outvote status`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote status --home ./outvote-demo --output json")]
 pub(crate) struct Status {
@@ -28,7 +28,7 @@ impl Status {
     }
 }
 
-/// What a cluster with such a report survives, in the words of its mode.
+/// Describes the faults that the reported cluster tolerates in its mode.
 pub(crate) fn survives(report: &Value) -> String {
     let mode = report["mode"].as_str().and_then(Mode::from_name);
     let n = report["n"].as_u64().and_then(|n| usize::try_from(n).ok());
@@ -49,11 +49,11 @@ fn in_words(report: &Value) -> String {
             (Some(true), _) if replica["disk_stuck"] == true => "disk hung",
             (Some(true), _) if replica["sitting_out"] == true => "waits",
             (Some(true), _) => "follows",
-            // Others reach it, and this machine does not.
+            // Other replicas can reach this replica, but this client cannot.
             _ if replica["reached_by"].as_array().is_some_and(|by| !by.is_empty()) => "no link",
             _ => "away",
         };
-        // A replica that did not answer did not say its process either.
+        // The process ID is unknown if the replica did not respond.
         let pid =
             replica["pid"].as_u64().filter(|pid| *pid > 0).map_or("-".to_string(), |pid| pid.to_string());
         let row = format!(
@@ -75,7 +75,7 @@ fn in_words(report: &Value) -> String {
     text
 }
 
-/// What must not be overlooked in the table, or what it does not show.
+/// Returns warnings to print below the table, about problems that it hides or does not show.
 fn remarks(report: &Value) -> Vec<String> {
     let list = |name: &str| report[name].as_array().into_iter().flatten();
     let mut remarks = Vec::new();

@@ -1,4 +1,4 @@
-//! `outvote testnet`: the homes of a whole network on one machine.
+//! `outvote testnet`: creates the replica directories of a whole cluster on one machine.
 
 use crate::application::App;
 use crate::cluster_folder::{ClusterFolder, Founding};

@@ -27,7 +27,8 @@ pub(crate) struct Traitor {
     behaviour: Behaviour,
 }
 
-/// Takes the name of a behaviour, and names them all with what they do. The list is the liars' own.
+/// Returns a parser for behaviour names. Its help lists every behaviour in `Behaviour::ALL` with a
+/// description.
 fn behaviours() -> impl TypedValueParser<Value = Behaviour> {
     let values = Behaviour::ALL.map(|one| PossibleValue::new(one.name()).help(one.in_words()));
     PossibleValuesParser::new(values)

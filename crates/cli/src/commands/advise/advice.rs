@@ -1,16 +1,16 @@
-//! What suits a situation, and why.
+//! Chooses a mode and a number of replicas for the user's situation, and explains the choice.
 
 use super::{Figures, Situation, Trusted};
 use crate::failure::Failure;
 use outvote_types::{Mode, Quorum};
 use serde_json::{Value, json};
 
-/// An answer.
+/// A recommendation.
 pub(super) struct Advice {
     pub(super) situation: Situation,
     pub(super) quorum: Quorum,
     pub(super) mode: Mode,
-    /// The figures of both modes, or why there are none.
+    /// The measurements for both modes, or the reason why there are none.
     pub(super) measured: Result<Vec<Figures>, String>,
 }
 
@@ -21,7 +21,7 @@ impl Advice {
         Ok(Self { situation, quorum, mode, measured: Err("nobody asked for them".into()) })
     }
 
-    /// Whether a store without proofs does as well.
+    /// Returns true if an ordinary replicated store without proofs, such as etcd, would also do.
     fn is_plain_enough(&self) -> bool {
         self.situation.trusted == Trusted::Mine
     }
@@ -87,7 +87,8 @@ impl Advice {
         }
     }
 
-    /// Why it is another number of machines than there are.
+    /// Explains why the recommended number of replicas differs from the user's number of machines,
+    /// if it does.
     fn other_number(&self) -> Option<String> {
         let (n, there) = (self.quorum.n(), self.situation.machines);
         if there < n {
@@ -133,8 +134,8 @@ impl Advice {
         )
     }
 
-    /// A change crosses the distance so many times until its sender knows: to the leader and back,
-    /// and in between once for each round of votes and for the proposal.
+    /// Returns the network latency of one write. It takes one-way delays to the leader, for the
+    /// proposal, for each round of votes, and back to the client.
     fn distance_ms(&self, mode: &str) -> f64 {
         let delays = if mode == Mode::Byzantine.name() { 5.0 } else { 4.0 };
         delays * f64::from(self.situation.apart_ms) / 2.0
@@ -149,10 +150,11 @@ fn counted(replicas: usize) -> String {
     if replicas == 1 { "1 replica".into() } else { format!("{replicas} replicas") }
 }
 
-/// The fewest replicas that survive as much as so many; more where so many are too few.
+/// Returns the smallest cluster that tolerates as many faults as `machines` replicas would, or a
+/// larger one if `machines` is too few.
 fn suitable(mode: Mode, machines: usize) -> Result<Quorum, outvote_types::QuorumError> {
     let fewest = if mode == Mode::Byzantine { 4 } else { 1 };
-    // Two federated ones keep a copy each, and both are needed for every change.
+    // Two federated replicas tolerate no failure, since every write needs both, so recommend three.
     let machines = if (mode, machines) == (Mode::Federated, 2) { 3 } else { machines };
     let most = Quorum::of(mode, machines.max(fewest))?;
     let is_as_good = |other: &Quorum| (other.f(), other.away()) == (most.f(), most.away());

@@ -1,11 +1,12 @@
-//! Questions to a person at a terminal. Nobody else is asked: the usual answer counts then.
+//! Interactive questions for `outvote advise`. Without a terminal, each question takes its default
+//! answer.
 
 use super::Trusted;
 use crate::failure::Failure;
 use std::io::{BufRead as _, Write as _};
 use std::ops::RangeInclusive;
 
-/// Asks, or does not.
+/// Prompts the user if `is_asked` is set, and otherwise returns defaults.
 pub(super) struct Questions {
     is_asked: bool,
 }
@@ -15,7 +16,7 @@ impl Questions {
         Self { is_asked }
     }
 
-    /// Two questions: whether a machine may lie, and whose they are.
+    /// Asks whether a machine may lie, and if not, whether one party owns them all.
     pub(super) fn trusted(&mut self) -> Result<Trusted, Failure> {
         if self.is_yes("May one of the machines lie, or be taken over by somebody?")? {
             return Ok(Trusted::Nobody);
@@ -24,7 +25,7 @@ impl Questions {
         Ok(if is_one { Trusted::Mine } else { Trusted::Friends })
     }
 
-    /// A number in this range; an empty answer is the usual one.
+    /// Asks for a number in `range`. An empty answer selects the default `usual`.
     pub(super) fn number(
         &mut self,
         question: &str,
@@ -48,7 +49,7 @@ impl Questions {
         self.ask(&format!("{question} [Y/n]"), true, "y or n, please", read)
     }
 
-    /// Asks until there is an answer.
+    /// Repeats a question until the answer is valid.
     fn ask<T>(
         &mut self,
         question: &str,
@@ -63,7 +64,7 @@ impl Questions {
             let mut err = std::io::stderr().lock();
             write!(err, "{question} ").and_then(|()| err.flush()).map_err(Failure::failed)?;
             let mut line = String::new();
-            // The end of the input: nobody is there to answer.
+            // At the end of the input, use the defaults for this and all later questions.
             if std::io::stdin().lock().read_line(&mut line).map_err(Failure::failed)? == 0 {
                 self.is_asked = false;
                 return Ok(usual);

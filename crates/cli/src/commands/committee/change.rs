@@ -1,4 +1,4 @@
-//! What a member's operator signs: a change of the members, a yes to one, a new address.
+//! The commands with which an operator signs a membership change, an approval or a new address.
 
 use super::create::{check_distinct, entry, name_of};
 use super::picture::Picture;
@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 const NEEDS_SNAPSHOT: &str = "this cluster began from a snapshot and has no checkpoint yet, so a new machine cannot copy the state \
     from the members. Run `outvote snapshot restore FILE` on it with that snapshot, before its first start";
 
-/// Whose key signs, and whether a person is asked.
+/// The options that select the signing replica and skip the confirmation prompt.
 #[derive(Debug, Args)]
 pub(crate) struct Signing {
     #[command(flatten)]
@@ -34,14 +34,14 @@ pub(crate) struct Signing {
     yes: bool,
 }
 
-/// A change as it was typed.
+/// A membership change as given on the command line.
 pub(super) struct Wanted {
     pub(super) mode: Option<Trust>,
     pub(super) leave: Vec<u16>,
     pub(super) come: Vec<String>,
 }
 
-/// A member's operator who has heard what is open.
+/// An operator's connection to the cluster, with the open membership changes that it reported.
 struct Desk {
     runtime: Runtime,
     operator: Operator,
@@ -60,7 +60,7 @@ impl Desk {
         Ok(Self { runtime, operator, me, open })
     }
 
-    /// What the members say of themselves.
+    /// Gathers the status report of all replicas, labelled with their machine names.
     fn report(&self) -> Result<Value, Failure> {
         let file = self.operator.committee();
         let name =
@@ -124,7 +124,7 @@ impl Desk {
         Ok(warnings)
     }
 
-    /// The open change that begins with these digits, and its picture.
+    /// Returns the open change whose ID begins with these digits, and its summary.
     fn find(&self, digits: &str) -> Result<(&OpenChange, Picture), Failure> {
         let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
         let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
@@ -165,7 +165,8 @@ impl Signing {
         let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
         let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
         let proposal = desk.operator.draft(wish).map_err(refused)?;
-        // Each would lapse at another time, so the yeses to two such would not add up.
+        // Reject a duplicate proposal. It would have a different expiry time, so approvals of the
+        // two would not add up.
         let new = &proposal.change;
         let mut others = desk.open.iter().map(|open| &open.change);
         if let Some(same) =
@@ -215,7 +216,8 @@ impl Signing {
         })
     }
 
-    /// The picture is what counts, so scripts leave it in their logs, too.
+    /// Prints the summary and asks for confirmation. The summary is printed even with `--yes`, so
+    /// that a script's log shows what was signed.
     fn ask(&self, picture: &Picture, question: &str) -> Result<(), Failure> {
         note(&picture.in_words());
         match if self.yes { Some(true) } else { confirm(question) } {
@@ -277,7 +279,7 @@ fn refused(refusal: ChangeRefusal) -> Failure {
     }
 }
 
-/// The beginning of a change's identity.
+/// Parses a prefix of a change ID.
 pub(super) fn digits(text: &str) -> Result<String, String> {
     if (4..=64).contains(&text.len()) && text.chars().all(|sign| sign.is_ascii_hexdigit()) {
         return Ok(text.to_ascii_lowercase());

@@ -1,4 +1,5 @@
-//! `outvote committee create`: a committee of people who never share a private key.
+//! `outvote committee create`: builds a committee file from public identities, so that operators
+//! never share a secret key.
 
 use crate::address::{Reached, is_here, page_for_others};
 use crate::cluster_folder::salt;
@@ -63,7 +64,7 @@ impl Create {
             create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
         let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
         let (rules, (file, handovers)) = match &create.from {
-            // The state says which rules hold.
+            // The snapshot's state determines the rules version.
             Some(from) => (None, Source::open(from)?.successor(mode, members, false, agreed)?),
             None => {
                 let rules = initial_rules(create.rules, &parts)?;
@@ -102,7 +103,7 @@ impl Create {
     }
 }
 
-/// G1: the newest rules that all members know, or older ones if those are wanted.
+/// G1: returns the requested rules version, or else the newest one that all replicas support.
 fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16, Failure> {
     let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
@@ -114,7 +115,8 @@ fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16
     }
 }
 
-/// One older program costs the whole chat its newer rules, until every member has approved them.
+/// Warns about replicas with an older program. One such replica keeps the whole chat on older rules
+/// until all replicas have approved newer ones.
 fn warn_of_older_programs(parts: &[PublicPart]) {
     let newest = parts.iter().map(PublicPart::newest_rules).fold(NEWEST_RULES, u16::max);
     for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
@@ -126,8 +128,8 @@ fn warn_of_older_programs(parts: &[PublicPart]) {
     }
 }
 
-/// Whose machine this is: as its part says, otherwise as the file with the part is called. At a
-/// terminal a person is asked about what came as a line.
+/// Returns a replica's machine name: the name in its public identity, or else the stem of the
+/// identity's file name. If the identity was passed inline, asks the user at a terminal.
 pub(super) fn name_of(given: &str, part: &PublicPart) -> String {
     if !part.name.is_empty() {
         return part.name.clone();
@@ -135,7 +137,7 @@ pub(super) fn name_of(given: &str, part: &PublicPart) -> String {
     let path = Path::new(given);
     let stem = path.file_stem().filter(|_| path.is_file()).and_then(|stem| stem.to_str());
     let name = stem.map(String::from).unwrap_or_else(|| ask(&part.address));
-    // `1.json` says nothing of whose it is.
+    // A file name without letters, such as `1.json`, does not identify an operator.
     let is_word = name.chars().any(char::is_alphabetic);
     if is_word && is_machine_name(&name) { name } else { String::new() }
 }
@@ -144,14 +146,15 @@ fn ask(address: &str) -> String {
     let mut name = String::new();
     if stdin().is_terminal() && stderr().is_terminal() {
         note(&format!("whose machine is {address}? (a name, or nothing)"));
-        // Without an answer it has no name.
+        // If reading fails, the machine stays unnamed.
         let _ = stdin().read_line(&mut name);
     }
     name.trim().into()
 }
 
-/// Friends send a file twice, or copy each other's command: the person who gave the parts knows
-/// them by what was given, not by a number.
+/// Rejects identities that share a key or an address, which happens when a file is sent twice or a
+/// command is copied. The error quotes the arguments, because the user does not know the replicas
+/// by number yet.
 pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(), Failure> {
     for (later, part) in parts.iter().enumerate() {
         for (earlier, other) in parts[..later].iter().enumerate() {
@@ -174,8 +177,8 @@ pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(
     Ok(())
 }
 
-/// `localhost` is another machine for each of them. Only a cluster that is on one machine as a
-/// whole can do with that.
+/// Warns about loopback addresses such as `localhost`, which work only if the whole cluster runs on
+/// one machine.
 fn warn_of_own_addresses(addresses: &[String]) {
     if addresses.iter().all(|address| is_here(address)) {
         return;

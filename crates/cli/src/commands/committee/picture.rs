@@ -1,4 +1,4 @@
-//! A change as its proposer and each approver see it before they sign.
+//! The summary of a membership change that its proposer and each approver see before signing.
 
 use crate::address::is_here;
 use crate::failure::Failure;
@@ -10,7 +10,8 @@ use outvote_types::{Mode, Quorum};
 use serde::Serialize;
 use serde_json::Value;
 
-/// All that a change does. Only names and addresses in it are not signed by each who approves.
+/// A summary of everything that a change does. Approvers sign all of it except the names and
+/// addresses.
 #[derive(Debug, Serialize)]
 pub(super) struct Picture {
     pub(super) id: String,
@@ -22,7 +23,7 @@ pub(super) struct Picture {
     pub(super) approved_by: Vec<u16>,
     pub(super) needed: usize,
     pub(super) warnings: Vec<String>,
-    /// Who leaves, comes and gets another number.
+    /// The text lines about replicas that leave, join or are renumbered.
     #[serde(skip)]
     lines: Vec<String>,
 }
@@ -53,7 +54,8 @@ impl Size {
 }
 
 impl Picture {
-    /// Of a change of this committee, whose members have given this report.
+    /// Summarises a change to the committee in `file`, using its members' status `report` for
+    /// warnings.
     pub(super) fn of(
         change: &Change,
         come: &[Newcomer],

@@ -1,4 +1,4 @@
-//! `outvote committee show` and `fetch`: the present committee, for people and as a file.
+//! `outvote committee show` and `fetch`: prints the current committee, or saves it as a file.
 
 use crate::address::Reached;
 use crate::cluster_report::gather;
@@ -15,7 +15,8 @@ use outvote_command::seen;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// Digits of a name that must be compared: who holds old keys can try many committees.
+/// How many digits of a committee's digest the user must give. An attacker with old keys could
+/// search many committees for one with a matching short prefix.
 const NAME_DIGITS_MIN: usize = 32;
 
 /// Shows the current replicas, the committee's digest and any pending membership changes.
@@ -98,7 +99,8 @@ impl Fetch {
             ));
         }
         let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.folder));
-        // H23
+        // H23: after a long time without contact, a later committee is accepted only if the user
+        // supplies its digest.
         match &self.committee {
             Some(wanted) if !name.starts_with(wanted) => {
                 return Err(Failure::failed(
@@ -111,7 +113,8 @@ impl Fetch {
         }
         let path = match &self.file {
             Some(path) => self.write(path, &latest)?,
-            // H23: nobody has vouched for it, so the folder stays as old as it is.
+            // H23: the user supplied no digest, so write nothing. Writing would make the directory
+            // look recently updated.
             None if !is_recent && self.committee.is_none() => self.folder.committee_path()?,
             None => following::keep(&self.folder, &latest).map(|()| self.folder.kept_path())?,
         };
@@ -120,7 +123,8 @@ impl Fetch {
         output.print(&result, |_| format!("committee {name} (epoch {epoch}) is in {}", path.display()))
     }
 
-    /// Over nothing but a file from which this committee came.
+    /// Writes the committee to `path`. Only an earlier committee file of the same cluster may be
+    /// overwritten.
     fn write(&self, path: &Path, latest: &LatestCommittee) -> Result<PathBuf, Failure> {
         let path = if path.is_dir() { path.join("committee.toml") } else { path.into() };
         let is_earlier = || {

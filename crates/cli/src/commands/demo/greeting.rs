@@ -1,4 +1,4 @@
-//! What a demonstration says once people can begin.
+//! The greeting that the demo prints once it is ready.
 
 use super::supervised::Supervised;
 use crate::failure::Failure;
@@ -10,7 +10,7 @@ use outvote_types::{Mode, Quorum};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Greets people and programs.
+/// Prints the greeting as text or JSON.
 pub(super) fn greet(
     folder: &HomeFolder,
     file: &CommitteeFile,
@@ -49,7 +49,7 @@ pub(super) fn greet(
     })
 }
 
-/// Who keeps the chat, and what that survives.
+/// Describes how many replicas are running and which faults they tolerate.
 fn keepers(running: usize, quorum: Quorum) -> String {
     if running == 1 {
         return format!("One replica on this machine keeps it.\n{quorum}");
@@ -59,22 +59,23 @@ fn keepers(running: usize, quorum: Quorum) -> String {
     )
 }
 
-/// The folder in which the other commands are to be said.
+/// Describes how to point other commands at this demo's directory.
 fn where_to(folder: &HomeFolder) -> String {
     if folder.path() == Path::new(DEFAULT_HOME) {
-        // Where the other commands look by themselves.
+        // The other commands use this directory by default.
         return "in the same folder".into();
     }
     let path = std::path::absolute(folder.path()).unwrap_or_else(|_| folder.path().into());
     format!("after `export OUTVOTE_HOME={}`", shell_word(path))
 }
 
-/// The line that invites to try a liar; one replica alone has nobody to lie to.
+/// Suggests a `traitor` command to try. It is empty for a single replica, which has nobody to lie
+/// to.
 fn lie_to_try(mode: Mode, quorum: Quorum) -> String {
     let (liar, what) = match mode {
         _ if quorum.n() == 1 => return String::new(),
         Mode::Byzantine => (2, "the others outvote it"),
-        // It leads first, and its lies are believed then.
+        // Replica 0 is the first leader, and federated replicas believe their leader's lies.
         Mode::Federated => (0, "nobody outvotes it"),
     };
     format!("  outvote traitor {liar} equivocate    makes replica {liar} lie; {what}\n")

@@ -1,4 +1,4 @@
-//! A replica's process, which is started again when it dies.
+//! Supervises a replica process, restarting it when it exits.
 
 use crate::failure::Failure;
 use crate::output::note;
@@ -15,15 +15,15 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const CRASH_LOOP: Duration = Duration::from_secs(5);
 /// The longest pause between restarts.
 const RESTART_PAUSE_MAX: Duration = Duration::from_secs(10);
-/// What the allocator is told in each replica: give memory back at once. Four replicas share this
-/// machine, and a burst should not stay resident (after the import of 44,616 messages: 53 to 59 MiB
-/// an honest replica, 75 to 83 without).
+/// Makes each replica's allocator return freed memory immediately, because four replicas share this
+/// machine. After importing 44,616 messages, an honest replica used 53 to 59 MiB with this setting,
+/// and 75 to 83 MiB without.
 const SMALL_HEAP: [(&str, &str); 1] = [("MIMALLOC_PURGE_DELAY", "0")];
 
 pub(super) struct Supervised {
     pub(super) id: usize,
     pub(super) home: PathBuf,
-    /// Where its page is.
+    /// The address of the replica's web server.
     pub(super) page: String,
     child: Option<Child>,
     started: Instant,
@@ -31,19 +31,19 @@ pub(super) struct Supervised {
 }
 
 impl Supervised {
-    /// Starts the replica of this home.
+    /// Starts the replica in the directory `home`.
     pub(super) fn start(program: &Path, id: usize, home: PathBuf, page: String) -> Result<Self, Failure> {
         let child = Some(spawn(program, &home)?);
         Ok(Self { id, home, page, child, started: Instant::now(), pause: Duration::ZERO })
     }
 
-    /// Its process, while there is one.
+    /// Returns the process ID, if the replica is running.
     pub(super) fn pid(&self) -> Option<u32> {
         self.child.as_ref().and_then(Child::id)
     }
 
-    /// Starts the replica again if it died. What keeps it from that may pass, as when the program
-    /// is just being built anew, and the others run on meanwhile.
+    /// Restarts the replica if it has exited. A failed start is retried later, because the cause
+    /// may be temporary, such as a rebuild of the executable.
     pub(super) fn revive(&mut self, program: &Path) -> Result<(), Failure> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait().map_err(Failure::failed)? else { return Ok(()) };
@@ -58,7 +58,7 @@ impl Supervised {
         }
         match spawn(program, &self.home) {
             Ok(child) => self.child = Some(child),
-            // The whole cluster was removed: there is nothing left to wait for.
+            // Give up if the whole cluster directory was removed.
             Err(failure) if !self.home.parent().is_some_and(Path::is_dir) => return Err(failure),
             Err(failure) => {
                 if self.pause < RESTART_PAUSE_MAX {
@@ -72,13 +72,13 @@ impl Supervised {
     }
 }
 
-/// The pause after one that was in vain.
+/// Returns the next restart delay, with exponential backoff.
 fn longer(pause: Duration) -> Duration {
     (pause * 2 + Duration::from_millis(500)).min(RESTART_PAUSE_MAX)
 }
 
-/// Starts `outvote start` for a home. Its standard input is a pipe of ours: it ends when this
-/// process does.
+/// Spawns `outvote start` for a replica directory. Its standard input is a pipe from this process,
+/// so the replica exits when this process does.
 fn spawn(program: &Path, home: &Path) -> Result<Child, Failure> {
     let log = open_log(&home.join("log.txt"))?;
     let errors = log.try_clone().map_err(Failure::failed)?;
@@ -92,7 +92,8 @@ fn spawn(program: &Path, home: &Path) -> Result<Child, Failure> {
         .stderr(errors)
         .envs(SMALL_HEAP)
         .kill_on_drop(true)
-        // Ctrl-C in the terminal reaches the demo alone, which then stops the replicas in order.
+        // With a separate process group, Ctrl-C reaches only the demo, which then stops the
+        // replicas cleanly.
         .process_group(0)
         .spawn()
         .map_err(|error| Failure::failed(format!("cannot start a replica: {error}")))
@@ -106,12 +107,12 @@ fn open_log(path: &Path) -> Result<File, Failure> {
         .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))
 }
 
-/// Stops all of them cleanly, and kills those that do not end in time.
+/// Sends SIGTERM to all replicas, and kills those that do not exit in time.
 pub(super) async fn stop(replicas: &mut [Supervised]) {
     for replica in replicas.iter() {
         let pid = replica.pid().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
         if let Some(pid) = pid {
-            // A replica that is gone already needs no telling.
+            // The signal fails harmlessly if the replica has already exited.
             let _ = kill_process(pid, Signal::TERM);
         }
     }

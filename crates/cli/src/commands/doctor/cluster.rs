@@ -1,4 +1,5 @@
-//! The cluster as a whole: who answers, who lags, whose state differs, who was caught.
+//! Checks the cluster as a whole: which replicas respond, lag behind, have a different state or
+//! were caught lying.
 
 use super::Finding;
 use crate::address::open_demo;
@@ -15,10 +16,10 @@ use outvote_types::Mode;
 use serde_json::Value;
 use std::path::Path;
 
-/// Blocks behind the others that are a finding.
+/// A replica that lags by more than this many blocks is reported.
 const LAG_MAX: u64 = 256;
 
-/// Compares what the replicas say.
+/// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, findings: &mut Vec<Finding>) {
     if let Some(found) = open_demo(file) {
         let cure = "unless this is a trial, stop, and make another with `outvote committee create`";
@@ -51,7 +52,8 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
     }));
 }
 
-/// What the next failure would mean, and what is under way against it.
+/// Reports what another failure would mean, any pending membership changes, and any conflicting
+/// ones.
 fn changes(report: &Value, findings: &mut Vec<Finding>) {
     let cure = "bring back or replace what is named here, while the others run";
     findings.extend(members::next_failure(report).map(|found| Finding::note("next failure", found, cure)));
@@ -75,7 +77,8 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
     }));
 }
 
-/// What the cluster survives. An even number of replicas that trust each other is one too many.
+/// Reports which faults the cluster tolerates. An even number of federated replicas gets a note,
+/// because one fewer would tolerate as many.
 fn trust(report: &Value) -> Finding {
     let (survives, n) = (status::survives(report), report["n"].as_u64().unwrap_or(0));
     if report["mode"] == Mode::Federated.name() && n.is_multiple_of(2) {
@@ -89,7 +92,7 @@ fn trust(report: &Value) -> Finding {
     Finding::well("trust", survives)
 }
 
-/// A replica of which there is a proof that it lied.
+/// Reports a replica that was proven to have lied.
 fn caught(proof: &Value, report: &Value) -> Finding {
     let meanwhile = if report["mode"] == Mode::Federated.name() {
         "Nobody outvotes it meanwhile: stop it"
@@ -110,7 +113,7 @@ fn caught(proof: &Value, report: &Value) -> Finding {
     )
 }
 
-/// Whether enough replicas vote, as far as that is known here.
+/// Checks whether a quorum of replicas can vote, as far as this machine can tell.
 fn quorum(report: &Value, home: &Path) -> Finding {
     let votes = Votes::count(report);
     let Some(shortage) = votes.shortage() else {
@@ -152,10 +155,10 @@ fn quorum(report: &Value, home: &Path) -> Finding {
     Finding::ill("quorum", shortage, cure)
 }
 
-/// What is done when a member has moved.
+/// The advice for a replica whose address has changed.
 const NEW_ADDRESS: &str = "its owner runs `outvote committee address HOST:PORT`";
 
-/// Why a replica is none of those here.
+/// Explains why a replica is missing: it is unreachable, or belongs to another cluster.
 fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
     let [address, other] =
         ["address", "other_cluster"].map(|field| replica[field].as_str().unwrap_or_default());
@@ -249,7 +252,8 @@ fn one(replica: &Value, top: u64, can_change: bool) -> Finding {
     )
 }
 
-/// Who answers here and yet cannot be reached by this replica: something stands between the two.
+/// Reports peers that this machine can reach but `replica` cannot, which indicates a network
+/// problem between them.
 fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
     let answers = |id: &&Value| all.iter().any(|other| other["id"] == **id && other["reachable"] == true);
     let missed: Vec<&Value> = replica["cannot_reach"].as_array()?.iter().filter(answers).collect();
@@ -265,8 +269,8 @@ fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
     })
 }
 
-/// A second process with a replica's keys was met: the later one has ended, and was not meant to
-/// run.
+/// Reports that a second process with a replica's keys was detected. The later process has already
+/// exited, but should never have run.
 fn runs_twice(replica: &Value) -> Option<Finding> {
     let met: Vec<String> = replica["twin_met_by"].as_array()?.iter().map(|id| id.to_string()).collect();
     (!met.is_empty()).then(|| {
@@ -281,7 +285,7 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
     })
 }
 
-/// Equal places must have equal digests.
+/// Checks that replicas at the same block have the same state digest.
 fn divergence(report: &Value) -> Finding {
     let Some(sides) = Sides::found(report) else {
         return Finding::well("state", "no two replicas differ at the same place");
@@ -293,7 +297,7 @@ fn divergence(report: &Value) -> Finding {
     )
 }
 
-/// Whose clock is wrong, by the majority of them and the protocol's own bounds.
+/// Reports clocks that differ from the majority by more than the protocol allows.
 fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
     if report["clocks_agree"] == false {
         findings.push(Finding::ill(

@@ -1,4 +1,4 @@
-//! One replica's folder: its keys, its configuration, its place in the committee, its disk.
+//! Checks one replica directory: its keys, configuration, committee membership and disk.
 
 use super::Finding;
 use crate::medium::{data_of, unfit};
@@ -17,13 +17,13 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Free space below this is a finding, bytes.
+/// Less free disk space than this, in bytes, is reported as a problem.
 const FREE_MIN: u64 = 512 << 20;
-/// Flushes that are timed.
+/// How many fsyncs are timed.
 const FLUSHES: u32 = 5;
-/// A slower flush delays every vote noticeably.
+/// The longest acceptable fsync. A slower one delays every vote noticeably.
 const FLUSH_MAX: Duration = Duration::from_millis(50);
-/// How long all of them may take: a disk that hangs does not say so.
+/// The timeout for all timed fsyncs together, because a hung disk reports no error.
 const FLUSHES_PATIENCE: Duration = Duration::from_secs(10);
 
 /// The latest committee that the members have proven, and their report.
@@ -38,8 +38,7 @@ pub(super) fn examine(path: &Path, survey: Option<&Survey>, findings: &mut Vec<F
     let (consensus, link) = (home.consensus_key(), home.link_key());
     let keys = [(&consensus, KeyRole::Consensus), (&link, KeyRole::Link)];
     let mut public = Vec::new();
-    // Root may look at what belongs to another user, who then is the one that has to get along with
-    // it.
+    // When run as root, check the keys as their owner, because that user runs the replica.
     let user = if geteuid().is_root() { owner_of(path) } else { geteuid().as_raw() };
     if has_left(&home, user, survey) {
         let key = if consensus.exists() { "; its consensus key is still in keys/consensus.key" } else { "" };
@@ -87,27 +86,28 @@ pub(super) fn examine(path: &Path, survey: Option<&Survey>, findings: &mut Vec<F
     disk(&name, path, findings);
 }
 
-/// The committees that this directory knows, extended by the changes that it has missed.
+/// Returns the committees that this directory knows, extended by the changes that it has missed.
 fn latest_lineage(home: &Home, survey: Option<&Survey>) -> Result<Lineage, NodeError> {
     let own = home.lineage()?;
     let latest = survey.map(|(latest, _)| &latest.lineage);
     Ok(latest.filter(|latest| latest.committee(own.epoch()) == Some(own.present())).unwrap_or(&own).clone())
 }
 
-/// Goes by the link key, because a former member deletes its consensus key (H21).
+/// Returns true if this replica has left the committee. It checks the link key, because a former
+/// member deletes its consensus key (H21).
 fn has_left(home: &Home, user: u32, survey: Option<&Survey>) -> bool {
     let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
     let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
     lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
 }
 
-/// The user whose replica this is.
+/// Returns the ID of the user who owns this replica directory.
 fn owner_of(home: &Path) -> u32 {
     let key = fs::metadata(Home::new(home).consensus_key()).or_else(|_| fs::metadata(home));
     key.map_or_else(|_| geteuid().as_raw(), |found| found.uid())
 }
 
-/// What somebody does who may not look at everything here.
+/// Advises a user without sufficient permissions to run the check as the directory's owner.
 fn as_owner(home: &Path) -> String {
     let (owner, home) = (owner_of(home), shell_word(home));
     format!("run the doctor as the owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
@@ -141,11 +141,12 @@ fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> 
     }
 }
 
-/// Says whether a process uses the home. Both is well; it only helps to know.
+/// Reports whether a process is running in this directory. This is informational, and never a
+/// failure.
 fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
     let file = path.join("data/LOCK");
     let Ok(lock) = File::open(&file) else { return };
-    // On NFS a file that is open for reading takes a shared lock only.
+    // Use a shared lock, because NFS allows no other kind on a file that is open only for reading.
     let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
     let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
     findings.push(Finding::well(
@@ -196,7 +197,7 @@ fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
             "it hangs: some small writes did not come to their end",
             "check the disk or the volume under its data/, and the system's log; its replica votes for nothing new meanwhile",
         )),
-        // Others need not write there, and are not to.
+        // This is expected: only the owner should have write access.
         Err(error) if error.kind() == ErrorKind::PermissionDenied && owner_of(home) != geteuid().as_raw() => {
             findings.push(Finding::note(about, "its speed was not measured: this user may not write there", as_owner(home)));
         }
@@ -207,15 +208,15 @@ fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
     }
 }
 
-/// The median of some small flushed writes. They are made by a thread that is left behind where the
-/// disk hangs: whoever wants to know what is wrong then must hear it.
+/// Returns the median time of a few small synced writes. They run on a detached thread, so that the
+/// command can still report a hung disk.
 fn flush_time(path: &Path) -> std::io::Result<Duration> {
     let probe = path.join(".doctor-probe");
     let (told, heard) = sync_channel(1);
     thread::Builder::new().name("flushes".into()).spawn(move || {
         let time = time_flushes(&probe);
         let _ = fs::remove_file(&probe);
-        // The command has gone on if that took too long.
+        // After a timeout, the receiver is gone.
         let _ = told.send(time);
     })?;
     heard.recv_timeout(FLUSHES_PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))

@@ -1,4 +1,4 @@
-//! `outvote doctor`: says in plain words what is wrong and what to do, or that all is well.
+//! `outvote doctor`: diagnoses a replica or cluster and suggests fixes.
 
 mod cluster;
 mod home;
@@ -26,16 +26,16 @@ pub(crate) struct Doctor {
     folder: HomeFolder,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Serialize)]
 pub(crate) struct Finding {
-    /// What was looked at.
+    /// The subject of the check.
     about: String,
-    /// Whether it is well.
+    /// True if the check passed.
     ok: bool,
-    /// What was found.
+    /// A description of the result.
     found: String,
-    /// What to do; empty if nothing.
+    /// The suggested fix. Empty if no action is needed.
     cure: String,
 }
 
@@ -44,7 +44,7 @@ impl Finding {
         Self { about: about.into(), ok: true, found: found.into(), cure: String::new() }
     }
 
-    /// Nothing is wrong, and yet it should not stay so.
+    /// Creates a finding that passes but still recommends an action.
     fn note(about: impl Into<String>, found: impl Into<String>, cure: impl Into<String>) -> Self {
         Self { about: about.into(), ok: true, found: found.into(), cure: cure.into() }
     }
@@ -53,7 +53,7 @@ impl Finding {
         Self { about: about.into(), ok: false, found: found.into(), cure: cure.into() }
     }
 
-    /// Whether a home's committee file cannot be used.
+    /// Returns true if this finding reports an unusable committee file in a replica directory.
     fn is_about_committee(&self) -> bool {
         !self.ok && self.about.ends_with(": committee")
     }
@@ -77,7 +77,7 @@ impl Doctor {
                 cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
                 names = latest.names;
             }
-            // The one home has said so already.
+            // The check of the replica directory has already reported this error.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
             Err(failure) => findings.push(Finding::ill("committee", failure.to_string(), "see the message")),
         }
@@ -92,7 +92,7 @@ impl Doctor {
     }
 }
 
-/// Whose machine a finding is about, if that is known.
+/// Formats the machine name of the replica that a finding is about, if the name is known.
 fn machine(finding: &Finding, names: &[String]) -> String {
     let rest = finding.about.strip_prefix("replica ").unwrap_or_default();
     let id: Option<usize> =

@@ -2,7 +2,7 @@
 
 use super::RULES_FIELD;
 
-/// The hexadecimal digits of a public key.
+/// The length of a public key in hexadecimal digits.
 const KEY_DIGITS: usize = 64;
 
 /// Returns the JSON object or the one-line form without code fences, quotation marks, line wraps

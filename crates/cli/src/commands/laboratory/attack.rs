@@ -1,4 +1,4 @@
-//! `outvote attack`: what users lose while somebody attacks.
+//! `outvote attack`: measures how much attacks slow down honest users.
 
 use super::TemporaryFolder;
 use super::bench::failure_of;
@@ -56,10 +56,11 @@ pub(crate) struct Attack {
     /// Writes each attack's result to this file as JSON.
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Runs a crowd of liars that is told on standard input when to go and when to rest.
+    /// Runs this process as a group of attacking clients, which is started and paused through
+    /// standard input.
     #[arg(long, hide = true, requires = "committee")]
     crowd: Option<String>,
-    /// Whom the crowd attacks.
+    /// The committee file of the cluster that `--crowd` attacks.
     #[arg(long, hide = true)]
     committee: Option<PathBuf>,
 }
@@ -74,7 +75,8 @@ impl Attack {
         if self.list {
             return output.print(&in_json(&plan), |_| in_words(&plan));
         }
-        // A place that is none is found before hours are measured for it.
+        // Create the output directories first, so that a bad path fails before hours of
+        // measurement.
         for folder in
             [self.write.as_deref(), self.record.as_deref().and_then(Path::parent)].into_iter().flatten()
         {
@@ -120,7 +122,7 @@ impl Attack {
         let folder = TemporaryFolder::of("attack");
         let mut number = 0;
         let mut fresh = || {
-            // What the cluster before left is not needed any more.
+            // Delete the previous cluster's files, which are no longer needed.
             let _ = std::fs::remove_dir_all(folder.cluster(number));
             number += 1;
             let cluster = ClusterFolder::new(folder.cluster(number));
@@ -136,7 +138,7 @@ impl Attack {
     }
 }
 
-/// How this program was called, for those who want to call it again.
+/// Returns this program's command line, so that readers of the report can reproduce it.
 fn command_line() -> String {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     format!("outvote {}", arguments.join(" "))

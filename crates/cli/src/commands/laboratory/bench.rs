@@ -17,11 +17,11 @@ use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Messages a second that people write for `--pages`, unless told otherwise.
+/// The default number of messages per second for `--pages`.
 const MESSAGES_PER_SECOND: u64 = 200;
-/// Clients that write, unless told otherwise.
+/// The default number of writing clients.
 const CLIENTS: usize = 64;
-/// What people do there, and what their pages ask.
+/// The chat operations and queries that `--pages` uses to simulate users and their browsers.
 const PHRASES: Phrases = Phrases {
     let_in: |home, people| Box::pin(outvote_chat::let_in(home, people)),
     say: |room, text| ChatOperation::Post { room: room.into(), text: text.into() }.encode(),
@@ -33,7 +33,7 @@ const PHRASES: Phrases = Phrases {
         of_page(&ChatQuestion::Rooms { as_key: None, after: None, limit: MAX_PAGE }, person, clients, page)
     },
 };
-/// A day is the longest measurement.
+/// The longest allowed measurement: one day.
 const SECONDS_MAX: u64 = 86_400;
 
 /// Measures the throughput and latency of real processes, with TLS, fsync and verification of every
@@ -155,12 +155,13 @@ enum Signed {
     Envelope,
 }
 
-/// A time that never comes keeps a question good, and tells one page's from another's.
+/// Signs a query for one simulated browser. The expiry time is far in the future, so the query
+/// stays valid, and it differs per browser, so their queries are distinct.
 fn of_page(question: &ChatQuestion, person: &KeyPair, clients: &Domain, page: u32) -> String {
     hex::encode(question.signed(person, clients, WallTime(u64::MAX - u64::from(page))).encode())
 }
 
-/// A measurement's error as the failure of its command.
+/// Converts a benchmark error into the command's failure.
 pub(super) fn failure_of(error: BenchError) -> Failure {
     match error {
         BenchError::Option { .. } => Failure::usage(error),
@@ -172,14 +173,15 @@ impl Bench {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let options = self.options();
         options.check().map_err(failure_of)?;
-        // A client that is alone has one thread, as in the commands that have one client: more of
-        // them would wake each other for each message, and that would be measured as well.
+        // A single client gets a single-threaded runtime, as in the other commands. More threads
+        // would wake each other for every message and distort the measurement.
         let is_alone =
             self.readers.map_or(options.clients == 1, |readers| readers == 1 && self.writers().is_none());
         let runtime = if is_alone { runtime()? } else { wide_runtime()? };
         let folder = TemporaryFolder::of("bench");
         let done = runtime.block_on(unless_stopped(self.measure(&options, folder.path(), output)));
-        // What went wrong before there was any replica, none of them knows.
+        // Keep the directory only if the replicas started, because otherwise it has no logs that
+        // explain the failure.
         let has_words = folder.path().join("replica-0.log").exists();
         if has_words && done.as_ref().is_err_and(|failure| failure.code() != STOPPED) {
             note(&format!("what the replicas said is kept in {}", folder.path().display()));
@@ -194,7 +196,8 @@ impl Bench {
         killed.or(frozen).map(|(times, fall)| (usize::from(times), fall))
     }
 
-    /// The clients that were asked for. Beside readers, 0 is as good as none.
+    /// Returns the requested number of writers. With `--readers`, 0 is the same as omitting
+    /// `--clients`.
     fn writers(&self) -> Option<usize> {
         self.clients.filter(|clients| *clients > 0 || self.readers.is_none())
     }
@@ -233,7 +236,7 @@ impl Bench {
         let replicas = self.replicas.unwrap_or(self.mode.usual_replicas());
         let founding = Founding { mode: self.mode.into(), ..Founding::of(replicas, self.port) };
         let committee = folder.create(founding)?;
-        // Without any one of them nothing is agreed: there would be no next commit.
+        // If the quorum needs every replica, nothing would commit after the leader fails.
         if self.falls().is_some() && committee.committee.quorum().is_ok_and(|quorum| quorum.away() == 0) {
             return Err(Failure::usage(format!(
                 "none of {replicas} replicas may be away: a leader is lost with `--replicas 3` or more"
@@ -241,7 +244,7 @@ impl Bench {
         }
         check_ports(&folder.listens(None)?)?;
         let files = ClusterFiles { folder: root.into(), committee };
-        // What is measured with default settings keeps them.
+        // These measurements use the replicas' default settings.
         let is_default =
             self.falls().is_some() || self.first_commit || self.idle.is_some() || self.pages.is_some();
         if !is_default {

@@ -1,4 +1,4 @@
-//! What both kinds of cluster cost on this machine, within half a minute.
+//! Measures both modes on this machine for `outvote advise`, within half a minute.
 
 use super::TemporaryFolder;
 use super::bench::failure_of;
@@ -15,24 +15,25 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-/// All of it takes no longer.
+/// The timeout for all measurements together.
 const PATIENCE: Duration = Duration::from_secs(28);
-/// How long each load runs, and before it is measured.
+/// The duration of each measurement, and of the warm-up before it.
 const MEASURED: Duration = Duration::from_secs(2);
 const WARM_UP: Duration = Duration::from_millis(500);
-/// Clients that bring as much as it bears.
+/// The number of clients that saturates the cluster.
 const CLIENTS: usize = 32;
-/// How long the processors are looked at before, and how much of them others may use: figures of a
-/// busy machine say nothing.
+/// How long CPU usage is sampled beforehand, and the largest share that other programs may use.
+/// Results from a busy machine would be meaningless.
 const LOOKED_AT: Duration = Duration::from_millis(500);
 const BUSY_MAX: f64 = 0.5;
-/// Of what a cluster bears so much is a load under which it still answers at once.
+/// The fraction of peak throughput up to which latency stays low.
 const BEARABLE: f64 = 0.7;
 
-/// More replicas on one machine say nothing of as many machines.
+/// More replicas than this on one machine do not predict the performance of separate machines.
 const REPLICAS_MAX: usize = 7;
 
-/// The figures of this cluster under this load and of the other mode's, or why there are none.
+/// Measures a cluster of this size in both modes under the given load, or returns the reason why it
+/// cannot.
 pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, String> {
     if quorum.n() > REPLICAS_MAX {
         return Err(format!(
@@ -67,7 +68,7 @@ async fn each(quorum: Quorum, ops_per_s: u32, folder: &TemporaryFolder) -> Resul
         note(&format!("measuring {replicas} replicas, {} mode", mode.name()));
         all.push(one(mode, replicas, ops_per_s, &folder.cluster(all.len())).await?);
     }
-    // What was asked for comes first.
+    // Put the recommended mode first.
     if quorum.f() == 0 {
         all.reverse();
     }
@@ -117,7 +118,8 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Fi
     })
 }
 
-/// How much of the processors others use now; none where the system does not say.
+/// Returns the share of CPU time that other programs are using, or `None` if the system does not
+/// report it.
 fn busy_share() -> Option<f64> {
     let before = ticks()?;
     std::thread::sleep(LOOKED_AT);
@@ -126,11 +128,11 @@ fn busy_share() -> Option<f64> {
     (all > 0).then(|| 1.0 - idle as f64 / all as f64)
 }
 
-/// Ticks without work, and all of them, since the system started.
+/// Returns the idle and total CPU ticks since boot.
 fn ticks() -> Option<(u64, u64)> {
     let text = fs::read_to_string("/proc/stat").ok()?;
     let fields = text.lines().next()?.strip_prefix("cpu")?.split_ascii_whitespace();
-    // The last two are counted in earlier ones already.
+    // Skip the two guest fields, which are already included in earlier ones.
     let ticks: Vec<u64> = fields.take(8).map_while(|field| field.parse().ok()).collect();
     Some((ticks.get(3)? + ticks.get(4)?, ticks.iter().sum()))
 }

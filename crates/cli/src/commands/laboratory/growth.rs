@@ -15,7 +15,8 @@ use outvote_bench::growth::{self, Growth, Plan, Record};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// A series of earlier versions. Scripts that name it go on with the others.
+/// The name of a removed series. It is still accepted and skipped, so that existing scripts keep
+/// working.
 const DROPPED_SERIES: &str = "simulated";
 
 /// Measures scaling with replicas, payload size, batch size, clients and history, and a replica's
@@ -64,7 +65,7 @@ impl GrowthCommand {
         let folder = TemporaryFolder::of("growth");
         let mut number = 0;
         let mut fresh = |replicas: usize| {
-            // What the cluster before left is not needed any more.
+            // Delete the previous cluster's files, which are no longer needed.
             let _ = std::fs::remove_dir_all(folder.cluster(number));
             number += 1;
             let cluster = ClusterFolder::new(folder.cluster(number));
@@ -110,7 +111,7 @@ impl GrowthCommand {
         })
     }
 
-    /// What measures the same again, but for the series.
+    /// Returns the command that repeats this measurement, without the `--only` option.
     fn command(&self) -> String {
         let mut words = "cargo xtask bench growth".to_owned();
         if self.quick {

@@ -1,5 +1,5 @@
-//! What changes Outvote or measures it. It takes as long to build as the rest, so only the program
-//! `outvote-laboratory` has it; `outvote` hands these commands on to that one.
+//! The testing and benchmark commands. They double the build time, so only the `outvote-laboratory`
+//! executable includes them, and `outvote` delegates to it.
 
 #[cfg(feature = "demo")]
 mod attack;

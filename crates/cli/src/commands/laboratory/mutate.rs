@@ -1,5 +1,5 @@
-//! `outvote mutate`: liars that follow the protocol, but for a field of a message now and then,
-//! correctly signed.
+//! `outvote mutate`: simulates liars that follow the protocol, except that they occasionally alter
+//! a message field and sign the result correctly.
 
 use crate::failure::Failure;
 use crate::output::{Output, note};
@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// From so many runs on each mutation must have been made.
+/// A campaign with at least this many runs fails unless it has tried every kind of mutation.
 const RUNS_FOR_ALL: u64 = 50_000;
-/// A year is the longest run.
+/// The longest allowed campaign: one year.
 pub(super) const MINUTES_MAX: u64 = 366 * 24 * 60;
 
 /// Simulates liars that occasionally alter a field in their messages.
@@ -123,14 +123,14 @@ impl Mutate {
     }
 }
 
-/// A mutation in words.
+/// Formats a mutation as its message kind, field and change.
 fn name(mutation: &Mutation) -> String {
     let (kind, field, deed) = mutation;
     let dot = if field.is_empty() { "" } else { "." };
     format!("{}{dot}{field} {}", kind.name(), deed.name())
 }
 
-/// What is wrong with a game, and the one command that replays it.
+/// Describes a failed run, with the command that replays it.
 fn failing(game: &Game, name: &str, words: &str) -> String {
     format!("{name}: {words}\nreplay it with: {}", game.command())
 }

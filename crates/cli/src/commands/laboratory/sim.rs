@@ -1,4 +1,5 @@
-//! `outvote sim`: the protocol as shipped on a virtual network, clock and disk, seed after seed.
+//! `outvote sim`: runs the shipped protocol code on a simulated network, clock and disk, once per
+//! seed.
 
 mod report;
 
@@ -15,11 +16,12 @@ use report::{failing, in_json, in_words, replay_in_json, seconds};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Failing seeds of a campaign that are shrunk at its end.
+/// How many failing seeds are shrunk to a minimal case at the end of a campaign.
 const SHRUNK_MAX: usize = 3;
-/// Runs that shrinking one seed may take.
+/// The maximum number of runs for shrinking one seed.
 const TRIES_MAX: usize = 400;
-/// Of forks by too many liars, so many of a thousand must name enough of them.
+/// The share of forks, in thousandths, in which the evidence must identify enough of the liars that
+/// caused them.
 const NAMED_PER_MILLE: u64 = 990;
 
 /// Simulates whole clusters with faults and liars. The same seed always produces the same run.
@@ -77,7 +79,7 @@ pub(crate) struct Sim {
     rest: Rest,
 }
 
-/// What is left of a seed's plan, as shrinking prints it.
+/// The options that reduce a seed's plan. `--shrink` prints them for the minimal case.
 #[derive(Debug, Args)]
 struct Rest {
     /// Injects only these faults: their positions in the seed's plan, separated by commas, or
@@ -101,7 +103,7 @@ struct Rest {
     calm: bool,
 }
 
-/// A list of numbers.
+/// A comma-separated list of fault positions or replica numbers.
 #[derive(Clone, Debug)]
 struct FaultNumbers(Vec<u16>);
 
@@ -223,8 +225,9 @@ fn progress(options: &Options) -> ProgressBar {
     bar(length, template)
 }
 
-/// Too many liars may fork a cluster, and so does one that is trusted. A few forks may leave too
-/// little to name them all. An honest member is never named.
+/// Judges a campaign in which forks are expected, because too many replicas lie or a trusted one
+/// does. A few forks may leave too little evidence to identify the liars, but an honest replica
+/// must never be accused.
 fn judge_forks(report: &Report) -> Result<(), Failure> {
     let count = |word: &str| report.faults.get(word).copied().unwrap_or_default();
     let (forks, named) = (count("fork"), count("fork_with_enough_named"));
@@ -241,7 +244,7 @@ fn judge_forks(report: &Report) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The smallest run that fails like this one, and how to play it.
+/// Shrinks a failing run, and describes the minimal case with the command that replays it.
 fn smallest(run: &Run) -> String {
     match shrink(run, TRIES_MAX) {
         Some(shrunk) => format!(

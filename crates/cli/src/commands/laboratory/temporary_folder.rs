@@ -1,15 +1,16 @@
-//! A folder of this run alone.
+//! A temporary directory for one run of a command.
 
 use crate::medium::unfit;
 use crate::output::note;
 use std::path::{Path, PathBuf};
 
-/// Below the system's folder for such things; removed at the end, unless it is forgotten.
+/// A directory inside the system's temporary directory. It is removed on drop, unless `mem::forget`
+/// prevents that.
 pub(crate) struct TemporaryFolder(PathBuf);
 
 impl TemporaryFolder {
-    /// The name of the folder of a command with this name; the first writer creates it.
-    /// Measurements are for disks: where the folder lies in memory, that is said.
+    /// Chooses the directory's path without creating it. Warns if the path is on a RAM file system,
+    /// where measurements would omit the cost of fsync.
     pub(crate) fn of(command: &str) -> Self {
         let place = std::env::temp_dir();
         if let Some(medium) = unfit(&place).filter(|medium| medium.starts_with("memory")) {
@@ -26,7 +27,7 @@ impl TemporaryFolder {
         &self.0
     }
 
-    /// A folder in it for one of several clusters.
+    /// Returns the subdirectory for one of several clusters.
     pub(crate) fn cluster(&self, number: usize) -> PathBuf {
         self.0.join(format!("cluster-{number}"))
     }
@@ -34,7 +35,7 @@ impl TemporaryFolder {
 
 impl Drop for TemporaryFolder {
     fn drop(&mut self) {
-        // What cannot be removed lies in the system's folder for such files.
+        // Errors are ignored, since any leftovers are in the system's temporary directory.
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }

@@ -1,5 +1,5 @@
-//! `outvote twins`: two instances behind one key, among which partitions divide the world; all
-//! short scenarios, or drawn ones.
+//! `outvote twins`: simulates two replica instances that share one key, under changing network
+//! partitions. It enumerates all short scenarios or samples longer ones.
 
 use super::mutate::MINUTES_MAX;
 use crate::failure::Failure;
@@ -12,9 +12,9 @@ use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Replicas unless told otherwise.
+/// The default number of replicas.
 const REPLICAS: u16 = 4;
-/// Rounds of the complete list unless told otherwise.
+/// The default number of rounds in an exhaustive search.
 const ROUNDS: u32 = 4;
 
 /// Simulates two replicas that share one key, in all short scenarios or in random longer ones.
@@ -147,7 +147,7 @@ impl Twins {
     }
 }
 
-/// What is wrong with a scenario, and the one command that replays it.
+/// Describes a failed scenario, with the command that replays it.
 fn failing(scenario: &Scenario, name: &str, words: &str) -> String {
     format!("{name}: {words}\nreplay it with: outvote twins --scenario {scenario}")
 }

@@ -1,5 +1,5 @@
-//! `outvote receipt get`: the receipt of anything that was ordered, by its place or by an earlier
-//! receipt of it.
+//! `outvote receipt get`: fetches the receipt of an ordered operation, selected by its position or
+//! by an earlier receipt.
 
 use super::verify;
 use crate::cluster_report;
@@ -16,17 +16,17 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// How long the outcome of an earlier receipt's request is waited for: nobody can say that there is
-/// none yet.
+/// How long to wait for the outcome of an earlier receipt's request. A timeout is needed because
+/// replicas cannot prove that there is no outcome yet.
 const OUTCOME_PATIENCE: Duration = Duration::from_secs(3);
-/// A replica's report may be a little older than the block that it was asked about: what it says
-/// counts after this time.
+/// The maximum age of a replica's cached status report. A missing block is therefore confirmed by
+/// asking again after this delay.
 const REPORT_AGE_MAX: Duration = Duration::from_millis(500);
-/// Where both numbers of a message stand.
+/// A hint on where to find a message's block number and position.
 const WHERE_PLACES_ARE: &str =
     "`outvote chat history ROOM --output json` shows `sequence` and `position` of each message";
 
-/// Fetches a receipt.
+/// The arguments of `receipt get`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote receipt get 1201 0 -o morning.json\n         outvote receipt get --of held.json -o applied.json"
@@ -54,7 +54,7 @@ impl Get {
         let receipt = match (&self.of, self.sequence.zip(self.position)) {
             (Some(earlier), _) => self.outcome_of(earlier).await?,
             (None, Some((sequence, position))) => self.at(Sequence(sequence), position).await?,
-            // The options above ask for one or the other.
+            // Unreachable in practice: clap requires either a position or `--of`.
             (None, None) => {
                 return Err(Failure::usage("name a block and a place in it, or a receipt with --of"));
             }
@@ -76,8 +76,8 @@ impl Get {
             )));
         };
         let client = connect(&self.folder, None).await?;
-        // A replica that has nothing there may only be late. So the receipt is waited for until it
-        // is certain that there is none.
+        // A replica without the operation may just be lagging, so wait for the receipt until it is
+        // certain that none exists.
         tokio::select! {
             receipt = client.receipt_at(block, position) => Ok(receipt?),
             why = not_agreed_yet(&client, block, origin) => Err(why),
@@ -85,7 +85,7 @@ impl Get {
         }
     }
 
-    /// The receipt of what came of the request in an earlier one.
+    /// Fetches the receipt for the final outcome of the request in an earlier receipt.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
         let checked = verify::check(earlier, &lineage_at(&self.folder.committee_path()?)?)?;
         let (known, ..) =
@@ -93,7 +93,8 @@ impl Get {
         let operation = &known.operation;
         let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
         let client = connect(&self.folder, None).await?;
-        // Replicas may keep what it says from strangers, and the earlier receipt has it.
+        // Supply the payload from the earlier receipt, because replicas may withhold it from
+        // outsiders.
         let asking = client.receipt_knowing(ticket, operation.index, vec![operation.payload.0.clone()]);
         match tokio::time::timeout(OUTCOME_PATIENCE, asking).await {
             Ok(Ok(receipt)) if receipt.operation.request == operation.request => Ok(receipt),
@@ -109,7 +110,8 @@ impl Get {
     }
 }
 
-/// Ends when enough replicas say that they have not come to this block.
+/// Returns an error once enough replicas report that they have not reached this block. Otherwise
+/// never completes.
 async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Failure {
     let mut latest = 0;
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
@@ -128,14 +130,15 @@ async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Fai
     ))
 }
 
-/// Whether so many replicas answered that one of them is honest.
+/// Returns true if more than `f` replicas responded, so that at least one of them is honest.
 fn is_backed(report: &Value) -> bool {
     let replicas = report["replicas"].as_array().into_iter().flatten();
     let reached = replicas.filter(|replica| replica["reachable"] == true).count();
     report["f"].as_u64().is_some_and(|f| reached as u64 > f)
 }
 
-/// Ends when enough replicas show the block and it has no such place, or no longer keep it.
+/// Returns an error if the block has no such position, is no longer retained, or conceals the
+/// operation. Otherwise never completes.
 async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: Origin) -> Failure {
     let sequence = origin.number_of(block);
     let next = match client.follow(block).await {
@@ -150,7 +153,8 @@ async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: O
                 count - 1
             )),
             _ if block.operations.get(position as usize).is_some_and(|there| there.payload.is_empty()) => {
-                // Of an operation that says nothing at all the receipt comes meanwhile.
+                // The payload may really be empty instead of concealed. In that case the receipt
+                // arrives during this pause.
                 tokio::time::sleep(OUTCOME_PATIENCE).await;
                 Failure::failed(
                     "the replicas keep what this says from strangers, as in closed rooms and outside demonstrations. Who may read a \

@@ -1,4 +1,4 @@
-//! `outvote receipt verify`: what a receipt proves, and what it leaves open.
+//! `outvote receipt verify`: verifies a receipt, and explains what it does and does not prove.
 
 use crate::failure::Failure;
 use crate::files;
@@ -17,7 +17,7 @@ use outvote_types::{Answer, Mode};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// Checks a receipt.
+/// The arguments of `receipt verify`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote receipt verify morning.json --committee committee.toml")]
 pub(crate) struct Verify {
@@ -64,7 +64,7 @@ impl Verify {
     }
 }
 
-/// Whom a receipt of such a committee convinces.
+/// Explains the trust assumption on which a receipt rests in this mode.
 const fn worth(mode: Mode) -> &'static str {
     match mode {
         Mode::Byzantine => "it holds for everybody, as long as no more of the replicas lie than are outvoted",
@@ -116,9 +116,9 @@ fn in_json(verdict: &ProvenOperation) -> Value {
     })
 }
 
-/// The message that a chat's receipt is about, if it is one.
+/// Extracts the chat message from a receipt's operation, if the operation is one.
 fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Option<Value>, Failure> {
-    // Anybody can ask a question whose bytes look like a message.
+    // A query is never a message, although anybody can send one whose bytes decode as a message.
     if verdict.query {
         return Ok(None);
     }
@@ -129,7 +129,7 @@ fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Opti
     };
     let index = match ChatAnswer::parse(&verdict.answer) {
         Ok(ChatAnswer::Posted { index, .. }) => Some(index),
-        // Another application took it for something else.
+        // The operation was applied but not posted, so it belongs to another application.
         _ if verdict.conclusion() == Conclusion::Applied => return Ok(None),
         _ => None,
     };
@@ -145,7 +145,8 @@ fn text_of(verdict: &ProvenOperation, content: &[u8], secret: Option<&Secret>) -
     })
 }
 
-/// `number` is what all other commands call the block: they count on through snapshots.
+/// Formats the result for people. `number` is the block number that all other commands show, which
+/// continues across snapshots.
 fn in_words(
     (verdict, message): (&ProvenOperation, Option<Value>),
     number: Sequence,
@@ -178,7 +179,7 @@ fn in_words(
     if let Some(message) = message {
         let (room, said) =
             (message["room"].as_str().unwrap_or_default(), message["text"].as_str().unwrap_or_default());
-        // What was refused stands nowhere.
+        // A rejected message has no index in the room.
         let place = match message["index"].as_u64() {
             Some(index) => format!("message {index} of"),
             None => "it was meant for".into(),

@@ -1,4 +1,5 @@
-//! `outvote snapshot request`: the first step of a snapshot that members sign at home.
+//! `outvote snapshot request`: the first step of a snapshot that each operator signs on their own
+//! machine.
 
 use crate::failure::Failure;
 use crate::output::Output;

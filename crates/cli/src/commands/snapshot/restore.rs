@@ -1,4 +1,4 @@
-//! `outvote snapshot restore`: the state with which a cluster began, for a replica that lost it.
+//! `outvote snapshot restore`: installs a cluster's initial state in a replica directory.
 
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
@@ -9,8 +9,8 @@ use outvote::Home;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Puts the state with which its cluster began into the home of a new member, or of a replica that
-/// has lost it. A replica needs no help once the others have taken a checkpoint.
+/// Loads a cluster's initial state into the directory of a new replica, or of one that lost its
+/// data. Once the other replicas have a checkpoint, the replica can download the state instead.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot restore chat.snapshot --home new/replica-2")]
 pub(crate) struct Restore {

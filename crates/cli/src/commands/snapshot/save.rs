@@ -1,4 +1,4 @@
-//! `outvote snapshot save`: the state of a stopped cluster, signed by its replicas.
+//! `outvote snapshot save`: writes a stopped cluster's state to a file, signed by its replicas.
 
 use super::sign::read_signed;
 use super::verify::{in_json, in_words};
@@ -20,8 +20,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Saves names, rooms, history and who sent what of a stopped cluster, for `committee create`,
-/// `demo` and `testnet` with `--from`. Keys of replicas and people are not in it.
+/// Saves a stopped cluster's names, rooms, history and client sessions, for the `--from` option of
+/// `committee create`, `demo` and `testnet`. The file contains no secret keys.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot\n\
     \x20        outvote demo --home new --from chat.snapshot --mode federated")]
@@ -52,7 +52,7 @@ impl Save {
         let runtime = wide_runtime()?;
         let work = runtime.spawn_blocking(move || task.write(&own));
         let done = runtime.block_on(unless_stopped(async { work.await.map_err(Failure::failed)? }));
-        // Whoever stops it does not wait for the disk.
+        // After an interrupt, exit without waiting for the blocking disk task.
         runtime.shutdown_background();
         let snapshot = done.inspect_err(|_| saving.discard())?;
         for folder in self.homes.iter().map(ClusterFolder::new).filter(|folder| !folder.homes().is_empty()) {
@@ -70,7 +70,7 @@ impl Save {
 
     fn write(&self, saving: &Saving) -> Result<Snapshot, Failure> {
         let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
-        // Until the end: nobody starts a demo here meanwhile.
+        // Hold the locks until the end, so that no demo starts in these directories meanwhile.
         let (homes, _held) = self.homes()?;
         if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
             let replica = open_replica(home, None)?.0;
@@ -93,12 +93,14 @@ impl Save {
         for (id, why) in rotten {
             note(&format!("the state of replica {id} is not what all signed: {why}"));
         }
-        // The mark is for people, and the snapshot is whole without it.
+        // Errors are ignored: the marker only warns operators, and the snapshot is complete without
+        // it.
         homes.iter().for_each(|home| drop(Moved::Saved.mark(home)));
         Ok(snapshot)
     }
 
-    /// The replicas' homes, and what keeps demos from starting there.
+    /// Returns the replica directories, and the lock files that prevent a demo from starting in
+    /// them.
     fn homes(&self) -> Result<(Vec<PathBuf>, Vec<File>), Failure> {
         let (mut homes, mut held) = (Vec::new(), Vec::new());
         for place in &self.homes {
@@ -108,21 +110,22 @@ impl Save {
                 homes.push(place.clone());
             } else {
                 held.push(folder.hold().map_err(|_| still_runs(place))?);
-                // Those who have left sign nothing.
+                // Skip replicas that have left the committee, because they cannot sign.
                 match (HomeFolder { home: place.clone() }).committee() {
                     Ok(file) => homes.extend(folder.homes_of(&file).into_iter().map(|(_, home)| home)),
                     Err(_) => homes.extend(own),
                 }
             }
         }
-        // One that is named twice is one.
+        // Count a directory only once, even if it was given twice.
         homes.sort_by_cached_key(|home| home.canonicalize().ok());
         homes.dedup_by_key(|home| home.canonicalize().unwrap_or_else(|_| home.clone()));
         Ok((homes, held))
     }
 }
 
-/// Opens a stopped replica, which must run `app` if that is given; and says what it runs.
+/// Opens a stopped replica and returns it with its application, which must be `app` if that is
+/// given.
 pub(super) fn open_replica(path: &Path, app: Option<App>) -> Result<(StoppedReplica, App), Failure> {
     let home = Home::new(path);
     if !files::is_there(&home.config())? {
@@ -136,9 +139,10 @@ pub(super) fn open_replica(path: &Path, app: Option<App>) -> Result<(StoppedRepl
     Ok((StoppedReplica::open(&home, app.boxed())?, app))
 }
 
-/// What another program ran is that one's to save: the last blocks are executed for it.
+/// Fails if the directory belongs to an application that this program lacks. Saving executes the
+/// last blocks, which requires that application.
 fn check_application(home: &Home) -> Result<(), Failure> {
-    // What cannot be read says so where it is needed.
+    // Read errors are ignored here and reported by the code that needs the file.
     let owner = match home.application() {
         Ok(Some(name)) if App::named(&name).is_none() => format!("the application `{name}`"),
         Ok(None) if home.root().join("data/state.redb").exists() => "an application without a name".into(),

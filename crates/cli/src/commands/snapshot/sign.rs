@@ -1,4 +1,5 @@
-//! `outvote snapshot sign`: one member's signatures for a snapshot that another member saves.
+//! `outvote snapshot sign`: creates one replica's signatures for a snapshot that another operator
+//! saves.
 
 use super::save::open_replica;
 use crate::failure::Failure;
@@ -11,7 +12,7 @@ use outvote::{Consent, PublicKey};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Bytes of a file with signatures at most.
+/// The maximum size of a signature file in bytes.
 const SIGNED_BYTES_MAX: u64 = 4096;
 
 /// Signs your stopped replica's state for a snapshot that another operator saves.
@@ -32,7 +33,8 @@ impl Sign {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let home = self.folder.path();
         let consent = Consent::give(open_replica(home, None)?.0, self.request)?;
-        // Before the signatures leave: from then on the chat may go on elsewhere.
+        // Mark the directory before printing the signatures, because from then on the chat may
+        // continue in another cluster.
         Moved::Signed.mark(home)?;
         let (replica, block, signed) = (consent.replica(), consent.block(), hex::encode(consent.to_bytes()));
         output
@@ -50,9 +52,9 @@ fn request(text: &str) -> Result<PublicKey, String> {
     })
 }
 
-/// Reads what this command printed, as text or as JSON.
+/// Parses a file with the output of `snapshot sign`, in text or JSON form.
 pub(super) fn read_signed(path: &Path) -> Result<Consent, Failure> {
-    // Mail programs break long lines.
+    // Remove all white space, because mail programs wrap long lines.
     let text: String = files::read(path, SIGNED_BYTES_MAX)?.split_whitespace().collect();
     let json: Value = serde_json::from_str(&text).unwrap_or_default();
     let bytes = hex::decode(json["signed"].as_str().unwrap_or(&text)).unwrap_or_default();

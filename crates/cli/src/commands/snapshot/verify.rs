@@ -1,4 +1,4 @@
-//! `outvote snapshot verify`: what a snapshot holds, if it is whole.
+//! `outvote snapshot verify`: verifies a snapshot and describes its contents.
 
 use crate::failure::Failure;
 use crate::output::Output;
@@ -8,7 +8,7 @@ use outvote_chat::import::LogTime;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// Checks a snapshot: each pair of its state, and the signatures of the committee that it names.
+/// Verifies every key-value pair in a snapshot, and the signatures of the committee that it names.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote snapshot verify chat.snapshot")]
 pub(crate) struct Verify {
@@ -32,7 +32,7 @@ impl Verify {
     }
 }
 
-/// What is in a snapshot, for programs.
+/// Describes a snapshot as JSON.
 pub(super) fn in_json(snapshot: &Snapshot) -> Value {
     let (record, committee) = (&snapshot.head().record, snapshot.committee());
     let signers: Vec<u16> = record.checkpoint.votes.iter().map(|(id, _)| id.0).collect();
@@ -46,13 +46,14 @@ pub(super) fn in_json(snapshot: &Snapshot) -> Value {
     })
 }
 
-/// The same for people.
+/// Formats the result of `in_json` as text.
 pub(super) fn in_words(shown: &Value) -> String {
     let word = |name: &str| shown[name].as_str().unwrap_or_default().to_owned();
     let signers = shown["signed_by"].as_array().map_or(0, Vec::len);
     let day = LogTime::of_agreed(shown["time_us"].as_u64().unwrap_or_default()).day;
     let day = day.map(|day| day.to_string()).unwrap_or_default();
-    // H12: a later committee only claims its cluster's name.
+    // H12: a snapshot from a later epoch does not prove its cluster ID, so the user must compare
+    // the committee's digest.
     let later = if shown["epoch"] == 0 {
         String::new()
     } else {

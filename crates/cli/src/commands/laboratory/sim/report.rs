@@ -1,4 +1,4 @@
-//! What a simulation found, for people and for programs.
+//! Formats simulation results as text and as JSON.
 
 use outvote_sim::{Outcome, Report};
 use serde_json::{Map, Value, json};
@@ -9,7 +9,7 @@ pub(super) fn seconds(microseconds: u64) -> f64 {
     microseconds as f64 / 1e6
 }
 
-/// What is wrong with a seed.
+/// Describes a seed's first violation or its stall.
 pub(super) fn what(outcome: &Outcome) -> String {
     match (outcome.violations.first(), &outcome.stall) {
         (Some(violation), _) => format!("{violation:?}"),
@@ -18,7 +18,7 @@ pub(super) fn what(outcome: &Outcome) -> String {
     }
 }
 
-/// What is wrong with a seed, and the one command that replays it.
+/// Describes a failed seed, with the command that replays it.
 pub(super) fn failing(outcome: &Outcome) -> String {
     format!("seed {} failed: {}\nreplay it with: {}", outcome.seed, what(outcome), outcome.command())
 }
@@ -33,7 +33,7 @@ pub(super) fn replay_in_json(outcome: &Outcome, trace: &Path) -> Value {
     })
 }
 
-/// Pairs that are named to people.
+/// How many uncovered pairs the text output lists.
 const PAIRS_SHOWN: usize = 8;
 
 pub(super) fn in_json(report: &Report) -> Value {
@@ -57,7 +57,7 @@ pub(super) fn in_json(report: &Report) -> Value {
 pub(super) fn in_words(report: &Report) -> String {
     let faults: Vec<String> = report.faults.iter().map(|(word, count)| format!("{count} {word}")).collect();
     let pairs = report.coverage.pairs();
-    // A short run misses hundreds: people read a few, and programs all of them.
+    // A short run misses hundreds of pairs, so only the JSON output lists them all.
     let shown = &pairs.never[..pairs.never.len().min(PAIRS_SHOWN)];
     let never = match pairs.never.len() - shown.len() {
         _ if shown.is_empty() => String::new(),
