@@ -1,21 +1,21 @@
-//! Where others reach a replica: `HOST:PORT`, as `committee.toml` has it.
+//! A replica's public address, in the `HOST:PORT` form that `committee.toml` uses.
 
 use outvote::{CommitteeFile, PublicKey};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 const FORM: &str = "it must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
 
-/// An address that others dial.
+/// A validated address at which others can connect to a replica.
 #[derive(Clone, Debug)]
 pub struct Reached {
     text: String,
-    /// Unless it is a name.
+    /// The IP address, or `None` for a host name.
     ip: Option<IpAddr>,
     port: u16,
 }
 
 impl Reached {
-    /// Reads `HOST:PORT`, or says what is wrong with it.
+    /// Parses `HOST:PORT`. The error explains what is wrong with the text.
     pub fn parse(text: &str) -> Result<Self, String> {
         let (host, port) = text.rsplit_once(':').ok_or(FORM)?;
         let port: u16 = port.parse().map_err(|_| FORM)?;
@@ -33,14 +33,14 @@ impl Reached {
         Ok(Self { text: text.into(), ip, port })
     }
 
-    /// Whether only this machine itself gets there.
+    /// Returns true if the address is reachable only from the same machine.
     pub fn is_loopback(&self) -> bool {
         self.ip.is_some_and(|ip| ip.is_loopback())
     }
 
-    /// Where a replica listens that is reached here. A machine behind a router does not have the
-    /// address that others dial, so it listens on all that it has. A name may stand for addresses
-    /// of either kind, today or tomorrow.
+    /// Returns the default listen address for a replica with this public address. A machine behind
+    /// NAT does not own its public address, so it listens on all interfaces. A host name may
+    /// resolve to IPv4 or IPv6, now or later.
     pub fn listen(&self) -> SocketAddr {
         let ip = match self.ip {
             Some(ip) if ip.is_loopback() => ip,
@@ -50,14 +50,14 @@ impl Reached {
         SocketAddr::new(ip, self.port)
     }
 
-    /// As it was written.
+    /// Returns the address as it was written.
     pub fn as_str(&self) -> &str {
         &self.text
     }
 }
 
-/// A name as name servers know them. What ends in a number is a mistyped address, which some
-/// systems would complete.
+/// Returns true for a valid DNS name. A name that ends in a number is rejected as a mistyped IP
+/// address, which some systems would silently complete.
 fn is_host_name(host: &str) -> bool {
     let is_fine = |character: char| character.is_ascii_alphanumeric() || matches!(character, '-' | '_');
     let labels = || host.strip_suffix('.').unwrap_or(host).split('.');
@@ -65,13 +65,13 @@ fn is_host_name(host: &str) -> bool {
         && labels().next_back().is_some_and(|last| !last.chars().all(|character| character.is_ascii_digit()))
 }
 
-/// Whether this address leads each machine to itself.
+/// Returns true for a loopback address, which leads each machine to itself.
 pub fn is_here(address: &str) -> bool {
     Reached::parse(address).is_ok_and(|address| address.is_loopback())
 }
 
-/// A member's page as others find it: none, if only its own machine gets there. Each would find its
-/// own in its place.
+/// Returns a replica's web address if other machines can use it. A loopback address would lead each
+/// of them to its own web server, so it is kept only if the replica itself is on loopback.
 pub fn page_for_others<'a>(http: &'a str, address: &str) -> Option<&'a str> {
     let page = Reached::parse(http).ok()?;
     (is_here(address) || !page.is_loopback()).then_some(http)
@@ -90,8 +90,8 @@ pub fn addresses_for_link(file: &CommitteeFile, own: Option<PublicKey>) -> Vec<S
     addresses
 }
 
-/// What is wrong with a demonstration cluster that is not on one machine alone. Members compare the
-/// cluster's name, which does not show them what the one who made the file wrote into it.
+/// Returns a warning if a demo cluster has non-loopback addresses. Operators compare only the
+/// cluster ID, which does not show them that the file's creator enabled demo mode.
 pub fn open_demo(file: &CommitteeFile) -> Option<&'static str> {
     let is_open = file.committee.demo && !file.addresses.iter().all(|address| is_here(address));
     is_open

@@ -12,7 +12,8 @@ use tokio::task::JoinSet;
 /// How long to wait for a quorum of replicas to report their clocks.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Microseconds since 1970. Falls back to the local clock if at most `f` replicas respond.
+/// Returns the cluster's time in microseconds since 1970. Falls back to the local clock if at most
+/// `f` replicas respond.
 pub async fn cluster_now_us(client: &Client) -> u64 {
     let Ok(sizes) = client.committee().committee.quorum() else { return now_us() };
     let ask = |id| {

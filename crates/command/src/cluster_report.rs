@@ -1,4 +1,5 @@
-//! The cluster as seen from here: each replica is asked about itself, and the answers are joined.
+//! Builds the cluster's status report by asking each replica about itself and merging the
+//! responses.
 
 use crate::address::is_here;
 use crate::failure::Failure;
@@ -10,13 +11,13 @@ use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-/// How long a replica may take to answer.
+/// How long a replica may take to respond.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long anybody at all is looked for.
+/// How long to wait for the initial connections.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Adds whose machine each replica is, as the committee file says.
+/// Adds each replica's machine name from the committee file to a report.
 pub fn name_machines(report: &mut Value, names: &[String]) {
     let replicas = report["replicas"].as_array_mut().into_iter().flatten();
     for (replica, name) in replicas.zip(names) {
@@ -24,16 +25,17 @@ pub fn name_machines(report: &mut Value, names: &[String]) {
     }
 }
 
-/// Asks every member of this very committee for its own entry, and joins the answers.
+/// Asks every member of this committee for its status, without following membership changes, and
+/// merges the responses.
 pub async fn gather(file: CommitteeFile) -> Result<Value, Failure> {
     match Client::builder(file.clone()).patience(PATIENCE).follow_changes(false).connect().await {
         Ok(client) => gather_with(&client).await,
-        // No replica can be reached: that is a status, too.
+        // If no replica is reachable, report them all as offline.
         Err(_) => join(&file, Vec::new()).await,
     }
 }
 
-/// The same over links that are there already.
+/// Like `gather`, but uses an existing client's connections.
 pub async fn gather_with(client: &Client) -> Result<Value, Failure> {
     let file = client.committee().clone();
     let quorum = file.committee.quorum().map_err(Failure::usage)?;
@@ -48,7 +50,7 @@ pub async fn gather_with(client: &Client) -> Result<Value, Failure> {
     join(&file, answers).await
 }
 
-/// A replica's report, and its clock unless it is of a version that does not tell it.
+/// A replica's report and its clock reading. Older versions do not report their clock.
 type Answer = (Value, Option<ClockReading>);
 
 async fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Failure> {
@@ -76,8 +78,8 @@ async fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Valu
     Ok(report)
 }
 
-/// The highest number under this name that an honest replica backs, if `f` of those that answer
-/// lie: they may claim any.
+/// Returns the highest value of `field` that an honest replica supports, assuming that up to `f`
+/// replicas exaggerate. If at most `f` respond, returns the lowest value.
 fn backed(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
     let reachable = replicas.iter().filter(|replica| replica["reachable"] == true);
     let mut stated: Vec<u64> = reachable.filter_map(|replica| replica[field].as_u64()).collect();
@@ -85,13 +87,15 @@ fn backed(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
     stated.get(f).or(stated.last()).copied()
 }
 
-/// How far the cluster is, by a report: others are behind that.
+/// Returns the cluster's progress in `field`, discounting `f` possible liars. Replicas with a lower
+/// value are behind.
 pub fn furthest(report: &Value, field: &str) -> u64 {
     let f = report["f"].as_u64().and_then(|f| usize::try_from(f).ok()).unwrap_or(0);
     report["replicas"].as_array().and_then(|replicas| backed(replicas, field, f)).unwrap_or(0)
 }
 
-/// The date of new messages, if more replicas than may lie say that it lies ahead of the clocks.
+/// Returns the timestamp of new messages, if more than `f` replicas report that it is ahead of
+/// their clocks.
 fn dated(reports: &[Option<Value>], f: usize) -> Option<u64> {
     let mut stated: Vec<u64> =
         reports.iter().flatten().filter_map(|report| report["dated_us"].as_u64()).collect();
@@ -99,8 +103,8 @@ fn dated(reports: &[Option<Value>], f: usize) -> Option<u64> {
     stated.get(f).copied()
 }
 
-/// Only the present view has a leader, and not one that the cluster has left: a replica that just
-/// restarted does not know better.
+/// Clears the leader flag of replicas that are in an old view. A replica that has just restarted
+/// may still believe that it leads.
 fn dethrone(replicas: &mut [Value], f: usize) {
     let Some(current) = backed(replicas, "view", f) else { return };
     for replica in replicas {
@@ -110,12 +114,12 @@ fn dethrone(replicas: &mut [Value], f: usize) {
     }
 }
 
-/// Asks a replica for its report and its clock. It counts as away if it does not answer.
+/// Asks a replica for its report and its clock. A replica that does not respond counts as offline.
 async fn ask(client: &Client, id: ReplicaId) -> Option<Answer> {
     let inspect = || tokio::time::timeout(ANSWER_TIMEOUT, client.inspect(id, "status"));
     let read = |answer: String| serde_json::from_str::<Value>(&answer).ok();
     let first = read(inspect().await.ok()?.ok()?)?;
-    // It may have waited for a link that was only being made. So another one tells the time.
+    // The first request may have waited for the connection, so read the clock with a second one.
     let (asked_us, asked_at) = (now_us(), Instant::now());
     let second = inspect().await.ok().and_then(Result::ok).and_then(read);
     let took = asked_at.elapsed();
@@ -124,13 +128,13 @@ async fn ask(client: &Client, id: ReplicaId) -> Option<Answer> {
 }
 
 fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
-    // What came may be any JSON at all. An entry that is none is no answer.
+    // A replica may send arbitrary JSON. A malformed entry counts as no response.
     let report = reports.get(id.index()).and_then(Option::as_ref).unwrap_or(&Value::Null);
     let here = file.committee.cluster_id().to_hex();
-    // It has the key and the address that this file names, and another file: what it says is about
-    // others.
+    // A replica with the expected key and address may use another committee file, in which case its
+    // report describes another cluster.
     let other_cluster = report["cluster"].as_str().filter(|theirs| *theirs != here).unwrap_or_default();
-    // In another epoch it may have another place.
+    // A replica in another epoch may have another ID.
     let is_elsewhen = report["epoch"].as_u64().is_some_and(|epoch| epoch != file.committee.epoch.0);
     let place = report["me"].as_u64().filter(|_| is_elsewhen).and_then(|me| usize::try_from(me).ok());
     let own = report["replicas"][place.unwrap_or(id.index())].clone();
@@ -139,8 +143,8 @@ fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Valu
         let missed = others.filter(|other| other["reachable"] == false).map(|other| other["id"].clone());
         for said in own.values_mut() {
             if let Value::String(text) = said {
-                // In a table or a list of findings, no line of it may pass for one about another
-                // replica.
+                // Escape line breaks, so that a replica cannot forge a line about another replica
+                // in the output.
                 *text = escape(text).into_owned();
             }
         }
@@ -148,7 +152,7 @@ fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Valu
         own.insert("cannot_reach".into(), missed.collect());
         own.insert("reached_by".into(), reached_by(file, reports, id));
         own.insert("other_cluster".into(), "".into());
-        // Released versions say the same in one way only.
+        // Older versions report only `observer`, so derive `may_vote` from it.
         let may_vote = own.get("observer") != Some(&true.into());
         own.entry("may_vote").or_insert(may_vote.into());
         own.insert("twin_met_by".into(), twin_met_by(reports, id));
@@ -163,13 +167,13 @@ fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Valu
     })
 }
 
-/// So much of a cluster's name as people compare.
+/// Shortens a cluster ID to the prefix that users compare.
 fn beginning(cluster: &str) -> String {
     escape(&cluster.chars().take(16).collect::<String>()).into_owned()
 }
 
-/// Who of the others that answer has a link to this replica. On this machine itself nobody reaches
-/// more than is reached from here.
+/// Returns the IDs of the responding replicas that are connected to this one. For a replica on this
+/// machine the list is empty, because others cannot reach it if this client cannot.
 fn reached_by(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
     let is_reached = |report: &Option<Value>| {
         report.as_ref().is_some_and(|report| report["replicas"][id.index()]["reachable"] == true)
@@ -180,7 +184,7 @@ fn reached_by(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) ->
     others.filter(|_| is_elsewhere).map(|(other, _)| other).collect()
 }
 
-/// Who has met a second process with this replica's keys.
+/// Returns the IDs of the replicas that have detected a second process with this replica's keys.
 fn twin_met_by(reports: &[Option<Value>], id: ReplicaId) -> Value {
     let others = reports.iter().flatten();
     let others = others.filter(|other| other["replicas"][id.index()]["twins_met"].as_u64() > Some(0));

@@ -1,4 +1,4 @@
-//! How a command talks to the cluster: through the ordinary client, which trusts no single replica.
+//! Connects commands to the cluster through the ordinary client, which trusts no single replica.
 
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
@@ -9,17 +9,18 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 
-/// A runtime for one command.
+/// Builds a single-threaded runtime for one command.
 pub fn runtime() -> Result<Runtime, Failure> {
     Builder::new_current_thread().enable_all().build().map_err(Failure::failed)
 }
 
-/// A runtime with a thread for each processor, for commands that drive many clients.
+/// Builds a runtime with one thread per CPU, for commands that drive many clients.
 pub fn wide_runtime() -> Result<Runtime, Failure> {
     tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(Failure::failed)
 }
 
-/// A client of the place's cluster; with a key, its session is ready.
+/// Connects to the cluster that `folder` belongs to. If a `signer` is given, its session is opened
+/// too.
 pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<Client, Failure> {
     let file = folder.committee()?;
     let demo = file.committee.demo.then(|| file.addresses.clone());
@@ -32,7 +33,7 @@ pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<
         None => builder,
     };
     match builder.connect().await {
-        // What is wrong with each of them would be a long way to say so.
+        // Say that the demo is stopped, instead of listing a connection error for each replica.
         Err(ClientError::TooFewReachable { reached: 0, .. })
             if demo.is_some_and(|all| are_deserted(&all)) =>
         {
@@ -44,7 +45,7 @@ pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<
 
 const STOPPED_DEMO: &str = "no replica can be reached, since none runs: start the demo again (`outvote demo`, with the same --home if you named one)";
 
-/// Why no replica of this place was reached so far.
+/// Explains why no replica of this directory's cluster has been reached.
 pub fn out_of_reach(folder: &HomeFolder) -> String {
     match folder.committee() {
         Ok(file) if file.committee.demo && are_deserted(&file.addresses) => STOPPED_DEMO.into(),
@@ -69,16 +70,16 @@ pub(crate) fn is_deserted(address: &str) -> bool {
     address.parse().is_ok_and(is_refused)
 }
 
-/// The defaults, with a seed of this process's own, so that clients refused together do not return
-/// together.
+/// Returns the default client settings with a random jitter seed, so that clients rejected at the
+/// same time do not all retry at the same time.
 pub fn tunables() -> Result<Tunables, Failure> {
     let mut seed = [0; 8];
     getrandom::fill(&mut seed).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
     Ok(Tunables { seed: u64::from_le_bytes(seed), ..Tunables::default() })
 }
 
-/// A submission that has ended. A rejection and a missed deadline are failures with their own exit
-/// codes.
+/// Converts a finished submission into a result. A rejection and a missed deadline become failures
+/// with their own exit codes.
 pub fn settled(Finished { ticket, outcome }: Finished) -> Result<(Ticket, Committed), Failure> {
     match outcome {
         Outcome::Committed(committed) => Ok((ticket, committed)),
@@ -90,7 +91,7 @@ pub fn settled(Finished { ticket, outcome }: Finished) -> Result<(Ticket, Commit
     }
 }
 
-/// The words for a refusal that all honest replicas give.
+/// Creates the failure for a rejection on which all honest replicas agree.
 pub fn refused(code: &str, reason: &str) -> Failure {
     Failure::rejected(format!("rejected ({code}): {reason}"))
 }

@@ -1,19 +1,19 @@
-//! Why a command ended without success: a sentence that says what, where and how to fix it, and the
-//! exit code.
+//! The error type of commands: an exit code, and a message that says what failed and how to fix it.
 
 use crate::output::note;
 use std::fmt::Display;
 
-/// Exit code of wrong usage or configuration.
+/// The exit code for wrong usage or configuration.
 pub const USAGE: u8 = 2;
 
-/// Exit code of what the cluster rejected.
+/// The exit code for a request that the cluster rejected.
 const REJECTED: u8 = 3;
 
-/// Exit code of what was not agreed on in time.
+/// The exit code for a request that was not committed in time.
 const PENDING: u8 = 4;
 
-/// Exit code of a measurement that was stopped: what shells say of a program that Ctrl-C ended.
+/// The exit code for an interrupted measurement. Shells use the same code for a program ended by
+/// Ctrl-C.
 pub const STOPPED: u8 = 130;
 
 /// A command's failure.
@@ -24,64 +24,64 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// Exit code 1: it failed.
+    /// Creates a general failure, with exit code 1.
     pub fn failed(message: impl Display) -> Self {
         Self { code: 1, message: message.to_string() }
     }
 
-    /// Exit code 2: wrong usage or configuration.
+    /// Creates a usage or configuration error, with exit code 2.
     pub fn usage(message: impl Display) -> Self {
         Self { code: USAGE, message: message.to_string() }
     }
 
-    /// Exit code 3: the cluster said no.
+    /// Creates a failure for a request that the cluster rejected, with exit code 3.
     pub fn rejected(message: impl Display) -> Self {
         Self { code: REJECTED, message: message.to_string() }
     }
 
-    /// Exit code 4: still pending when the deadline passed.
+    /// Creates a failure for a request that was still pending at the deadline, with exit code 4.
     pub fn pending(message: impl Display) -> Self {
         Self { code: PENDING, message: message.to_string() }
     }
 
-    /// Exit code 130: somebody did not want to wait for its end.
+    /// Creates a failure for a command that the user interrupted, with exit code 130.
     pub fn stopped() -> Self {
         Self { code: STOPPED, message: "stopped".into() }
     }
 
-    /// The same failure with other words for some of it.
+    /// Replaces every occurrence of `words` in the message with `others`.
     pub fn with(self, words: &str, others: &str) -> Self {
         Self { message: self.message.replace(words, others), ..self }
     }
 
-    /// The exit code.
+    /// Returns the exit code.
     pub fn code(&self) -> u8 {
         self.code
     }
 
-    /// Whether the cluster said no: asking again would not help.
+    /// Returns true if the cluster rejected the request, so that retrying would not help.
     pub fn is_rejection(&self) -> bool {
         self.code == REJECTED
     }
 
-    /// The code and the reason with which it said no: see [`crate::connection::refused`].
+    /// Returns the error code and reason of a rejection created by [`crate::connection::refused`].
     pub fn refusal(&self) -> Option<(&str, &str)> {
         self.message.strip_prefix("rejected (")?.split_once("): ").filter(|_| self.is_rejection())
     }
 
-    /// Whether it said no with this code.
+    /// Returns true if the cluster rejected the request with this error code.
     pub fn is_refusal(&self, code: &str) -> bool {
         self.refusal().is_some_and(|(given, _)| given == code)
     }
 
-    /// Whether it may come to be yet.
+    /// Returns true if the request may still be committed.
     pub fn is_pending(&self) -> bool {
         self.code == PENDING
     }
 
-    /// Says it on stderr.
+    /// Prints the message to stderr.
     pub fn print(&self) {
-        // It may repeat what a stranger wrote into a file, or what a replica said.
+        // `note` escapes the message, which may quote untrusted text from a file or a replica.
         note(&format!("outvote: {}", self.message));
     }
 }
@@ -110,9 +110,9 @@ impl From<outvote::NodeError> for Failure {
             | NotAMember { .. }
             | NotText { .. }
             | Read { .. }
-            // A supervisor must not start it again by itself: once the other one is
-            // stopped, so that its home can be taken along, this one would run on with the older
-            // copy.
+            // Exit code 2 stops a supervisor from restarting a duplicate process. Otherwise, once
+            // the original is stopped for a move, the duplicate would take over with its outdated
+            // copy of the data.
             | RunsTwice { .. }
             | Size(_)
             | TooLong { .. }

@@ -1,4 +1,4 @@
-//! Writing small files whole or not at all, and reading them within a bound.
+//! Atomic writes and size-limited reads of small files.
 
 use crate::failure::Failure;
 use outvote_crypto::shell::shell_word;
@@ -11,27 +11,29 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::Path;
 
-/// Bytes of a configuration at most, as for the replica that reads it.
+/// The size limit of a configuration file in bytes, which matches the replica's own limit.
 pub const CONFIG_BYTES_MAX: u64 = 1 << 20;
-/// Bytes of a file with secrets at most: keys for a million nicks.
+/// The size limit of a file with secret keys in bytes, which is enough for a million imported
+/// nicks.
 pub const SECRETS_BYTES_MAX: u64 = 256 << 20;
 /// The size limit of a file in which the program notes a single name or number, in bytes.
 pub(crate) const NOTE_BYTES_MAX: u64 = 4096;
-/// The number of JSON values in a receipt or a piece of evidence. Parsed values take many times the
-/// memory of their text.
+/// The maximum number of JSON values in a receipt or a piece of evidence. Parsed values take many
+/// times the memory of their text.
 const PROOF_VALUES_MAX: usize = 200_000;
 
-/// Makes a folder that only its owner can enter.
+/// Creates a directory, with any missing parents, that only its owner can access.
 pub fn create_private_folder(path: &Path) -> Result<(), Failure> {
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| cannot("create", path, &error))
 }
 
-/// Replaces a file's content, readable by its owner alone: draft, sync, rename, sync.
+/// Atomically replaces a file, making it readable only by its owner. It writes and syncs a
+/// temporary file, renames it, and syncs the directory.
 pub fn replace(path: &Path, content: &[u8]) -> Result<(), Failure> {
     put(path, content, 0o600)
 }
 
-/// As [`replace`], for what others may read.
+/// Like [`replace`], but makes the file readable by everybody.
 pub fn replace_public(path: &Path, content: &[u8]) -> Result<(), Failure> {
     put(path, content, 0o644)
 }
@@ -40,7 +42,8 @@ fn put(path: &Path, content: &[u8], mode: u32) -> Result<(), Failure> {
     atomic_file::replace(path, content, mode).map_err(|error| cannot("write", path, &error))
 }
 
-/// Whether there is such a file. A user who may not look is told that, and not that there is none.
+/// Returns true if the file exists. Missing permission is an error, so that it is not mistaken for
+/// a missing file.
 pub fn is_there(path: &Path) -> Result<bool, Failure> {
     match fs::metadata(path) {
         Ok(found) => Ok(found.is_file()),
@@ -49,11 +52,11 @@ pub fn is_there(path: &Path) -> Result<bool, Failure> {
     }
 }
 
-/// What somebody is told who may not look at a file: nothing need be missing there, or wrong.
+/// Returns the error for a path that this user may not access, naming the directory responsible and
+/// its owner.
 pub fn closed(path: &Path) -> Failure {
     let us = geteuid().as_raw();
-    // The last place on the way there that shows itself is the one that lets this user go no
-    // further.
+    // The deepest ancestor whose metadata is readable is the one that denies access.
     let shown = path.ancestors().find_map(|place| Some((place, fs::metadata(place).ok()?.uid())));
     let what = shown.map_or_else(
         || path.display().to_string(),
@@ -69,7 +72,7 @@ fn unread(path: &Path, error: &io::Error) -> Failure {
     Failure::usage(format!("cannot read {}: {error}: check the path", path.display()))
 }
 
-/// The text of a file of at most this many bytes.
+/// Reads a text file of at most `bytes_max` bytes.
 pub fn read(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     text_file::read(path, bytes_max).map_err(|error| match error {
         Unread::System(error) => unread(path, &error),
@@ -101,19 +104,21 @@ pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {
     Ok(text)
 }
 
-/// The text of a file with secrets, or `None` if there is none. One that others can read is
-/// refused, as any key file.
+/// Reads a file with secrets, or returns `None` if it does not exist. Like any key file, it is
+/// rejected if other users can read it.
 pub fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
     let shown = path.display();
     let file = match File::open(path) {
         Ok(file) => file,
-        // Anything else is no reason to begin anew: that would write over what is there.
+        // Only these errors mean that the file is missing. Treating others the same way could
+        // overwrite existing keys.
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             return Ok(None);
         }
         Err(error) => return Err(unread(path, &error)),
     };
-    // The open file is judged, not the path: it cannot be exchanged in between.
+    // Check the open file instead of the path, so that it cannot be swapped between the check and
+    // the read.
     let metadata = file.metadata().map_err(|error| unread(path, &error))?;
     if !metadata.is_file() {
         return Err(Failure::usage(format!(
@@ -136,7 +141,7 @@ pub fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
     })
 }
 
-/// The failure for a file that cannot be written, opened or the like.
+/// Returns the error for a failed file operation. `doing` is the verb, such as "write" or "open".
 pub fn cannot(doing: &str, path: &Path, error: &io::Error) -> Failure {
     let path = path.display();
     Failure::failed(format!(

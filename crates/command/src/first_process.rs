@@ -1,5 +1,4 @@
-//! The first process of a container. The system lets no signal end it that it does not handle
-//! itself.
+//! Signal handling for PID 1 in a container, where the kernel ignores signals that have no handler.
 
 use std::process::exit;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,21 +6,21 @@ use std::thread;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// What a shell reports of a process that a signal ended, beside the signal's number.
+/// Shells report a process killed by a signal with this exit code plus the signal's number.
 const BY_SIGNAL: i32 = 128;
 
-/// Whether the command ends in order when it is told to.
+/// True once the command has installed its own handlers for a clean shutdown.
 static IS_LEFT_TO_COMMAND: AtomicBool = AtomicBool::new(false);
 
-/// Lets SIGTERM and SIGINT end this process as they end any other.
+/// Makes SIGTERM and SIGINT terminate this process even if it is PID 1.
 pub fn handle_signals() {
     if std::process::id() == 1 {
-        // Without a thread left nothing else works either.
+        // If no thread can be spawned, the command will fail anyway.
         let _ = thread::Builder::new().name("signals".into()).spawn(wait);
     }
 }
 
-/// The command handles both signals itself from now on.
+/// Declares that the command handles SIGTERM and SIGINT itself from now on.
 pub fn leave_to_command() {
     IS_LEFT_TO_COMMAND.store(true, Ordering::Release);
 }

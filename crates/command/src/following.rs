@@ -1,4 +1,4 @@
-//! How a folder follows its cluster from one committee to the next (H22, H23).
+//! Keeps a directory's committee file up to date across membership changes (H22, H23).
 
 use crate::cluster_report::{gather, name_machines};
 use crate::failure::Failure;
@@ -11,7 +11,8 @@ use rustix::process::geteuid;
 use serde_json::Value;
 use std::os::unix::fs::MetadataExt as _;
 
-/// H23. The name is not in it: it has to come from a person.
+/// H23: the error after 180 days without contact. It deliberately omits the new committee's digest,
+/// which must come from an operator.
 pub const UNHEARD: &str = "the members are said to have changed, and this folder has heard nothing of its cluster for 180 days: keys \
     of machines that were thrown away since could lead it anywhere. Ask a member for the committee's name, which `outvote committee \
     show` prints on their machine, and run `outvote committee fetch --committee NAME`";
@@ -20,14 +21,15 @@ pub const UNHEARD: &str = "the members are said to have changed, and this folder
 pub const FETCH_ADVICE: &str = "If the members were replaced or have moved since this directory last heard from them, ask for the \
     address of a current member and run `outvote committee fetch --from HOST:PORT`";
 
-/// What the folder knows.
+/// Loads the latest committee that is stored in the directory.
 fn known(folder: &HomeFolder) -> Result<LatestCommittee, Failure> {
     let proven = proven_at(&folder.committee_path()?)?;
     let (file, lineage) = (proven.file.clone(), proven.lineage.clone());
     Ok(LatestCommittee { file, lineage, names: folder.machine_names() })
 }
 
-/// Members that never signed a name keep the one that they have here.
+/// Carries over the locally known machine names, so that members that never signed a name keep
+/// theirs.
 fn named(mut latest: LatestCommittee, known: &LatestCommittee) -> LatestCommittee {
     for (member, name) in latest.file.committee.members.iter().zip(&mut latest.names) {
         let place = known.file.committee.members.iter().position(|other| other == member);
@@ -38,7 +40,8 @@ fn named(mut latest: LatestCommittee, known: &LatestCommittee) -> LatestCommitte
     latest
 }
 
-/// The latest committee that its members prove, or those at `also`; whatever H23 says of it.
+/// Fetches the latest proven committee from the known members and the addresses in `also`. It does
+/// not apply the 180-day limit (H23).
 pub async fn find(folder: &HomeFolder, also: &[String]) -> Result<LatestCommittee, Failure> {
     find_from(&known(folder)?, also).await
 }
@@ -46,13 +49,14 @@ pub async fn find(folder: &HomeFolder, also: &[String]) -> Result<LatestCommitte
 async fn find_from(known: &LatestCommittee, also: &[String]) -> Result<LatestCommittee, Failure> {
     match LatestCommittee::find(&known.file, also).await {
         Ok(latest) => Ok(named(latest, known)),
-        // Nobody answers, and the proofs are here.
+        // No replica responded, so use the locally stored proofs.
         Err(ClientError::NoProofs) => Ok(known.clone()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// H23: whether this folder follows by itself. Fails if it does not, and would have to.
+/// H23: returns true if this directory may follow membership changes automatically. Fails if it may
+/// not, but the committee has changed.
 pub async fn may_follow(folder: &HomeFolder) -> Result<bool, Failure> {
     if seen::is_recent(folder) {
         return Ok(true);
@@ -61,16 +65,17 @@ pub async fn may_follow(folder: &HomeFolder) -> Result<bool, Failure> {
     if is_same { Ok(false) } else { Err(Failure::usage(UNHEARD)) }
 }
 
-/// The present committee, and what its members say. Nothing is written.
+/// Returns the current committee and its members' status report, without writing any file.
 pub async fn survey(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
     survey_from(folder, &known(folder)?).await
 }
 
-/// The same, and what it has learned is kept.
+/// Like `survey`, but also saves the committee if it has changed.
 pub async fn survey_and_keep(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
     let known = known(folder)?;
     let (latest, report) = survey_from(folder, &known).await?;
-    // Not by what is there now: a demo that starts meanwhile gives the folder newer addresses.
+    // Compare with the file as it was before the survey, because a demo that started meanwhile may
+    // have written newer addresses.
     if latest.file != known.file {
         keep_if_possible(folder, &latest);
     }
@@ -82,7 +87,7 @@ async fn survey_from(
     known: &LatestCommittee,
 ) -> Result<(LatestCommittee, Value), Failure> {
     let file = known.file.clone();
-    // Together: each waits for a member that hangs.
+    // Run both concurrently, because each waits for the timeout if a member hangs.
     let (latest, report) = tokio::join!(find_from(known, &[]), gather(file.clone()));
     let latest = latest?;
     if latest.file.committee != file.committee && !seen::is_recent(folder) {
@@ -93,25 +98,28 @@ async fn survey_from(
     Ok((latest, report))
 }
 
-/// The file of a later committee of this folder's cluster.
+/// Renders the committee file for a later committee of this directory's cluster.
 pub fn text_of(folder: &HomeFolder, latest: &LatestCommittee) -> String {
     let text = with_handovers(&latest.file.to_toml_with_names(&latest.names), &folder.handovers());
     with_lineage(&text, &latest.lineage)
 }
 
-/// Keeps a committee for the next command.
+/// Saves a committee for later commands.
 pub fn keep(folder: &HomeFolder, latest: &LatestCommittee) -> Result<(), Failure> {
     let path = folder.kept_path();
     path.parent().map_or(Ok(()), files::create_private_folder)?;
     files::replace_public(&path, text_of(folder, latest).as_bytes())
 }
 
-/// The same on the side, if it is news. Otherwise the next command follows by itself.
+/// Saves a committee if it is new, ignoring errors. If it is not saved, the next command follows
+/// the changes again.
 pub fn keep_if_possible(folder: &HomeFolder, latest: &LatestCommittee) {
-    // What root made in a user's folder would be closed to that user.
+    // Write only as the directory's owner, because a file created by root would be inaccessible to
+    // that user.
     let is_own = std::fs::metadata(folder.path()).is_ok_and(|found| found.uid() == geteuid().as_raw());
     let Ok(known) = known(folder) else { return };
-    // H23: new addresses are no block, and must not make the folder look as if it knew one.
+    // H23: new addresses do not prove recent contact, so saving them must not make a stale
+    // directory look recent.
     let is_news = latest.file != known.file && latest.lineage.epoch() >= known.lineage.epoch();
     if is_own && is_news && seen::is_recent(folder) {
         let _ = keep(folder, &named(latest.clone(), &known));

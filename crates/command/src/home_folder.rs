@@ -1,4 +1,5 @@
-//! Which folder a command works on: a replica's home, or the folder of a whole cluster.
+//! Selects the directory that a command works on (`--home`): a replica directory, or the directory
+//! of a whole cluster.
 
 use crate::connection::are_deserted;
 use crate::failure::Failure;
@@ -21,14 +22,14 @@ use std::time::SystemTime;
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// The default directory that `outvote join` creates.
 pub const GUEST_HOME: &str = "outvote-chat";
-/// Where the committee file lies in the folder of a cluster, and in a replica's home.
+/// The path of the installed committee file in a cluster directory, and in a replica directory.
 const OF_CLUSTER: &str = "committee.toml";
 const OF_REPLICA: &str = "config/committee.toml";
-/// Where a replica keeps a later one, and where commands do.
+/// The paths at which a replica and the command-line client save later committees.
 const KEPT_BY_REPLICA: &str = "data/committee.toml";
 const KEPT_BY_COMMANDS: &str = "client/committee.toml";
 
-/// The folder to work on.
+/// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
 pub struct HomeFolder {
     /// A replica directory, or the directory of a demo or test network.
@@ -52,13 +53,13 @@ pub fn default_client_home() -> &'static str {
     if has_joined && !is_demo_running() { GUEST_HOME } else { DEFAULT_HOME }
 }
 
-/// Whether a variable says anything: an empty one is an unset one.
+/// Returns true if an environment variable is set and not empty.
 pub fn is_set(variable: impl AsRef<OsStr>) -> bool {
     std::env::var_os(variable).is_some_and(|value| !value.is_empty())
 }
 
-/// The path that was meant by one whose `~` no shell has replaced: it does not in `--home=~/ada`,
-/// nor in quotes, files and services.
+/// Expands a leading `~` to the user's home directory. Shells do not expand it in `--home=~/ada`,
+/// in quotes, or in configuration and service files.
 pub fn expanded(path: PathBuf) -> PathBuf {
     match (path.strip_prefix("~"), std::env::home_dir()) {
         (Ok(rest), Some(home)) => home.join(rest),
@@ -84,30 +85,32 @@ impl HomeFolder {
         Ok(clusters)
     }
 
-    /// The latest committee that is proven in this folder.
+    /// Returns the latest committee that the files in this directory prove.
     pub fn committee(&self) -> Result<CommitteeFile, Failure> {
         Ok(proven_at(&self.committee_path()?)?.file.clone())
     }
 
-    /// The committees before this one, the latest first; none for a cluster's first committee.
+    /// Returns the handovers from earlier clusters, latest first. The list is empty unless the
+    /// cluster started from a snapshot.
     pub fn handovers(&self) -> Handovers {
         let text = self.given_path().and_then(|path| committee_text(&path));
         text.map(|text| handovers_in(&text)).unwrap_or_default()
     }
 
-    /// Where the application's numbering of blocks begins.
+    /// Returns the point from which the application's block numbers continue.
     pub fn origin(&self) -> Origin {
         origin_of(&self.handovers())
     }
 
-    /// Whose machine each member is, as far as the committee file says.
+    /// Returns each replica's machine name, if the committee file has one.
     pub fn machine_names(&self) -> Vec<String> {
         let text = self.committee_path().and_then(|path| committee_text(&path));
         text.map(|text| machine_names(&text)).unwrap_or_default()
     }
 
-    /// The file of the latest committee whose proofs lead through the one that was put here (H12).
-    /// Of two files of one committee the newer has the addresses.
+    /// Returns the path of the latest committee file whose proof chain includes the installed
+    /// committee (H12). If two files have the same committee, the more recently written one wins,
+    /// because it has the newer addresses.
     pub fn committee_path(&self) -> Result<PathBuf, Failure> {
         let given = self.given_path()?;
         let of_replicas = self.homes().into_iter().map(|home| home.join(KEPT_BY_REPLICA));
@@ -115,7 +118,7 @@ impl HomeFolder {
         if kept.is_empty() {
             return Ok(given);
         }
-        // Whoever reads it says what is wrong with it.
+        // Return an invalid file unchanged, so that the caller reports the error when reading it.
         let Ok(known) = proven_at(&given) else { return Ok(given) };
         let known = &known.lineage;
         let proven = kept.into_iter().filter_map(|path| {
@@ -126,12 +129,12 @@ impl HomeFolder {
         Ok(proven.fold((known.epoch(), written_at(&given), given), Ord::max).2)
     }
 
-    /// Where commands keep a committee to which they have followed.
+    /// Returns the path at which commands save the committee after following a membership change.
     pub fn kept_path(&self) -> PathBuf {
         self.home.join(KEPT_BY_COMMANDS)
     }
 
-    /// What may be replicas' homes: this folder, and those of a demo or a trial network in it.
+    /// Returns the possible replica directories: this directory and its `replica-*` subdirectories.
     pub fn homes(&self) -> Vec<PathBuf> {
         let entries = std::fs::read_dir(&self.home).into_iter().flatten().flatten();
         let within = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("replica-"));
@@ -140,7 +143,8 @@ impl HomeFolder {
         homes
     }
 
-    /// The committee file that was put into a cluster's folder or a replica's home.
+    /// Returns the path of the committee file that was installed in this cluster or replica
+    /// directory.
     fn given_path(&self) -> Result<PathBuf, Failure> {
         for path in [self.home.join(OF_CLUSTER), self.home.join(OF_REPLICA)] {
             if files::is_there(&path)? {
@@ -165,8 +169,9 @@ impl HomeFolder {
         }))
     }
 
-    /// Fails if the home of another cluster lies beside this one. For commands that were not told
-    /// their home and make a key: its name is lost if it is looked for in the other one.
+    /// Fails if a directory of another cluster exists next to this one. Commands that create a key
+    /// without an explicit `--home` call this, because a user who later looks in the other
+    /// directory would not find the key.
     pub fn check_it_is_the_only_one(&self) -> Result<(), Failure> {
         let cluster =
             |path: &Path| Self { home: path.into() }.committee().ok().map(|file| file.committee.cluster_id());
@@ -183,7 +188,8 @@ impl HomeFolder {
         )))
     }
 
-    /// The replicas' homes in the working directory, and that directory if it has a committee file.
+    /// Returns the other replica directories in the working directory, and the working directory
+    /// itself if it has a committee file.
     fn others_nearby(&self) -> Vec<PathBuf> {
         let names = std::fs::read_dir(".")
             .into_iter()
@@ -199,49 +205,51 @@ impl HomeFolder {
         found
     }
 
-    /// Where the identities of people at this terminal are kept.
+    /// Returns the directory that contains the users' key files.
     pub fn identities(&self) -> PathBuf {
         self.home.join("client/identities")
     }
 
-    /// The folder itself.
+    /// Returns the directory's path.
     pub fn path(&self) -> &Path {
         &self.home
     }
 }
 
-/// Where the application's numbering of blocks begins, by a committee file or the folder with it.
+/// Returns the point from which the application's block numbers continue, given a committee file or
+/// its directory.
 pub fn origin_in(committee: &Path) -> Origin {
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
     origin_of(&committee_text(path).map(|text| handovers_in(&text)).unwrap_or_default())
 }
 
-/// All committees that this file, or the one in this folder, proves.
+/// Returns the chain of committees that a committee file proves. `committee` may also be the file's
+/// directory.
 ///
 /// # Errors
-/// When it is no committee file, or its proofs do not hold.
+/// Fails if the file is not a committee file, or if its proofs are invalid.
 pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
     Ok(proven_at(committee)?.lineage.clone())
 }
 
-/// A committee file whose proofs hold.
+/// A committee file whose proofs have been verified.
 pub(crate) struct Proven {
     text: String,
     pub(crate) file: CommitteeFile,
     pub(crate) lineage: Lineage,
 }
 
-/// Reads a committee file, or the one in this folder. A command does so many times, so the proofs
-/// are checked only if the text is new.
+/// Reads and verifies a committee file, given its path or directory. Commands call this repeatedly,
+/// so the result is cached by the file's text.
 pub(crate) fn proven_at(committee: &Path) -> Result<Arc<Proven>, Failure> {
-    /// One for each file that this program has read.
+    /// The cache, with one entry per file that this process has read.
     static CHECKED: Mutex<BTreeMap<PathBuf, Arc<Proven>>> = Mutex::new(BTreeMap::new());
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    // `load_committee` names the usual mistakes with such a file.
+    // `load_committee` gives better error messages for common mistakes.
     let explained = |failure| load_committee(path).map_or_else(Failure::from, |_| failure);
     let text = committee_text(path).map_err(explained)?;
     let mut checked = CHECKED.lock().unwrap_or_else(PoisonError::into_inner);
-    // The homes of a demo hold the same text.
+    // Compare by text instead of path, because all replicas of a demo have identical files.
     if let Some(proven) = checked.values().find(|proven| proven.text == text) {
         return Ok(Arc::clone(proven));
     }
@@ -252,17 +260,18 @@ pub(crate) fn proven_at(committee: &Path) -> Result<Arc<Proven>, Failure> {
     Ok(proven)
 }
 
-/// The text of a committee file, whose proofs grow with each change.
+/// Reads a committee file, with a size limit that allows for the proofs added by each membership
+/// change.
 pub fn committee_text(path: &Path) -> Result<String, Failure> {
     files::read(path, borders::MAX_CHARACTERS as u64)
 }
 
-/// When a file was last written, if there is one.
+/// Returns a file's modification time, or `None` if it does not exist.
 pub(crate) fn written_at(path: &Path) -> Option<SystemTime> {
     std::fs::metadata(path).and_then(|file| file.modified()).ok()
 }
 
-/// How a command is told that one of these homes is meant.
+/// Formats a hint on how to select one of these directories.
 fn how_to_name(homes: &[PathBuf]) -> String {
     let options: Vec<String> = homes.iter().map(|home| format!("`--home {}`", shell_word(home))).collect();
     format!("say {}, or set OUTVOTE_HOME", options.join(" or "))

@@ -1,5 +1,4 @@
-//! The identities of the people at this terminal: one key file each, and which of them is meant
-//! when that is not said.
+//! The local users' identities: one key file each, and a default for commands without `--as`.
 
 use crate::failure::Failure;
 use crate::files;
@@ -14,60 +13,60 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The ending of an identity's file with requests that have no outcome yet.
+/// The extension of an identity's file of requests that have no outcome yet.
 pub const OUTBOX: &str = "outbox";
-/// The ending of its file that says how far it has read each room.
+/// The extension of an identity's file of read positions.
 pub const READ: &str = "read";
-/// The ending of its file that says which messages it wants to be told of.
+/// The extension of an identity's file of notification levels.
 pub const WISHES: &str = "wishes";
-/// The ending of its file with its person's lists of devices, as far as they were checked.
+/// The extension of an identity's file of verified device lists.
 pub const DEVICES: &str = "devices";
-/// The ending of its file with what was begun in each room and not sent.
+/// The extension of an identity's file of unsent drafts.
 pub const DRAFTS: &str = "drafts";
-/// The ending of its file with the keys of sealed rooms.
+/// The extension of an identity's file of keys for encrypted rooms.
 pub const KEYRING: &str = "keyring";
-/// The ending of its folder with what waits to be sealed and sent.
+/// The extension of an identity's directory of operations that wait to be encrypted and sent.
 pub const UNSENT: &str = "unsent";
-/// Names the identity that is used when `--as` is left out.
+/// The file that names the identity to use when `--as` is omitted.
 const DEFAULT_FILE: &str = "default";
 
-/// The folder with the key files.
+/// The directory that contains the users' key files.
 #[derive(Debug)]
 pub struct Identities {
     folder: PathBuf,
 }
 
-/// One identity.
+/// A user's name and signing key.
 #[derive(Debug)]
 pub struct Identity {
-    /// The name that it was registered under.
+    /// The name under which the key was registered.
     pub name: String,
-    /// Its keys.
+    /// The signing key pair.
     pub keys: Arc<KeyPair>,
-    /// Where its key is.
+    /// The path of the key file.
     pub file: PathBuf,
 }
 
 impl Identity {
-    /// What signs for a session of this identity.
+    /// Returns the signer for this identity's client session.
     pub fn signer(&self) -> SessionKey {
         Arc::clone(&self.keys) as SessionKey
     }
 
-    /// A file beside the key about what it does in one cluster: in a folder that has a new one,
-    /// what belongs to the old one must not count.
+    /// Returns the path of this identity's data file with the extension `what`. The name depends on
+    /// the cluster, so that a new cluster in the same directory ignores the old one's data.
     pub fn file_about(&self, cluster: &Digest, what: &str) -> PathBuf {
         let session = Digest::of_parts(&[&cluster.0, &self.keys.public_key().0]).to_hex();
         self.file.with_extension(format!("{}.{what}", &session[..16]))
     }
 
-    /// Where a cluster went on from others, what this identity noted of those counts in it: what
-    /// waits for an outcome, what was read, and the keys of its rooms.
+    /// Renames this identity's data files from a predecessor cluster so that they apply to
+    /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
     pub fn take_along(&self, cluster: &Digest, handovers: &[Handover]) {
         for what in [OUTBOX, READ, WISHES, DEVICES, DRAFTS, KEYRING, UNSENT] {
             let own = self.file_about(cluster, what);
             for handover in handovers.iter().filter(|_| !own.exists()) {
-                // Mostly there is none.
+                // Errors are ignored, because the old file usually does not exist.
                 let _ = fs::rename(self.file_about(&handover.record.committee.cluster_id(), what), &own);
             }
         }
@@ -75,13 +74,13 @@ impl Identity {
 }
 
 impl Identities {
-    /// Those of this home.
+    /// Returns the identities stored in this directory.
     pub fn of(folder: &HomeFolder) -> Self {
         Self { folder: folder.identities() }
     }
 
-    /// Where a name's key is. Some disks ignore case, so `ada` beside `Ada` gets a file whose name
-    /// is all escapes.
+    /// Returns the path of a name's key file. Some file systems ignore case, so if `Ada` exists,
+    /// `ada` gets a fully escaped file name.
     pub fn path(&self, name: &str) -> PathBuf {
         let [plain, escaped] =
             [is_plain, |_| false].map(|is_plain| format!("{}.key", file_name(name, is_plain)));
@@ -90,13 +89,14 @@ impl Identities {
         self.folder.join(if is_taken && !files.contains(&plain) { escaped } else { plain })
     }
 
-    /// The name under which a key is here: as it was typed, if it was taken so, and otherwise
-    /// composed.
+    /// Returns the name as typed if a key exists under that spelling, and otherwise its
+    /// Unicode-normalised form.
     fn known_as(&self, typed: &str) -> String {
         if self.path(typed).exists() { typed.into() } else { composed(typed) }
     }
 
-    /// The identity that `--as` names; without it the last registered one, or the only one.
+    /// Loads the identity that `--as` names. The default is the most recently registered identity,
+    /// or the only one.
     pub fn load(&self, wanted: Option<&str>) -> Result<Identity, Failure> {
         let name = match wanted {
             Some(name) => self.known_as(name),
@@ -105,8 +105,8 @@ impl Identities {
         self.open(name)
     }
 
-    /// As [`Identities::load`], but nothing when there is no identity at all and none was named:
-    /// who only reads needs none.
+    /// Like [`Identities::load`], but returns `None` if no name was given and there is no default
+    /// identity. Reading does not always need one.
     pub fn key_if_any(&self, wanted: Option<&str>) -> Result<Option<(String, Arc<KeyPair>)>, Failure> {
         let name = match (wanted, self.default_name()) {
             (Some(name), _) => self.known_as(name),
@@ -117,7 +117,7 @@ impl Identities {
         Ok(Some((name, Arc::new(keys))))
     }
 
-    /// The key of a name, made now if there is none; says whether it was made.
+    /// Loads a name's key, generating one if necessary. The flag is true if the key is new.
     pub fn load_or_create(&self, name: &str) -> Result<(Identity, bool), Failure> {
         if !outvote_chat::is_name(name) {
             let max = outvote_chat::MAX_NAME_BYTES;
@@ -136,19 +136,18 @@ impl Identities {
         Ok((self.open(name)?, is_new))
     }
 
-    /// Keeps a key under a name that has none; says whether it did. Another command may have been
-    /// quicker, and its key stays. It is there as a whole or not at all, whatever ends this
-    /// program.
+    /// Atomically saves a key for a name that has none. Returns false if a concurrent command saved
+    /// one first, in which case that key stays.
     pub fn save(&self, name: &str, pair: &KeyPair) -> Result<bool, Failure> {
         files::create_private_folder(&self.folder)?;
         let path = self.path(name);
         let draft = path.with_extension(format!("{}.new", std::process::id()));
-        // From a process that had this number before.
+        // Remove any leftover from an earlier process with the same process ID.
         let _ = fs::remove_file(&draft);
         KeyFile::save(&draft, KeyRole::Client, pair).map_err(|error| {
             let _ = fs::remove_file(&draft);
             match error {
-                // People know the file by the name that it was to have.
+                // Report the final path instead of the temporary one.
                 KeyFileError::Io { doing, source, .. } => {
                     Failure::usage(KeyFileError::Io { path: path.clone(), doing, source })
                 }
@@ -157,7 +156,7 @@ impl Identities {
         })?;
         let linked = match fs::hard_link(&draft, &path) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
-            // Some file systems know no links.
+            // Fall back to a rename on file systems without hard links.
             Err(_) if !path.exists() => fs::rename(&draft, &path).map(|()| true),
             linked => linked.map(|()| true),
         };
@@ -166,10 +165,10 @@ impl Identities {
         synced.map_err(|error| files::cannot("write", &path, &error))
     }
 
-    /// Remembers who is meant when that is not said.
+    /// Sets the identity to use when `--as` is omitted.
     pub fn set_default(&self, name: &str) -> Result<(), Failure> {
         let folder = File::open(&self.folder).map_err(|error| files::cannot("open", &self.folder, &error))?;
-        // Commands that write it at the same moment take turns, where the file system lets them.
+        // Serialise concurrent writers, if the file system supports locks.
         let _ = folder.lock();
         files::replace(&self.folder.join(DEFAULT_FILE), name.as_bytes())
     }
@@ -215,7 +214,7 @@ impl Identities {
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
     }
 
-    /// All that have a key here.
+    /// Returns the sorted names of all identities in this directory.
     pub fn names(&self) -> Vec<String> {
         let mut names: Vec<String> =
             self.files().iter().filter_map(|file| name_of(file.strip_suffix(".key")?)).collect();
@@ -224,8 +223,8 @@ impl Identities {
     }
 }
 
-/// Moves away a key file whose end is missing, as an older version left it when it was killed while
-/// it wrote: nothing was signed with that key yet. Says whether it did.
+/// Moves aside a truncated key file, which an older version left if it was killed while writing.
+/// Nothing was ever signed with such a key. Returns true if the file was moved.
 fn set_aside_if_cut(path: &Path) -> bool {
     let is_malformed = matches!(KeyFile::load(path, KeyRole::Client), Err(KeyFileError::Malformed { .. }));
     let is_short = fs::metadata(path).is_ok_and(|file| file.len() <= files::NOTE_BYTES_MAX);
@@ -233,12 +232,12 @@ fn set_aside_if_cut(path: &Path) -> bool {
     is_cut && fs::rename(path, path.with_extension("cut")).is_ok()
 }
 
-/// Whether a byte means nothing to a file system.
+/// Returns true if a byte is safe in a file name.
 fn is_plain(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_')
 }
 
-/// A file name for any name: what is not plain is written as `%` and two hexadecimal digits.
+/// Encodes a name as a file name, writing each unsafe byte as `%` and two hexadecimal digits.
 fn file_name(name: &str, is_plain: fn(u8) -> bool) -> String {
     let mut file = String::new();
     for byte in name.bytes() {
@@ -251,7 +250,7 @@ fn file_name(name: &str, is_plain: fn(u8) -> bool) -> String {
     file
 }
 
-/// The name that a file name stands for.
+/// Decodes a file name that `file_name` produced.
 fn name_of(file: &str) -> Option<String> {
     let mut bytes = Vec::new();
     let mut rest = file.bytes();

@@ -1,15 +1,16 @@
-//! What the commands of the `outvote` program share, those of operators and those of the chat.
+//! Code shared by the operator commands and the chat commands of the `outvote` program: output,
+//! exit codes, directories, identities and connections.
 //!
-//! This crate is a part of that program and promises no stable interface. Applications use the
-//! crate `outvote`.
+//! This crate is internal to Outvote and has no stable interface. Applications use the `outvote`
+//! crate.
 
-// What a command says, and how it ends.
+// Output and exit codes.
 pub mod failure;
 pub mod output;
 pub mod progress;
 pub mod time_words;
 
-// What it is given.
+// Arguments and input files.
 pub mod address;
 pub mod files;
 pub mod home_folder;
@@ -20,7 +21,7 @@ pub mod web_address;
 pub mod first_process;
 pub mod stopping;
 
-// How it talks to a cluster.
+// Communication with a cluster.
 pub mod cluster_clock;
 pub mod cluster_report;
 pub mod connection;

@@ -1,13 +1,15 @@
-//! What the replicas' reports say of the members and their changes, as far as no liar made it up.
+//! Merges the membership information in the replicas' reports, keeping only claims that liars
+//! cannot have invented.
 
 use outvote::Committee;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Entries of a list that are looked at in each report.
+/// The maximum number of entries that are read from each list in a report.
 const LISTED_MAX: usize = 256;
 
-/// Adds to the joined report what `reports`, one for each member, say of this committee.
+/// Adds membership status, pending changes and forks to the merged report. `reports` has one entry
+/// per member of `committee`.
 pub fn add(joined: &mut Value, committee: &Committee, reports: &[Option<Value>], f: usize) {
     let name = committee.config_digest().to_hex();
     let present: Vec<&Value> =
@@ -15,7 +17,7 @@ pub fn add(joined: &mut Value, committee: &Committee, reports: &[Option<Value>],
     let mut entered = Vec::new();
     for (id, replica) in joined["replicas"].as_array_mut().into_iter().flatten().enumerate() {
         let own = reports.get(id).and_then(Option::as_ref).unwrap_or(&Value::Null);
-        // A program that knows no changes says nothing.
+        // Versions that predate membership changes omit this field.
         let standing = own["standing"]
             .as_str()
             .map(|said| if said == "member" && own["committee"] == name { "member" } else { "behind" });
@@ -88,8 +90,8 @@ fn set_obstacle(entry: &mut Value, confirmed: Option<&Value>, unconfirmed: &str)
     }
 }
 
-/// The entries of a list that more than `f` reports have. Of their versions the `f` with the most
-/// approvals may be boasts.
+/// Returns the entries of a list that more than `f` reports contain. For each entry, the `f`
+/// versions with the most approvals are skipped, because liars may have inflated them.
 fn backed(reports: &[&Value], list: &str, key: &str, f: usize) -> Vec<Value> {
     let lists = reports.iter().filter_map(|report| report[list].as_array());
     let lists: Vec<&[Value]> = lists.map(|all| &all[..all.len().min(LISTED_MAX)]).collect();

@@ -1,4 +1,4 @@
-//! Data on stdout, as text or as JSON.
+//! Prints results to stdout as text or JSON, and notes to stderr.
 
 use crate::failure::Failure;
 use clap::ValueEnum;
@@ -9,7 +9,7 @@ use std::sync::mpsc::sync_channel;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// How results are printed.
+/// The output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Output {
     /// Readable text.
@@ -20,19 +20,20 @@ pub enum Output {
 }
 
 impl Output {
-    /// Prints `value` as JSON, or what `text` makes of it.
+    /// Prints `value` as JSON, or as the text that the function `text` renders.
     pub fn print<T: Serialize>(self, value: &T, text: impl FnOnce(&T) -> String) -> Result<(), Failure> {
         let rendered = match self {
             Self::Json => json(value)?,
-            // What replicas and files say stands in it: nothing of it is obeyed by a terminal.
+            // The text may include untrusted data from replicas and files, so escape terminal
+            // control characters.
             Self::Text => escape_lines(&text(value), 0),
         };
         line(&rendered)
     }
 }
 
-/// The value as JSON on one line. JSON allows the control characters behind ASCII's as they are,
-/// and terminals obey them: they are written as escapes, which mean the same.
+/// Serialises a value as one line of JSON. JSON permits raw non-ASCII control characters, which
+/// terminals interpret, so they are replaced with equivalent escapes.
 pub fn json<T: Serialize>(value: &T) -> Result<String, Failure> {
     let text = serde_json::to_string(value).map_err(Failure::failed)?;
     if !text.contains(char::is_control) {
@@ -49,7 +50,7 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, Failure> {
     Ok(escaped)
 }
 
-/// Prints a line; a reader that went away (as `head` does) is no failure.
+/// Prints a line to stdout. A broken pipe, as caused by `head`, is not an error.
 pub fn line(text: &str) -> Result<(), Failure> {
     match try_line(text) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -59,27 +60,27 @@ pub fn line(text: &str) -> Result<(), Failure> {
     }
 }
 
-/// Prints a line; for callers that must know when the reader is gone.
+/// Prints a line to stdout, and returns any error, including a broken pipe.
 pub fn try_line(text: &str) -> io::Result<()> {
     let mut stdout = io::stdout().lock();
     writeln!(stdout, "{}", text.trim_end_matches('\n')).and_then(|()| stdout.flush())
 }
 
-/// How long a message waits for a reader that does not read.
+/// How long `note` waits for a blocked stderr.
 const NOTE_PATIENCE: Duration = Duration::from_secs(1);
 
-/// Where messages go instead of stderr.
+/// A callback that receives notes instead of stderr.
 type Aside = Box<dyn Fn(&str) + Send>;
 static ASIDE: Mutex<Option<Aside>> = Mutex::new(None);
 
-/// Takes all messages from now on, as long as a program has the whole terminal: on stderr they
-/// would stand across it. Without one they are printed again.
+/// Redirects all notes to `aside`, or back to stderr if it is `None`. A full-screen interface uses
+/// this so that notes do not corrupt its display.
 pub fn take_notes(aside: Option<Aside>) {
     *ASIDE.lock().unwrap_or_else(PoisonError::into_inner) = aside;
 }
 
-/// Prints a message to stderr, if anybody reads it: a full pipe keeps no program from going on, or
-/// from ending.
+/// Prints a message to stderr. The wait is bounded, so that a full pipe cannot stop the program
+/// from continuing or exiting.
 pub fn note(text: &str) {
     if let Some(aside) = &*ASIDE.lock().unwrap_or_else(PoisonError::into_inner) {
         return aside(text);
@@ -88,18 +89,19 @@ pub fn note(text: &str) {
     let (done, printed) = sync_channel(2);
     let print = move || {
         let _ = done.send(());
-        // There is no other place to say that the message could not be printed.
+        // A failure to write to stderr cannot be reported anywhere.
         let _ = io::stderr().write_all(line.as_bytes());
         let _ = done.send(());
     };
     if std::thread::Builder::new().name("note".into()).spawn(print).is_ok() {
-        // Only a reader can make it wait: on a busy machine the thread may begin late.
+        // Start the timeout only once the thread is running, because it may start late on a busy
+        // machine.
         let _ = printed.recv();
         let _ = printed.recv_timeout(NOTE_PATIENCE);
     }
 }
 
-/// Asks the person at the terminal for a yes; `None` where there is no terminal.
+/// Asks a yes-or-no question. Returns `None` if there is no terminal.
 #[must_use]
 pub fn confirm(question: &str) -> Option<bool> {
     if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
@@ -107,7 +109,7 @@ pub fn confirm(question: &str) -> Option<bool> {
     }
     note(&format!("{question} [y/N]"));
     let mut answer = String::new();
-    // What cannot be read is no yes.
+    // A read error counts as "no".
     let _ = io::stdin().read_line(&mut answer);
     Some(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }

@@ -1,8 +1,9 @@
-//! How far a long command has come, on a terminal's stderr.
+//! Progress bars for long commands, drawn on stderr if it is a terminal.
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-/// A bar of this length, with words as the library has them: `{pos}/{len}`, `{eta}`, `{msg}`.
+/// Creates a progress bar with an `indicatif` template, which may use `{pos}/{len}`, `{eta}` and
+/// `{msg}`.
 pub fn bar(length: u64, template: &str) -> ProgressBar {
     let bar = ProgressBar::new(length);
     match ProgressStyle::with_template(template) {

@@ -1,6 +1,6 @@
-//! How far the cluster was when a command of this place heard from it. The next one is shown no
-//! state from before that (R7): who looks finds what they have just said, and an import what the
-//! one before it brought in.
+//! Records the latest block that a command in this directory has seen. The next command accepts no
+//! older state (R7), so users read their own writes, and an import sees what the previous one
+//! posted.
 
 use crate::files::{self, NOTE_BYTES_MAX};
 use crate::home_folder::{HomeFolder, written_at};
@@ -9,15 +9,16 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// For so long slow replicas may be behind. Later their word counts, also where they have less: a
-/// cluster that was put back from copies would otherwise give no answer.
+/// How long the recorded block is enforced. It expires because a cluster that was restored from
+/// backups could otherwise never respond.
 const BEHIND_MAX: Duration = Duration::from_secs(60);
 
-/// H23: after so long, the keys of the members that are known here may lie on a scrap heap.
+/// H23: after this long without contact, the known members' keys may have been discarded and
+/// recovered by an attacker.
 const UNHEARD_MAX: Duration = Duration::from_secs(180 * 86_400);
 
-/// H23: whether in the last 180 days a command here saw a block, a replica here stored one, or the
-/// committee file came.
+/// H23: returns true if, within the last 180 days, a command in this directory saw a block, a
+/// replica in it stored one, or the committee file was written.
 pub fn is_recent(folder: &HomeFolder) -> bool {
     let states = folder.homes().into_iter().map(|home| home.join("data/state.redb"));
     let signs = [path(folder)]
@@ -31,7 +32,7 @@ fn path(folder: &HomeFolder) -> PathBuf {
     folder.path().join("client/seen")
 }
 
-/// The latest block that is known here and that replicas may still be behind.
+/// Returns the recorded block number, or 0 if it has expired or belongs to another cluster.
 pub fn load(folder: &HomeFolder, file: &CommitteeFile) -> Sequence {
     let path = path(folder);
     let age = fs::metadata(&path).and_then(|file| file.modified()).ok().and_then(|at| at.elapsed().ok());
@@ -41,8 +42,8 @@ pub fn load(folder: &HomeFolder, file: &CommitteeFile) -> Sequence {
     Sequence(known.unwrap_or(0))
 }
 
-/// Keeps how far a command saw the cluster. Without it, the next one only looks as any stranger
-/// does.
+/// Records the latest block that a command saw. Errors are ignored, because the next command then
+/// only risks reading slightly older state.
 pub fn note(folder: &HomeFolder, file: &CommitteeFile, sequence: Sequence) {
     if sequence > load(folder, file) {
         let _ = fs::write(path(folder), format!("{} {}", file.committee.cluster_id().to_hex(), sequence.0));

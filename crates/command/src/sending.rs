@@ -1,5 +1,5 @@
-//! Sending under an identity for a person who waits: an outbox beside the key, and words for when
-//! it takes long.
+//! Sends requests as a local user, through a persistent outbox next to the key file, and reports
+//! delays to the user.
 
 use crate::connection::{connect, out_of_reach};
 use crate::failure::Failure;
@@ -16,40 +16,40 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
-/// When an operation is kept although it is not known yet where its session stands.
+/// After this time, an operation is saved to the outbox even if its session is not connected yet.
 const KEPT_AFTER: Duration = Duration::from_millis(1_200);
-/// When somebody who waits is told that there is no agreement yet, and that nothing is lost.
+/// After this time, the user is told that the operation is still pending and will not be lost.
 const TOLD_AFTER: Duration = Duration::from_millis(1_500);
-/// How long a command waits for an agreement after that.
+/// How much longer a command waits for the commit after that note.
 const PATIENCE: Duration = Duration::from_millis(8_500);
-/// The pause before something is tried again that did not work.
+/// The delay before retrying a failed connection.
 const RETRY: Duration = Duration::from_millis(200);
-/// What waited for less than this waited for nothing that is worth a word.
+/// The outcomes of operations that were pending for less than this are not reported.
 const UNNOTICED: Duration = Duration::from_secs(2);
 
-/// Hears what became of what had waited since an earlier command; no outcome if no replica says any
-/// more.
+/// A callback for the outcome of an operation that an earlier command left pending. The outcome is
+/// `None` if the replicas no longer report it.
 pub type Hearer = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 
-/// Adds to the outcome of this person's operation what the replicas left out, since blocks are for
-/// everybody.
+/// A function that restores the private details that replicas omit from an operation's outcome,
+/// because blocks are public.
 pub type Completer = fn(&PublicKey, &[u8], &mut Outcome);
 
-/// Sends under one identity.
+/// Submits operations as one identity.
 pub struct Sender {
     folder: HomeFolder,
     identity: Identity,
     outbox: Outbox,
     outbox_file: PathBuf,
-    /// What sends it, if somebody does not want to wait: the end of a sentence.
+    /// The end of a sentence that tells the user which command will send a pending operation.
     next_time: String,
-    /// Links without a session of their own: their questions take no nonces.
+    /// A client without a session, whose queries consume no nonces.
     links: OnceCell<Client>,
     complete: (PublicKey, Completer),
 }
 
 impl Sender {
-    /// Over these links, or over its own.
+    /// Creates a sender that uses the client `links`, or connects on demand if that is `None`.
     pub fn new(
         folder: &HomeFolder,
         identity: Identity,
@@ -60,9 +60,10 @@ impl Sender {
         let committee = folder.committee()?;
         let cluster = committee.committee.cluster_id();
         identity.take_along(&cluster, &folder.handovers());
-        // Nonces belong to a key and a cluster.
+        // Nonces are specific to a key and a cluster, so each pair has its own outbox.
         let outbox_file = identity.file_about(&cluster, OUTBOX);
-        // Released programs lock the key file, and one of them may run at the same time.
+        // Lock the key file, as older versions do, because one of them may be running at the same
+        // time.
         let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
         let outbox = outbox.on_event(listener(folder.clone(), committee, identity.name.clone(), hearer));
         let links = OnceCell::new_with(links);
@@ -77,73 +78,74 @@ impl Sender {
         })
     }
 
-    /// The same, whose outcomes are completed so, for the person with this key.
+    /// Sets the function that completes outcomes, and the user's key that is passed to it.
     #[must_use]
     pub fn completing(self, person: PublicKey, complete: Completer) -> Self {
         Self { complete: (person, complete), ..self }
     }
 
-    /// The same, with operations that expire: see [`Outbox::expiring`].
+    /// Makes operations expire. See [`Outbox::expiring`].
     #[must_use]
     pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
         Self { outbox: self.outbox.expiring(life, stand_in), ..self }
     }
 
-    /// The key under which it sends.
+    /// Returns the public key that signs the requests.
     pub fn key(&self) -> PublicKey {
         self.identity.keys.public_key()
     }
 
-    /// The name under which it sends.
+    /// Returns the identity's name.
     pub fn name(&self) -> &str {
         &self.identity.name
     }
 
-    /// What asks and fetches receipts; it takes no nonces.
+    /// Returns the client for queries and receipts, connecting if necessary. It consumes no nonces.
     pub async fn links(&self) -> Result<&Client, Failure> {
         self.links.get_or_try_init(|| connect(&self.folder, None)).await
     }
 
-    /// Forgets the identity, whose name was refused.
+    /// Deletes the identity's key and outbox, for example after its name was rejected.
     pub fn forget_identity(&self) {
-        // What is not there need not be removed.
+        // Errors are ignored, because the files may not exist.
         let _ = std::fs::remove_file(&self.outbox_file);
         let _ = std::fs::remove_file(&self.identity.file);
     }
 
-    /// The links, once the replicas have said where the session stands.
+    /// Returns the client once the replicas have reported the session's state.
     async fn connected(&self) -> Result<&Client, Failure> {
         let links = self.links().await?;
         self.outbox.connect(links).await?;
         Ok(links)
     }
 
-    /// As [`Sender::submit`], for a command that somebody waits for.
+    /// Like [`Sender::submit`], but with the progress note and timeout of `patiently`.
     pub async fn say(&self, operation: Vec<u8>) -> Result<Finished, Failure> {
         self.say_by(None, operation).await
     }
 
-    /// The same for an operation that somebody else signs as its author.
+    /// Like `say`, but additionally signed by `author` if given.
     pub async fn say_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Failure> {
         self.patiently(self.submit_by(author, operation)).await
     }
 
-    /// The operations that have no outcome yet.
+    /// Returns the operations that have no outcome yet.
     pub fn waiting(&self) -> Result<Vec<Vec<u8>>, Failure> {
         Ok(self.outbox.waiting()?)
     }
 
-    /// Sends what waits, however long that takes.
+    /// Sends all pending operations, without a timeout.
     pub async fn flush(&self) -> Result<(), Failure> {
         Ok(self.outbox.flush(self.links().await?).await?)
     }
 
-    /// What becomes of what is not agreed on yet, in a sentence.
+    /// Returns a sentence that tells the user when a pending operation will be sent.
     pub fn promise(&self) -> String {
         format!("It is kept, and sent first with {}", self.next_time)
     }
 
-    /// Soon tells the person who waits that nothing is lost, and gives up after a while.
+    /// Awaits `work`. After a short delay it tells the user that nothing will be lost, and after a
+    /// longer one it fails as pending.
     pub async fn patiently<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
         let mut work = pin!(work);
         if let Ok(done) = timeout(TOLD_AFTER, &mut work).await {
@@ -162,7 +164,7 @@ impl Sender {
         Failure::pending(format!("still pending: {why}. {}", self.promise()))
     }
 
-    /// Why there is no agreement, as far as that is seen from here.
+    /// Explains why an operation has not been committed, as far as this client can tell.
     async fn trouble(&self) -> String {
         let Some(client) = self.links.get() else { return out_of_reach(&self.folder) };
         let up = client.links().await.unwrap_or_default().iter().filter(|link| link.up).count();
@@ -178,16 +180,17 @@ impl Sender {
         }
     }
 
-    /// Sends an operation behind all that waits, and gives its outcome, however long that takes. It
-    /// is on disk before it leaves.
+    /// Sends an operation after all pending ones, and waits for its outcome without a timeout. The
+    /// operation is saved to disk first.
     pub async fn submit(&self, operation: Vec<u8>) -> Result<Finished, Failure> {
         self.submit_by(None, operation).await
     }
 
-    /// The same for an operation that carries this author's signature.
+    /// Like `submit`, but additionally signed by `author` if given.
     pub async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Failure> {
         let mut connecting = pin!(self.connected());
-        // What fails at once, as with a demo that is stopped, is not kept.
+        // If connecting fails immediately, as it does for a stopped demo, the operation is not
+        // saved.
         let early = timeout(KEPT_AFTER, &mut connecting).await.ok().transpose()?;
         let kept = match author {
             Some(author) => self.outbox.keep_by(author, operation.clone())?,
@@ -212,7 +215,7 @@ impl Sender {
     }
 }
 
-/// Tells people what happens in the outbox of this name.
+/// Returns the handler that reports an identity's outbox events to the user.
 fn listener(
     folder: HomeFolder,
     committee: CommitteeFile,

@@ -1,4 +1,4 @@
-//! Ctrl-C and SIGTERM, for commands that put something in order before they end.
+//! Handles Ctrl-C and SIGTERM for commands that must clean up before they exit.
 
 use crate::failure::{Failure, STOPPED};
 use crate::first_process::leave_to_command;
@@ -6,14 +6,14 @@ use crate::output::note;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
-/// Both signals. From here on neither of them ends the program by itself.
+/// A listener for SIGINT and SIGTERM. Once it is created, neither signal terminates the process.
 pub struct Stop {
     interrupt: Signal,
     terminate: Signal,
 }
 
 impl Stop {
-    /// Begins to listen.
+    /// Installs the signal handlers.
     pub fn listen() -> Result<Self, Failure> {
         let interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
@@ -21,7 +21,7 @@ impl Stop {
         Ok(Self { interrupt, terminate })
     }
 
-    /// Waits for either.
+    /// Waits for either signal.
     pub async fn told(&mut self) {
         tokio::select! {
             _ = self.interrupt.recv() => {}
@@ -30,8 +30,8 @@ impl Stop {
     }
 }
 
-/// Does a measurement to its end, or until it is stopped: then it is let go of, and with it
-/// whatever it holds, such as processes and folders of up to gigabytes.
+/// Runs `work` until it completes or a signal arrives. On a signal the future is dropped, which
+/// cleans up its child processes and its possibly very large directories.
 pub async fn unless_stopped<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     let stop = Stop::listen()?;
     let (told, stopped) = oneshot::channel();
@@ -43,11 +43,12 @@ pub async fn unless_stopped<T>(work: impl Future<Output = Result<T, Failure>>) -
     }
 }
 
-/// A task of its own: a simulation keeps its thread until it is done.
+/// Waits for signals on a separate task, because a simulation blocks its own thread until it
+/// finishes.
 async fn watch(mut stop: Stop, told: oneshot::Sender<()>) {
     stop.told().await;
     note("stopping (Ctrl-C once more ends it at once)");
-    // Work that has just ended needs no telling.
+    // The receiver is gone if the work has just finished.
     let _ = told.send(());
     stop.interrupt.recv().await;
     std::process::exit(STOPPED.into());

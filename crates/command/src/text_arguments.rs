@@ -1,13 +1,14 @@
-//! Texts on the command line that look like options.
+//! Lets a text argument look like an option.
 //!
-//! A script says `outvote chat send ROOM "$line"`, whatever the line is. So where a text is
-//! expected, what follows is that text, and an option only if it is one of the command's and a text
-//! is left behind it.
+//! A script may run `outvote chat send ROOM "$line"` with any line. Where a text is expected, the
+//! next word is therefore the text, unless it is one of the command's options and another word
+//! remains to be the text.
 
 use clap::Command;
 use std::ffi::{OsStr, OsString};
 
-/// Commands that take a text, how many arguments stand before it, and whether it may be left out.
+/// The commands that take a text, each with the number of arguments before the text and whether the
+/// text is optional.
 const WITH_TEXT: [([&str; 2], usize, bool); 6] = [
     (["chat", "send"], 1, false),
     (["chat", "reply"], 2, false),
@@ -16,17 +17,18 @@ const WITH_TEXT: [([&str; 2], usize, bool); 6] = [
     (["chat", "report"], 2, true),
     (["kv", "put"], 1, false),
 ];
-/// Behind it everything is an argument.
+/// The separator after which every word is a positional argument.
 const END_OF_OPTIONS: &str = "--";
 
-/// How many arguments of a command of the chat stand before its text, if it takes one.
+/// Returns how many arguments precede a chat command's text, or `None` if the command takes no
+/// text.
 pub fn words_before_text(command: &str) -> Option<usize> {
     let found = WITH_TEXT.iter().find(|(names, ..)| *names == ["chat", command]);
     found.map(|(_, before, _)| *before)
 }
 
-/// The same words in an order that has only one meaning: options first, then the arguments behind
-/// `--`.
+/// Reorders the command line so that it is unambiguous: options first, then `--`, then the
+/// positional arguments.
 pub fn in_order(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
     let Some(Grammar { start, before_text, is_optional, options }) = find(&words, program) else {
         return words;
@@ -48,7 +50,7 @@ pub fn in_order(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
             before.extend_from_slice(&rest[..length]);
             at += length;
         } else {
-            // Help, or a mistake: clap has the words for it.
+            // This is `--help` or an unknown option, so leave it to clap.
             return words;
         }
     }
@@ -61,17 +63,17 @@ fn looks_like_option(word: &OsStr) -> bool {
     word.as_encoded_bytes().starts_with(b"-") && word != "-"
 }
 
-/// How the words of a command are to be read.
+/// The information needed to reorder one command's arguments.
 struct Grammar {
-    /// Where its own words begin.
+    /// The index of the first word after the subcommand's name.
     start: usize,
-    /// Arguments before the text.
+    /// The number of positional arguments before the text.
     before_text: usize,
     is_optional: bool,
     options: Options,
 }
 
-/// The grammar of the command that these words name, if it is one that takes a text.
+/// Returns the grammar of the command in `words`, if that command takes a text.
 fn find(words: &[OsString], program: &Command) -> Option<Grammar> {
     let mut options = Options::of(program);
     let outer_at = options.behind(words, 1);
@@ -85,7 +87,7 @@ fn find(words: &[OsString], program: &Command) -> Option<Grammar> {
     Some(Grammar { start: inner_at + 1, before_text, is_optional, options })
 }
 
-/// Options that take a value, each with its dashes.
+/// The long options that take a value, including their leading dashes.
 struct Options(Vec<String>);
 
 impl Options {
@@ -94,7 +96,8 @@ impl Options {
         Self(with_value.filter_map(|argument| Some(format!("--{}", argument.get_long()?))).collect())
     }
 
-    /// How many of these words are an option at the beginning: none, `--name=value`, or two.
+    /// Returns how many leading words form a known option: 0, 1 for `--name=value`, or 2 for
+    /// `--name value`.
     fn length(&self, words: &[OsString]) -> usize {
         let Some(first) = words.first().and_then(|word| word.to_str()) else { return 0 };
         let (name, value) = first.split_once('=').map_or((first, None), |(name, value)| (name, Some(value)));
@@ -108,7 +111,7 @@ impl Options {
         }
     }
 
-    /// The place behind the options that stand here.
+    /// Returns the index of the first word, from `at` on, that is not part of a known option.
     fn behind(&self, words: &[OsString], mut at: usize) -> usize {
         while let Some(rest) = words.get(at..).filter(|rest| self.length(rest) > 0) {
             at += self.length(rest);
@@ -116,7 +119,7 @@ impl Options {
         at
     }
 
-    /// Whether the first word must be the text, since nothing but options is behind it.
+    /// Returns true if the first word must be the text, because only options follow it.
     fn is_only_text(&self, words: &[OsString]) -> bool {
         let mut rest = &words[1..];
         while self.length(rest) > 0 {

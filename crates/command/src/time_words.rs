@@ -1,32 +1,33 @@
-//! Dates and spans of time, as people read them.
+//! Formats dates, durations and clock problems for users.
 
 use outvote_chat::import::LogTime;
 use outvote_node::clocks::costs_the_vote;
 use serde_json::Value;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Microseconds of a second.
+/// One second in microseconds.
 const SECOND_US: u64 = 1_000_000;
-/// Microseconds of a day.
+/// One day in microseconds.
 pub const DAY_US: u64 = 86_400 * SECOND_US;
 
-/// This machine's clock, microseconds since 1970.
+/// Returns the local clock's time in microseconds since 1970.
 pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// Whether a message was given a time that is still to come: the replicas' clocks were wrong once.
+/// Returns true if a timestamp is more than a minute in the future, which happens after the
+/// replicas' clocks were wrong.
 pub fn is_to_come(time_us: u64) -> bool {
     time_us > now_us().saturating_add(60 * SECOND_US)
 }
 
-/// The day of a time, in UTC.
+/// Formats a timestamp's UTC date.
 pub fn day(time_us: u64) -> String {
     LogTime::of_agreed(time_us).day.map(|day| day.to_string()).unwrap_or_default()
 }
 
-/// How long something lasts, in the unit that suits it.
+/// Formats a duration in a suitable unit.
 pub fn span(us: u64) -> String {
     let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);
     let seconds = us.saturating_add(SECOND_US / 2) / SECOND_US;
@@ -39,8 +40,8 @@ pub fn span(us: u64) -> String {
     }
 }
 
-/// How a replica's wrong clock stands beside the others', by its entry in a report, and what that
-/// does to its votes (W2).
+/// Describes the offset of a replica's wrong clock from the others, and its effect on voting (W2).
+/// `replica` is an entry in a status report.
 pub fn wrong_clock(replica: &Value) -> String {
     let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, costs_the_vote(ahead_us)) {
@@ -53,7 +54,8 @@ pub fn wrong_clock(replica: &Value) -> String {
     format!("{} {side} the others', so {consequence}", span(ahead_us.unsigned_abs()))
 }
 
-/// All clocks of a report of which no majority agrees, such as `replica 0 +3.0 s, replica 1 0.0 s`.
+/// Lists the offsets of all clocks when no majority agrees, such as `replica 0 +3.0 s, replica 1
+/// 0.0 s`.
 pub fn clocks_apart(report: &Value) -> String {
     let replicas = report["replicas"].as_array().into_iter().flatten();
     let clocks = replicas.filter_map(|replica| {
@@ -64,7 +66,7 @@ pub fn clocks_apart(report: &Value) -> String {
     clocks.collect::<Vec<_>>().join(", ")
 }
 
-/// What is wrong with the dates of new messages, if anything.
+/// Returns a warning if new messages are getting timestamps in the future.
 pub fn wrong_date(report: &Value) -> Option<String> {
     let day = LogTime::of_agreed(report["dated_us"].as_u64()?).day?;
     Some(format!(
