@@ -1,11 +1,15 @@
 /**
- * Names that look alike, and what tells them apart. The terminal has the same rules, and
- * `alike-names.json` and `tagged-names.json` in `apps/chat/tests` hold both to them.
+ * Detects names that look alike, and adds a key prefix (a "tag") to distinguish them. The
+ * command-line client has the same rules. Both are tested against `alike-names.json` and
+ * `tagged-names.json` in `apps/chat/tests`.
  */
 
 import { typedName, UNSEEN } from './escape.ts';
 
-/** Greek and Cyrillic letters, digits and others, by the Latin letter that they look like. */
+/**
+ * Homoglyphs (Greek and Cyrillic letters, digits and others), keyed by the Latin letter that they
+ * resemble.
+ */
 const TWINS = {
   a: 'ΑαАаɑ',
   b: 'ΒВв',
@@ -35,23 +39,23 @@ const LATIN = new Map(
   Object.entries(TWINS).flatMap(([latin, others]) => Array.from(others, (letter) => [letter, latin] as const)),
 );
 /**
- * Accents on Latin, Greek and Cyrillic letters, which end at U+052F, are easily overlooked. In
- * other scripts marks are vowels, and make other names.
+ * Matches accents on Latin, Greek and Cyrillic letters (up to U+052F), which are easily overlooked.
+ * In other scripts, combining marks are vowels and therefore distinguish names.
  */
 const ACCENTS = /(^|(?!\p{M})[^\u{530}-\u{10ffff}])\p{M}+/gu;
-/** What the tag behind a name is like. */
+/** Matches the key prefix that is appended to an ambiguous name. */
 const TAG = / · ([0-9a-f]{4,})$/;
 const LEAST_DIGITS = 4;
 
-/** The same for all names that are easily taken for one another. */
+/** Returns a normalized form that is equal for all names that are easily confused. */
 export function lookOf(name: string): string {
   const letters = name.normalize('NFKD').replace(UNSEEN, '').replace(ACCENTS, '$1');
   return Array.from(letters, (letter) => LATIN.get(letter) ?? letter.toLowerCase()).join('');
 }
 
 /**
- * The name with the beginning of its key, as "Ben · 7f3a", up to where the key differs from those
- * of `others`: somebody can look for a key that begins like another one.
+ * Appends a prefix of the key to the name, as in "Ben · 7f3a". The prefix grows until it differs
+ * from all keys in `others`, because an impostor can search for a key with the same first digits.
  */
 export function tagged(name: string, key: string, others: readonly string[]): string {
   let digits = LEAST_DIGITS;
@@ -61,15 +65,15 @@ export function tagged(name: string, key: string, others: readonly string[]): st
   return `${name} · ${key.slice(0, digits)}`;
 }
 
-/** Whether a name could pass for a tagged one. */
+/** Returns true if the name ends with something that looks like a key tag. */
 export function looksTagged(name: string): boolean {
   return TAG.test(name.normalize('NFKC'));
 }
 
-/** Whom somebody means who types a name, or copies it as it is shown. */
+/** Splits a typed or copied name into the name itself and its key tag, which may be empty. */
 export function meant(text: string): { name: string; tag: string } {
   const typed = typedName(text).replace(/^@/, '');
   const tag = TAG.exec(typed.normalize('NFKC'))?.[1];
-  // The tag and the sign before it are the last two words.
+  // The tag and its separator are the last two words.
   return tag === undefined ? { name: typed, tag: '' } : { name: typed.split(' ').slice(0, -2).join(' '), tag };
 }

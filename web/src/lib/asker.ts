@@ -1,6 +1,7 @@
 /**
- * The one way by which the page learns what the chat holds. An answer counts if more members signed
- * it than can lie, and it is current. Otherwise the next replica is asked.
+ * Sends queries to the replicas and verifies the responses. All chat data is read through this
+ * module. A response is accepted if it is fresh and `f + 1` replicas signed it. Otherwise the next
+ * replica is asked.
  */
 
 import { toHex } from './bytes.ts';
@@ -10,7 +11,7 @@ import type { Statements } from './statements.ts';
 import { checkAnswer, convicted, provenBlock, readAnswer, type SignedAnswer } from './verify/answer.ts';
 import type { Committee } from './verify/committee.ts';
 
-/** The chat refuses a question, and that is proven like any answer. */
+/** The chat rejected a query. The rejection is signed and verified like any other response. */
 export class Refused extends Error {
   readonly code: string;
   constructor({ code, message }: { code: string; message: string }) {
@@ -19,7 +20,7 @@ export class Refused extends Error {
   }
 }
 
-/** The application's answer in proven bytes. Throws its refusal. */
+/** Returns the application's result from a verified response, or throws `Refused`. */
 function done({ bytes }: SignedAnswer): Uint8Array {
   const answer = readAnswer(bytes);
   if ('refused' in answer) {
@@ -33,14 +34,17 @@ export class Asker {
   readonly #committee: Committee;
   readonly #statements: Statements;
   readonly #onLie: OnLie;
-  /** The block that a replica said, without proof, to have news. It alone is held to that. */
+  /**
+   * A block that one replica announced without proof. Only that replica is required to respond at
+   * this block or a later one.
+   */
   #hint = { replica: -1, sequence: 0 };
 
   constructor(replicas: Replicas, committee: Committee, statements: Statements, onLie: OnLie) {
     [this.#replicas, this.#committee, this.#statements, this.#onLie] = [replicas, committee, statements, onLie];
   }
 
-  /** Every answer that is asked for from now on is of this block or a later one. */
+  /** The freshness mark: responses to new queries must be from this block or a later one. */
   get mark(): number {
     return this.#statements.mark;
   }
@@ -49,10 +53,13 @@ export class Asker {
     this.#hint = { replica: from.id, sequence };
   }
 
-  /** Throws `Refused`, or `Unreachable` if no replica has a proven answer that is current. */
+  /**
+   * Returns the verified response to a query. Throws `Refused` if the chat rejects the query, or
+   * `Unreachable` if no replica has a fresh, valid response.
+   */
   async ask(question: Uint8Array, hedgeMs?: number): Promise<Uint8Array> {
     const others: SignedAnswer[] = [];
-    // While the page opens, the question and the first statements travel side by side.
+    // At startup, the query is sent in parallel with the request for the first status statements.
     const markAtStart = this.#statements.current();
     const attempt = async (origin: Origin): Promise<SignedAnswer> => {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
@@ -66,7 +73,7 @@ export class Asker {
       return block < (await markAtStart) ? attempt(origin) : signed;
     };
     const proven = await this.#replicas.first(attempt, hedgeMs).catch(() => {
-      // What single replicas give as their reason is not proven, and is not repeated.
+      // The error messages of individual replicas are unsigned, so they are not shown.
       throw new Unreachable('too few machines answer to prove anything');
     });
     for (const { replica, sequence } of others.flatMap((other) => convicted(other, proven, this.#committee))) {
@@ -75,21 +82,29 @@ export class Asker {
     return done(proven);
   }
 
-  /** An answer that a replica sent by itself, and its block; `null` if it is not proven. */
+  /**
+   * Verifies a response that a replica pushed. Returns the result and its block, or `null` if
+   * verification fails.
+   */
   async take(json: Json, question: Uint8Array, from: Origin): Promise<{ answer: Uint8Array; block: number } | null> {
     const signed = await this.#check(json, question);
     const block = this.#judge(signed, from, 0);
     return block === null ? null : { answer: done(signed), block };
   }
 
-  /** By one committee from the first signature to the last, and by the present one. */
+  /**
+   * Checks the response's signatures, and starts again if the committee changed during the check.
+   */
   async #check(json: Json, question: Uint8Array): Promise<SignedAnswer> {
     const { epoch } = this.#committee;
     const signed = await checkAnswer(json, question, this.#committee);
     return epoch === this.#committee.epoch ? signed : this.#check(json, question);
   }
 
-  /** The answer's block. Names the replica, and says `null`, if no honest one would send it. */
+  /**
+   * Returns the response's block. If the response is outdated or lacks signatures, reports the
+   * sender as a liar and returns `null`.
+   */
   #judge(signed: SignedAnswer, origin: Origin, from: number): number | null {
     const block = provenBlock(signed, this.#committee);
     if (block === null || block < from) {

@@ -1,10 +1,10 @@
-/** What a demonstration's replica can be told to do, in the words of its menu. */
+/** The faulty behaviours that a demo replica can be given, with their menu texts. */
 
 export type Behaviour = {
   name: string;
   does: string;
   about: string;
-  /** What there is to be seen of it, once somebody writes; less can be said of the others. */
+  /** Tells the user how to see the behaviour's effect. Only some behaviours have this text. */
   shows?: string;
 };
 
@@ -30,7 +30,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
 ];
 
-/** Found under "More". */
+/** The behaviours listed in the "More" submenu. */
 export const MORE_BEHAVIOURS: readonly Behaviour[] = [
   { name: 'forge', does: 'forge signatures', about: 'Votes in others’ names, and invents times' },
   { name: 'omit', does: 'leave things out', about: 'One kind of message after another' },
@@ -50,12 +50,15 @@ export const MORE_BEHAVIOURS: readonly Behaviour[] = [
   { name: 'tiny-batches', does: 'take one line at a time', about: 'However many wait, when it leads' },
 ];
 
-/** What ends it: who fell silent never lied. */
+/**
+ * Returns the label of the action that ends a behaviour. A muted replica never lied, so its label
+ * differs.
+ */
 export function againOf(behaviour: string | undefined): string {
   return behaviour === 'mute' ? 'speak again' : 'be honest again';
 }
 
-/** What that does not bring back. */
+/** Returns the explanation of whether ending the behaviour fully restores the replica. */
 export function aboutAgain(behaviour: string | undefined): string {
   return behaviour === 'mute' ? 'It lost nothing' : 'A vote that it lost does not come back';
 }

@@ -1,4 +1,4 @@
-/** Which committee counts, where the members of a cluster have changed. */
+/** Determines the current committee of a cluster whose membership has changed. */
 
 import { areEqual, bytesOf, fromHex } from './bytes.ts';
 import { field, type Json } from './json.ts';
@@ -6,10 +6,13 @@ import { committeeIn } from './pinned-committee.ts';
 import { type Committee, CommitteeError } from './verify/committee.ts';
 import { type Fork, forkOf } from './verify/lineage.ts';
 
-/** The number of a machine that is no member. */
+/** The replica ID used for a replica that is not in the committee. */
 export const NO_PLACE = 65_535;
 
-/** H12: the committee in an answer of `/api/v1/cluster`, once the proofs there lead to it. */
+/**
+ * H12: returns the committee from an `/api/v1/cluster` response, after verifying that the included
+ * membership change proofs lead to it.
+ */
 export async function provenIn(description: Json): Promise<Committee> {
   const shown = committeeIn(description);
   if (shown.epoch === 0n) {
@@ -26,8 +29,8 @@ export async function provenIn(description: Json): Promise<Committee> {
 }
 
 /**
- * H20, H22: the latest of these proven committees of one cluster, the first among equals. None, if
- * any two have different pasts.
+ * H20, H22: returns the latest of these verified committees of one cluster, preferring the first on
+ * a tie. Returns the fork instead if their histories conflict.
  */
 export function latestOf(known: Committee, shown: readonly Committee[]): Committee | { fork: Fork } {
   let latest = known;
@@ -41,7 +44,7 @@ export function latestOf(known: Committee, shown: readonly Committee[]): Committ
   return latest;
 }
 
-/** The place that a member of one committee has in another. */
+/** Translates a member's replica ID in `committee` to its ID in `other`, or to `NO_PLACE`. */
 export function placeIn(other: Committee, committee: Committee, place: number): number {
   const key = committee.members[place]?.consensusKey ?? new Uint8Array();
   const found = other.members.findIndex(({ consensusKey }) => areEqual(consensusKey, key));

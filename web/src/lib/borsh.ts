@@ -1,5 +1,5 @@
 /**
- * Borsh, the one canonical encoding of everything that is hashed or signed: fixed widths,
+ * Borsh, the canonical encoding of all hashed or signed data. Integers are fixed-width and
  * little-endian.
  */
 
@@ -27,7 +27,7 @@ export class Writer {
   bool(value: boolean): this {
     return this.u8(value ? 1 : 0);
   }
-  /** An array whose length is part of its type. */
+  /** Writes a fixed-size byte array, without a length prefix. */
   fixed(bytes: Uint8Array, length: number): this {
     if (bytes.length !== length) {
       throw new BorshError(`${length} bytes belong here, not ${bytes.length}`);
@@ -35,7 +35,7 @@ export class Writer {
     this.#parts.push(bytes.slice());
     return this;
   }
-  /** A length and that many bytes. */
+  /** Writes bytes with a length prefix. */
   blob(bytes: Uint8Array): this {
     this.u32(bytes.length);
     this.#parts.push(bytes.slice());
@@ -135,7 +135,7 @@ export class Reader {
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
   }
-  /** Refuses bytes behind the value: one encoding per value. */
+  /** Throws if there are trailing bytes, so that each value has exactly one encoding. */
   end(): void {
     if (this.#at !== this.#bytes.length) {
       throw new BorshError(`${this.#bytes.length - this.#at} bytes too many`);

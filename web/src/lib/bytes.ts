@@ -1,6 +1,7 @@
-/** Bytes as lower-case hexadecimal and back, and the few things that arrays of bytes lack. */
+/** Hexadecimal encoding and other helpers for byte arrays. */
 
-// Answers are up to a megabyte long, so both ways go by tables, and make no string for a byte.
+// Responses can be a megabyte long, so encoding and decoding use lookup tables and avoid allocating
+// a string per byte.
 const DIGITS = utf8('0123456789abcdef');
 const VALUES = new Int8Array(128).fill(-1);
 DIGITS.forEach((digit, value) => (VALUES[digit] = value));
@@ -15,7 +16,10 @@ export function toHex(bytes: Uint8Array): string {
   return ASCII.decode(digits);
 }
 
-/** Lower-case digits only: one spelling per value. `null` for anything else. */
+/**
+ * Decodes hexadecimal text, or returns `null` if it is invalid. Upper-case digits are rejected, so
+ * that each value has one encoding.
+ */
 export function fromHex(text: string): Uint8Array | null {
   if (text.length % 2 !== 0) {
     return null;
@@ -31,7 +35,9 @@ export function fromHex(text: string): Uint8Array | null {
   return bytes;
 }
 
-/** Of digits that this page has written itself. */
+/**
+ * Decodes hexadecimal text that the web app produced itself. Invalid text yields an empty array.
+ */
 export function bytesOf(hex: string): Uint8Array {
   return fromHex(hex) ?? new Uint8Array();
 }
@@ -55,8 +61,8 @@ export function utf8(text: string): Uint8Array {
 }
 
 /**
- * The text with lone surrogates replaced, as every encoder of UTF-8 does: what is shown is then
- * what was signed.
+ * Replaces lone surrogates as a UTF-8 encoder does, so that the displayed text equals the signed
+ * text.
  */
 export function wellFormed(text: string): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(utf8(text));

@@ -13,16 +13,22 @@ import { Kind, signingBytes } from './verify/signing.ts';
 
 const CODE_SIGNS = 12;
 
-/** What `outvote init` prints of a new machine. */
+/** A new replica's public identity, as printed by `outvote init`. */
 export type PublicPart = { consensus_key: string; link_key: string; address: string; http: string; name: string };
 export type Wish = { approve: string } | { replace: PublicPart & { leave: number } };
 
-/** For each member, since when the replica that sent this `/status` has been unable to reach it. */
+/**
+ * Returns, for each member, the time since which the sender of this `/status` response has been
+ * unable to reach it.
+ */
 export function awayIn(status: Json): (number | null)[] {
   return listIn(field(status, 'replicas'), MOST_MEMBERS).map((replica) => count(field(replica, 'away_since_us')));
 }
 
-/** Either form of a public part, also as mail programs break it; `null` if it is none. */
+/**
+ * Parses a public identity in JSON or one-line form, ignoring line breaks added by mail programs.
+ * Returns `null` if it is invalid.
+ */
 export function readPart(pasted: string): PublicPart | null {
   const line = pasted.replace(/\s/g, '');
   let parts = line.replace(/@rules=\d+$/, '').split('@');
@@ -35,19 +41,25 @@ export function readPart(pasted: string): PublicPart | null {
     }
   }
   const [consensus_key = '', link_key = '', address = '', http = '', name = ''] = parts;
-  // A page at a loopback address is not for others, unless all are on one machine.
+  // Other users cannot reach a loopback HTTP address, unless the whole cluster is on one machine.
   const isForOthers = isLocal(`http://${address}`) || !isLocal(`http://${http}`);
   const isPart = [consensus_key, link_key].every((key) => fromHex(key)?.length === 32) && address !== '' && parts.length <= 5;
   return isPart ? { consensus_key, link_key, address, http: isForOthers ? http : '', name } : null;
 }
 
-/** What the new machine shows, and its owner reads out: the first bits of its keys' digest. */
+/**
+ * Returns the confirmation code that a new replica displays and its owner reads out. The code is a
+ * prefix of the digest of the replica's keys.
+ */
 export function codeOf({ consensus_key, link_key }: Pick<PublicPart, 'consensus_key' | 'link_key'>): string {
   const bits = BigInt(`0x${toHex(digest(fromHex(consensus_key + link_key) ?? new Uint8Array())).slice(0, 16)}`);
   return Array.from({ length: CODE_SIGNS }, (_, at) => LETTERS.charAt(Number((bits >> BigInt(59 - 5 * at)) & 31n))).join('');
 }
 
-/** A wish for one machine of this very committee, now; see `apps/chat/src/http/members.rs`. */
+/**
+ * Signs a membership request. The signature is bound to one replica, this committee and the current
+ * time. See `apps/chat/src/http/members.rs`.
+ */
 export async function signWish(
   wanted: Wish,
   device: Pick<Signer, 'sign'>,

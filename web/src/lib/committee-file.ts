@@ -13,7 +13,7 @@ import type { Committee } from './verify/committee.ts';
 import { clustersBefore } from './verify/handover.ts';
 
 const PARAMETERS = ['checkpoint_interval', 'checkpoint_bytes', 'tenure_blocks', 'tenure_ms'];
-/** Stands for an unknown address in a committee file. */
+/** The placeholder for an unknown address in a committee file. */
 const NOWHERE = '0.0.0.0:0';
 
 const isAddress = (text: string) => /^[\w.:[\]-]{1,256}:\d{1,5}$/.test(text);

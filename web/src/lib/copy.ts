@@ -1,6 +1,6 @@
 /**
- * Copies a text, and says whether it could. Pages that came over plain HTTP may not use the
- * clipboard directly.
+ * Copies text to the clipboard and returns whether that succeeded. Falls back to `execCommand`,
+ * because the Clipboard API is unavailable on plain HTTP.
  */
 export async function copy(text: string): Promise<boolean> {
   try {
@@ -9,7 +9,7 @@ export async function copy(text: string): Promise<boolean> {
   } catch {
     const field = document.createElement('textarea');
     field.value = text;
-    // Inside an open dialog, or the browser would not mark it.
+    // While a dialog is open, the browser can only select a field that is inside it.
     (document.querySelector('dialog[open]') ?? document.body).append(field);
     field.select();
     const isDone = document.execCommand('copy');

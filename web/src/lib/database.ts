@@ -1,7 +1,7 @@
 /**
- * The browser's own store: keys that cannot leave it, the session's counter and requests whose
- * outcome is not known. Where a browser keeps nothing for a page, as in some private windows, the
- * same lasts as long as the page.
+ * The IndexedDB database for non-extractable keys, the session's nonce and unconfirmed requests. If
+ * the browser provides no database, as in some private windows, the data is held in memory until
+ * the tab closes.
  */
 
 const NAME = 'outvote';
@@ -9,13 +9,13 @@ const VERSION = 1;
 export const STORES = ['keys', 'sessions', 'outbox'] as const;
 export type StoreName = (typeof STORES)[number];
 
-/** What the page does with a store. */
+/** The subset of `IDBObjectStore` that the web app uses. */
 export type Table = Pick<IDBObjectStore, 'get' | 'count' | 'put' | 'delete' | 'getAll' | 'getAllKeys'>;
 type Wait = <T>(asked: IDBRequest<T>) => Promise<T>;
 
-/** The connection; `null` before the first one, and after the browser has closed it. */
+/** The database connection, or `null` if none has been opened. */
 let connection: Promise<IDBDatabase> | null = null;
-/** Whether this browser has a database for the page. The first look decides for the whole visit. */
+/** Whether IndexedDB is available. The first check decides this for the whole visit. */
 let hasDatabase: Promise<boolean> | null = null;
 
 async function open(): Promise<IDBDatabase> {
@@ -26,14 +26,14 @@ async function open(): Promise<IDBDatabase> {
     );
   };
   const database = await result(asked);
-  // Whoever clears the page's data would wait for this connection.
+  // Close the connection on request, because it would block the deletion of the site's data.
   database.onversionchange = () => database.close();
   return database;
 }
 
 /**
- * Phones close the database while they sleep, and often tell nobody. So whatever fails is tried
- * once more, on a new connection. A transaction that failed has changed nothing.
+ * Runs `use`, and retries once on a new connection if it fails. Phones often close the database
+ * silently while they sleep. Retrying is safe, because a failed transaction changes nothing.
  */
 async function connected<T>(use: (database: IDBDatabase) => T | Promise<T>): Promise<T> {
   const first = (connection ??= open());
@@ -48,7 +48,7 @@ async function connected<T>(use: (database: IDBDatabase) => T | Promise<T>): Pro
   }
 }
 
-/** Whether what is written here outlives the page. */
+/** Returns true if stored data survives closing the tab. */
 export function isLasting(): Promise<boolean> {
   return (hasDatabase ??= connected(() => true).catch(() => false));
 }
@@ -60,7 +60,10 @@ function result<T>(asked: IDBRequest<T>): Promise<T> {
   });
 }
 
-/** A store in memory. Its requests are answered at once: they only hold their result. */
+/**
+ * An in-memory replacement for an object store. Its requests complete immediately and contain only
+ * a `result`.
+ */
 class MemoryTable {
   readonly #rows = new Map<string, { key: IDBValidKey; value: unknown }>();
 
@@ -85,13 +88,13 @@ class MemoryTable {
   }
 }
 
-/** Transactions in memory wait for each other, too. */
+/** The most recent in-memory transaction. Each new one waits for it, so that they run serially. */
 let latest: Promise<unknown> = Promise.resolve();
 const memory = new Map<StoreName, Table>(STORES.map((name) => [name, new MemoryTable() as unknown as Table]));
 
 /**
- * Runs `body` in one transaction, which other tabs wait for. The body may await nothing but this
- * transaction's own requests, or the browser closes it. It may be run twice.
+ * Runs `body` in one transaction, which blocks other tabs' transactions. `body` may await only this
+ * transaction's requests, or the browser closes the transaction. `body` may run twice.
  */
 export async function transact<T>(
   stores: StoreName[],
@@ -105,7 +108,7 @@ export async function transact<T>(
     return done;
   }
   return connected(async (database) => {
-    // By default a browser reports a write before it is on disk, and a power cut would lose a key.
+    // By default a browser confirms a write before it is on disk, so a power cut could lose a key.
     const transaction = database.transaction(stores, mode, { durability: stores.includes('keys') ? 'strict' : 'default' });
     const done = new Promise<void>((resolve, reject) => {
       transaction.oncomplete = () => resolve();
@@ -125,6 +128,6 @@ function undo(transaction: IDBTransaction): void {
   try {
     transaction.abort();
   } catch {
-    // The browser has undone it already.
+    // The browser has already aborted the transaction.
   }
 }

@@ -1,13 +1,14 @@
-/**
- * What was begun in each room. This tab alone keeps it, so that a reload costs nobody a sentence.
- */
+/** Stores each room's draft for this tab only, so that a reload does not lose unsent text. */
 
 import { scoped } from './scope.ts';
 
 type Drafts = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
-/** What is said, and the message that it answers. */
+/** A draft's text, and the index of the message that it replies to. */
 export type Written = { text: string; reply: number | null };
-/** Another text for one's own message. It is not open while an answer is written instead. */
+/**
+ * An unfinished edit of one of the user's messages. `isOpen` is false while the user writes a reply
+ * instead.
+ */
 export type Edit = { index: number; text: string; isOpen: boolean };
 
 const textPlace = (room: string) => scoped(`outvote.draft.${room}`);
@@ -51,6 +52,6 @@ function keep(place: string, value: string, store: Drafts): void {
       store.setItem(place, value);
     }
   } catch {
-    // A store that is full: the text lasts as long as the page.
+    // The storage is full, so the draft will not survive a reload.
   }
 }

@@ -1,4 +1,4 @@
-/** The emoji that the page offers, each with the word by which it is found and read aloud. */
+/** The emoji in the picker, each with a name for search and for screen readers. */
 
 import { isSameEmoji } from './emoji-comparison.ts';
 
@@ -17,7 +17,7 @@ export const EMOJI: readonly { symbol: string; word: string }[] = WORDS.join('|'
   .split('|')
   .map((pair) => ({ symbol: pair.slice(0, pair.indexOf(' ')), word: pair.slice(pair.indexOf(' ') + 1) }));
 
-/** Those that stand first. */
+/** The emoji that are offered first. */
 export const FAVOURITES = EMOJI.slice(0, 5);
 
 /** The emoji in a text that was typed or pasted, each whole: a family is one, and so is a flag. */

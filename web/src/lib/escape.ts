@@ -1,16 +1,17 @@
 /**
- * Names as they are shown: two that differ never look alike because of characters that nobody sees.
+ * Escapes names for display, so that invisible characters cannot make different names look the
+ * same.
  */
 
 /**
- * What shows nothing or turns the text around, and every kind of blank. The terminal's
- * `escape_name` has the same list.
+ * Matches invisible characters, direction controls and all whitespace. The command-line client's
+ * `escape_name` uses the same list.
  */
 export const UNSEEN = /[\p{Cc}\p{Default_Ignorable_Code_Point}\p{White_Space}\u2800\ufff9-\ufffb]/gu;
 
 /**
- * Emoji, also those of several characters, of which some are not seen by themselves; `null` in
- * browsers that do not know which these are.
+ * Matches emoji, including sequences that contain invisible characters. It is `null` in browsers
+ * that do not support `RGI_Emoji`.
  */
 const PICTURES = ((): RegExp | null => {
   try {
@@ -21,15 +22,15 @@ const PICTURES = ((): RegExp | null => {
 })();
 
 /**
- * Two letters that would be written as one stroke, in Persian and other languages in Arabic
- * letters. The rules are in `joiners.rs`.
+ * This pattern and the next match two Arabic-script letters that would be joined without a
+ * non-joiner between them, as in Persian. The rules are in `joiners.rs`.
  */
 const BEFORE_A_GAP =
   /[\u0620\u0626\u0628\u062a-\u062e\u0633-\u0647\u0649\u064a\u066e\u066f\u0678-\u0687\u069a-\u06bf\u06c1\u06c2\u06cc\u06ce\u06d0\u06d1\u06fa-\u06fc\u06ff][\u064b-\u065f\u0670]*$/u;
 const BEHIND_A_GAP =
   /^[\u064b-\u065f\u0670]*[\u0620\u0622-\u063f\u0641-\u064a\u0640\u066e\u066f\u0671-\u0673\u0675-\u06d3\u06d5\u06ee\u06ef\u06fa-\u06fc\u06ff]/u;
 
-/** Whether a joiner changes how the letters beside it look. */
+/** Returns true if the zero-width joiner or non-joiner at `at` changes how its neighbours look. */
 function isJoinerNeeded(name: string, at: number): boolean {
   const [previous = 0, joiner = 0, next = 0] = [at - 1, at, at + 1].map((index) => name.charCodeAt(index));
   // Indic scripts have a block of 128 characters each.
@@ -47,10 +48,7 @@ function writtenOut(character: string): string {
   return `\\u{${character.codePointAt(0)?.toString(16)}}`;
 }
 
-/**
- * The name with each character written out that would melt into the one before it, or is another
- * one's double.
- */
+/** Escapes each character that NFC normalization would merge with the previous one or replace. */
 function takenApart(name: string): string {
   if (name.normalize('NFC') === name) {
     return name;
@@ -58,7 +56,7 @@ function takenApart(name: string): string {
   let whole = '';
   return Array.from(name, (character) => {
     const longer = whole + character;
-    // No name is longer.
+    // No valid name is longer than 64 characters, so this bounds the work.
     if (longer.length > 64 || longer.normalize('NFC') !== longer) {
       return writtenOut(character);
     }
@@ -68,8 +66,8 @@ function takenApart(name: string): string {
 }
 
 /**
- * The name, or a sentence with names in it, with everything unseen written out as `\u{..}`. Single
- * blanks between words stay, and joiners that change how their neighbours look.
+ * Replaces invisible characters in a name or sentence with `\u{..}` escapes. Single spaces between
+ * words are kept, as are joiners that visibly change their neighbours.
  */
 export function escapeName(given: string): string {
   const name = takenApart(given);
@@ -82,7 +80,7 @@ export function escapeName(given: string): string {
   });
 }
 
-/** A name as it was meant: blanks around it are none, and several are one. */
+/** Trims a typed name and collapses each run of whitespace into one space. */
 export function typedName(text: string): string {
   return text.trim().replace(/\s+/gu, ' ');
 }

@@ -1,24 +1,37 @@
-/** The stream of server-sent events of one replica, and of the next one once that is lost. */
+/**
+ * Receives server-sent events from one replica, and fails over to the next if the connection is
+ * lost.
+ */
 
 import { MOST_ANSWER_BYTES, type Origin, type Replicas } from './replicas.ts';
 
 /** How long a connection may take to open before the next replica is tried. */
 const OPEN_MS = 1_000;
-/** After all were tried, so that a page without any replica stays quiet. */
+/**
+ * The pause after every replica has been tried, which avoids a busy loop while all are unreachable.
+ */
 const RETRY_MS = 1_000;
-/** Replicas send statements twice a second. One that hangs keeps its connection, and sends none. */
+/**
+ * How long a stream may be silent before it is abandoned. Replicas send statements twice a second,
+ * but a hung replica keeps the connection open and sends nothing.
+ */
 const SILENCE_MS = 3_000;
-/** The same for an idle stream, on which statements come every 30 seconds. */
+/**
+ * The retry pause and silence timeout for an idle stream, which gets statements every 30 seconds.
+ */
 const [IDLE_RETRY_MS, IDLE_SILENCE_MS] = [5_000, 40_000];
-/** Events of one kind that are passed on in a second. The page asks for what it misses. */
+/**
+ * The maximum number of events of one kind that are delivered per second. The web app queries for
+ * any data that it misses.
+ */
 export const MOST_EVENTS = 100;
-/** A replica that sends so many is left. */
+/** A replica that sends more events of one kind per second than this is disconnected. */
 const FLOOD = 20 * MOST_EVENTS;
 
 const KINDS = ['statements', 'entries', 'room', 'evidence'] as const;
 
 export type Told = { kind: (typeof KINDS)[number]; data: string; origin: Origin };
-/** `open`: a connection stands, to this replica. `lost`: none stands. */
+/** An event from the stream, or a notice that the connection to `origin` was opened or lost. */
 export type News = Told | { kind: 'open' | 'lost'; origin: Origin };
 
 export class Events {
@@ -26,14 +39,19 @@ export class Events {
   readonly #path: () => Promise<string>;
   readonly #tell: (news: News) => void;
   readonly #isIdle: boolean;
-  /** Replicas that were lost in this round. A pause follows each round. */
+  /** The replicas whose connection failed in this round of attempts. A pause follows each round. */
   readonly #tried = new Set<number>();
   #source: EventSource | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Counts the attempts: one that was overtaken while its path was made comes to nothing. */
+  /**
+   * Counts connection attempts, so that an attempt can be dropped if a newer one starts while it
+   * awaits its path.
+   */
   #attempt = 0;
 
-  /** The path is made anew for each connection: it may hold a signature, which grows old. */
+  /**
+   * `path` is called for every connection, because the path may contain a signature that expires.
+   */
   constructor(replicas: Replicas, path: () => Promise<string>, tell: (news: News) => void, isIdle = false) {
     this.#isIdle = isIdle;
     this.#replicas = replicas;
@@ -41,7 +59,9 @@ export class Events {
     this.#tell = tell;
   }
 
-  /** Listens to this replica from now on; without one, to the first that was not tried. */
+  /**
+   * Connects to `origin`, which defaults to the first replica that has not failed in this round.
+   */
   async listen(origin = this.#replicas.order().find(({ id }) => !this.#tried.has(id))): Promise<void> {
     this.stop();
     const attempt = this.#attempt;
@@ -61,7 +81,8 @@ export class Events {
       leaveIn(silenceMs);
       this.#tell({ kind: 'open', origin });
     };
-    // The browser's own retries stay with a dead replica; the next one has the same history.
+    // The browser would keep retrying the same dead replica, so switch to the next, which has the
+    // same data.
     source.onerror = () => this.#leave(origin);
     for (const kind of KINDS) {
       let [second, count] = [0, 0];

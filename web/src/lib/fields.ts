@@ -1,9 +1,11 @@
-/** Where the visitor writes next. */
+/** Helpers for focusing input fields and handling touch input. */
 
-/** Keys on a screen have no Shift+Enter, and cover half of it. */
+/** True on touch screens, whose keyboards have no Shift+Enter and cover half of the screen. */
 export const isTouched = matchMedia('(pointer: coarse)').matches;
 
-/** Brings a field into sight, and makes it ready where that costs no room on the screen. */
+/**
+ * Focuses a field. On a touch screen it only scrolls to the field, to avoid opening the keyboard.
+ */
 export function leadTo(field: HTMLElement | null): void {
   if (isTouched) {
     field?.scrollIntoView({ block: 'nearest' });
@@ -13,8 +15,8 @@ export function leadTo(field: HTMLElement | null): void {
 }
 
 /**
- * Something opens below a finger that still rests: lifting it presses nothing there, and the
- * browser opens nothing of its own. A touch whose end is taken becomes no click.
+ * Suppresses the click and the browser's context menu at the end of the current touch. Use it when
+ * a long press opens something under the finger. Cancelling `touchend` prevents the click.
  */
 export function ignoreRelease(): void {
   const isOver = new AbortController();

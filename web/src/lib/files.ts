@@ -1,11 +1,11 @@
-/** Pictures and small files in messages: their limits, their names, and what is pasted. */
+/** Size limits, file names and paste handling for pictures and other attachments. */
 
 export const MOST_FILE_BYTES = 1024 * 1024;
 export const PIECE_BYTES = 61_440;
 const MOST_NAME_CHARACTERS = 80;
-/** What browsers draw and nothing else can hide in. */
+/** The media types that are displayed inline, because they cannot contain active content. */
 const PICTURES = ['image/webp', 'image/jpeg', 'image/png', 'image/gif', 'image/avif'];
-/** The endings that fit a kind of picture, the usual one first. */
+/** The file extensions for each picture type, with the usual one first. */
 const ENDINGS: Record<string, readonly string[]> = {
   'image/jpeg': ['jpg', 'jpeg', 'jfif'],
   'image/png': ['png', 'apng'],
@@ -14,11 +14,11 @@ const ENDINGS: Record<string, readonly string[]> = {
   'image/avif': ['avif'],
   'image/heic': ['heic', 'heif', 'hif'],
 };
-/** The ending of a name, with the `.tar` of an archive. */
+/** Matches a file extension, including the `.tar` of a compressed archive. */
 const ENDING = /(?<=.)(?:\.tar)?\.[a-z0-9]{1,10}$/i;
 const PICTURE_ENDING = /\.(?:jpe?g|jfif|a?png|gif|webp|avif|hei[cf]|hif|tiff?|bmp|ico|jxl|dng)$/i;
 
-/** A file as it is sent. */
+/** A file that has been prepared for upload. */
 export type Ready = {
   bytes: Uint8Array;
   file: string;
@@ -38,7 +38,10 @@ export function sizeOf(bytes: number): string {
   return bytes < 1_000_000 ? `${Math.ceil(bytes / 1_000)} KB` : `${(bytes / 1_000_000).toFixed(1)} MB`;
 }
 
-/** The name with the ending that fits the contents. A long one is cut before its ending. */
+/**
+ * Returns the file name with an extension that matches the media type. A long name is truncated
+ * before its extension.
+ */
 export function fileName(given: string, media: string): string {
   const endings = ENDINGS[media];
   const isFitting = endings?.some((ending) => given.toLowerCase().endsWith(`.${ending}`)) ?? true;
@@ -49,8 +52,9 @@ export function fileName(given: string, media: string): string {
 }
 
 /**
- * Whether somebody who pastes means the text, and not the files beside it. Office programs add a
- * picture of what was copied. File managers add the files' names, and browsers a picture's address.
+ * Returns true if a paste that contains both text and files should insert the text. Office programs
+ * add a picture of copied text, whereas file managers add the names of copied files and browsers
+ * add the URL of a copied picture.
  */
 export function isTextMeant(text: string, fileNames: readonly string[]): boolean {
   const isAboutFile = (line: string) =>
@@ -58,12 +62,12 @@ export function isTextMeant(text: string, fileNames: readonly string[]): boolean
   return text.split(/[\r\n]/).some((line) => line.trim() !== '' && !isAboutFile(line.trim()));
 }
 
-/** The picture's address. A page's policy lets it show what stands in the address itself. */
+/** Returns a `data:` URL for a picture, which the content security policy allows. */
 export function asAddress(bytes: Uint8Array, media: string): string {
   return `data:${media};base64,${btoa(asLetters(bytes))}`;
 }
 
-/** One letter for each byte. */
+/** Converts bytes to a string with one character per byte. */
 export function asLetters(bytes: Uint8Array): string {
   let text = '';
   for (let at = 0; at < bytes.length; at += 8_192) {

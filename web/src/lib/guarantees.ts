@@ -3,7 +3,7 @@
 import type { Sizes } from './trust.ts';
 import { capital, number } from './words.ts';
 
-/** Which failures this committee tolerates. */
+/** Returns a text that describes which failures this committee tolerates. */
 export function bears({ mode, n, f, quorum }: Sizes): string {
   if (mode === 'byzantine') {
     return `${capital(quorum)} equal votes decide. ${capital(f)} of the ${number(n)} may fail or lie.`;
@@ -15,7 +15,7 @@ export function bears({ mode, n, f, quorum }: Sizes): string {
   return `They trust each other, and ${number(quorum)} decide. ${away} One that lies is believed.`;
 }
 
-/** What this many signatures on a message guarantee. */
+/** Returns a text that describes what this many signatures on a message guarantee. */
 export function worthOf({ mode }: Sizes, signers: number, line: 'your line' | 'this line'): string {
   const signed = `${capital(signers)} machine${signers === 1 ? '' : 's'} signed ${line}`;
   return mode === 'byzantine'

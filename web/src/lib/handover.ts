@@ -1,6 +1,6 @@
 /**
- * A chat that goes on under a new committee: a browser that trusted the old one goes along, with
- * its key, its name and what it has read.
+ * Follows the chat when it is handed over to a new cluster. A browser that trusted the old
+ * committee keeps its key, user name and read positions.
  */
 
 import { provenIn } from './borders.ts';
@@ -16,7 +16,7 @@ import { clustersBefore, lastBlockBefore } from './verify/handover.ts';
 const signatures = () => import('./verify/succession.ts');
 const place = (cluster: string) => `outvote.before.${cluster}`;
 
-/** The cluster in which this one's visitor wrote before, in hexadecimal; `null` if in none. */
+/** Returns the hexadecimal ID of the cluster that this browser used before `cluster`, or `null`. */
 export function clusterBefore(cluster: string): string | null {
   return localStorage.getItem(place(cluster));
 }
@@ -26,22 +26,25 @@ function handoversIn(cluster: Json): Uint8Array[] {
   return (Array.isArray(list) ? list : []).flatMap((one) => (typeof one === 'string' ? (fromHex(one) ?? []) : []));
 }
 
-/** The bytes of the committee with which a proven one's cluster began. */
+/** Returns the encoded genesis committee of a verified committee's cluster. */
 function firstOf(committee: Committee): Uint8Array {
   return (lineageOf(committee)[0] ?? committee).bytes;
 }
 
-/** The chat's name now, and those under which it was kept before. */
+/** Returns the IDs of the chat's current cluster and of its predecessors. */
 export function clustersOf(description: Json, now: Committee): string[] {
   return [now.cluster, ...clustersBefore(handoversIn(description), firstOf(now))].map(toHex);
 }
 
-/** How many blocks were ordered before the last handover. */
+/** Returns the number of blocks that were ordered before the last handover. */
 export function blocksBefore(description: Json, now: Committee): number {
   return lastBlockBefore(handoversIn(description), firstOf(now));
 }
 
-/** Whether the committee that a replica shows keeps the chat of this name. */
+/**
+ * Returns true if the described cluster has the ID `name`, or is a verified successor of that
+ * cluster.
+ */
 export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
   const committee = await provenIn(cluster);
   return (
@@ -50,7 +53,10 @@ export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
   );
 }
 
-/** Pins the committee that a replica shows, if the pinned one had it named. */
+/**
+ * Pins the committee that a replica presents, if signed handovers lead to it from the pinned
+ * committee.
+ */
 export async function followHandover(cluster: Json, shown: Committee, store: Store): Promise<void> {
   const from = fromHex(store.getItem(COMMITTEE) ?? '');
   if (

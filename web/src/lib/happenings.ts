@@ -1,12 +1,12 @@
-/** What happened among the replicas between two reports, in plain words. */
+/** Describes the differences between two cluster status reports in sentences for the user. */
 
 import { type NameOf, replicaName, within } from './machine-names.ts';
 import type { ReplicaStatus, Status } from './status.ts';
 import { isLying } from './trust.ts';
 
 /**
- * `about` names the matter: a later line on it takes the earlier one's place, so that none scrolls
- * away unread.
+ * A notice about the cluster. A later notice with the same `about` topic replaces the earlier one,
+ * so that other notices do not scroll away unread.
  */
 export type Happening = { about: string; text: string };
 

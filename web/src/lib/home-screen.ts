@@ -1,17 +1,20 @@
 /**
- * Safari deletes what a page keeps after seven days without a visit, and all browsers on an iPhone
- * are Safari inside. A page on the home screen, or in a Mac's Dock, is spared.
+ * Safari deletes a site's data after seven days without a visit, and all iPhone browsers use
+ * Safari's engine. Web apps on the home screen or in a Mac's Dock are exempt.
  */
 
 type Browser = Pick<Navigator, 'userAgent' | 'maxTouchPoints'> & { standalone?: boolean };
 
-/** Who forgets the visitor's name, and which place would keep it; `null` if nobody does. */
+/**
+ * Returns the browser's name if it will delete the user's key, and whether to suggest the Dock
+ * instead of the home screen. Returns `null` if the key is not at risk.
+ */
 export function forgetful({ userAgent, maxTouchPoints, standalone }: Browser): { who: string; isDock: boolean } | null {
   const isWebKit = /AppleWebKit/.test(userAgent) && /iPhone|iPad|Macintosh/.test(userAgent) && !/Chrome\//.test(userAgent);
   if (!isWebKit || standalone === true) {
     return null;
   }
-  // An iPad calls itself a Mac.
+  // An iPad's user agent claims to be a Mac, but a Mac has no touch points.
   const isDock = /Macintosh/.test(userAgent) && maxTouchPoints === 0;
   return { who: /CriOS|FxiOS|EdgiOS/.test(userAgent) ? 'This browser' : 'Safari', isDock };
 }

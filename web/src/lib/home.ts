@@ -1,12 +1,12 @@
 /**
- * Where this page lies. Everything is asked for beside it, so that it also works below a path of a
- * proxy.
+ * Returns the web app's base URL. Requests are relative to it, so that the app also works under a
+ * path prefix behind a proxy.
  */
 export function home(): string {
   return new URL('.', document.baseURI).href.replace(/\/$/, '');
 }
 
-/** Whether this address works on one machine alone. */
+/** Returns true if the URL has a loopback address, which other machines cannot reach. */
 export function isLocal(address = home()): boolean {
   return /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(address);
 }

@@ -1,6 +1,6 @@
 /**
- * The chat's answers to questions, read from the bytes that the replicas signed; the mirror of
- * `ChatAnswer`. Each function takes the form of the first rules, too, where they have one.
+ * Decodes the chat's query responses from the bytes that the replicas signed. This mirrors
+ * `ChatAnswer`. Each function also accepts the format of rules version 1, if there is one.
  */
 
 import { BorshError, Reader } from '../borsh.ts';
@@ -11,17 +11,17 @@ import { type Access, type Role, ROLES } from './operations.ts';
 import type { Look, Named, Person, RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
-/** Items of a list and bytes of a text at most: no answer is longer. */
+/** The maximum length of a list or a string. No response is longer than this. */
 export const MOST = 1 << 20;
 const ACCESS: readonly Access[] = ['public', 'invite-only'];
 const STATES = ['open', 'used-up', 'expired', 'withdrawn', 'unknown'] as const;
 
 /**
- * Entries without a gap, the oldest first, and the index that the room's next entry gets. Below
- * `floor` nothing is for this reader.
+ * Consecutive entries, oldest first, and the index of the room's next entry. This user may not read
+ * entries below `floor`.
  */
 export type EntryPage = { entries: Entry[]; nextIndex: number; floor?: number };
-/** One that has a room and no maker is a machine's link for its owner. */
+/** An invitation. If it has a room but no creator, a replica issued it for the replica's owner. */
 export type Invitation = { state: string; room: string; by: Named | null };
 
 export const text = (reader: Reader) => reader.string(MOST);
@@ -38,7 +38,10 @@ export function oneOf<T>(values: readonly T[], reader: Reader): T {
   return value;
 }
 
-/** Reads an answer by its number. What follows the fields that the page uses is left unread. */
+/**
+ * Decodes a response with the reader in `forms` that matches its variant number. Trailing fields
+ * that the web app does not use are ignored.
+ */
 export function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reader) => T>): T {
   const reader = new Reader(answer);
   const form = forms[reader.u8()];
@@ -72,7 +75,7 @@ export function readEntries(answer: Uint8Array, room: string): EntryPage {
   return read(answer, { 131: page(message), 136: page(entry) });
 }
 
-/** A room as everybody is told of it. */
+/** Decodes the description of a room that is the same for all users. */
 function view(reader: Reader): RoomInfo {
   const [name, access, { key: owner }] = [text(reader), oneOf(ACCESS, reader), named(reader)];
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader) };
@@ -90,7 +93,7 @@ function view(reader: Reader): RoomInfo {
   };
 }
 
-/** A room as its reader finds it. */
+/** Decodes a room summary, which includes the querying user's role and unread count. */
 function summary(reader: Reader): RoomInfo {
   const head = { name: text(reader), access: oneOf(ACCESS, reader), direct: reader.option(named) };
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader), role: reader.option(role) };
@@ -107,7 +110,7 @@ function summary(reader: Reader): RoomInfo {
   };
 }
 
-/** `next` says where the next page of rooms begins. */
+/** Decodes a page of rooms. `next` is the cursor for the following page. */
 export function readRooms(answer: Uint8Array): { rooms: RoomInfo[]; next: string | null } {
   return read(answer, {
     128: (reader) => ({ rooms: reader.list(MOST, view), next: reader.option(text) }),
@@ -128,7 +131,7 @@ function personInRoom(reader: Reader): Person {
   return { ...PLAIN, ...who, role: may, mutedUntilUs: number(reader) };
 }
 
-/** Those who are banned come last. */
+/** Decodes a room's members, followed by its banned users. */
 export function readPeople(answer: Uint8Array): Person[] {
   const banned = (reader: Reader): Person => ({ ...PLAIN, ...named(reader), bannedUntilUs: number(reader) });
   return read(answer, {
@@ -155,7 +158,7 @@ export function readRules(answer: Uint8Array): { version: number; timeUs: number
   return read(answer, { 134: (reader) => ({ version: reader.u16(), timeUs: number(reader) }) });
 }
 
-/** Pieces of a file, and the piece that comes next. */
+/** Decodes a range of a file's chunks, and the number of the next chunk to request. */
 export function readFile(answer: Uint8Array): { size: number; data: Uint8Array; next: number | null } {
   return read(answer, {
     139: (reader) => ({ size: reader.u32(), data: reader.blob(MOST), next: reader.option(() => reader.u16()) }),
@@ -170,7 +173,7 @@ function issuedInvitation(reader: Reader): IssuedInvitation {
   return { ...head, ...terms, came: reader.list(MOST, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
 }
 
-/** The latest first. */
+/** Decodes a room's invitation links, newest first. */
 export function readIssuedInvitations(answer: Uint8Array): IssuedInvitation[] {
   return read(answer, { 141: (reader) => reader.list(MOST, issuedInvitation) });
 }
@@ -185,7 +188,7 @@ export function readInvitation(answer: Uint8Array): Invitation {
   });
 }
 
-/** By the names of the rooms that have one. */
+/** Decodes room titles, keyed by room name. Rooms that were never renamed are absent. */
 export function readTitles(answer: Uint8Array): Map<string, Look> {
   const look = (reader: Reader): Look => ({ title: text(reader), sign: text(reader), hue: reader.option(() => reader.u16()) });
   return read(answer, { 143: (reader) => new Map(reader.list(MOST, () => [text(reader), look(reader)] as const)) });

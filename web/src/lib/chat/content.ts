@@ -1,37 +1,37 @@
 /**
- * What people write: texts, and what they do to earlier ones. Replicas order this and do not
- * interpret it.
+ * Encodes and decodes entry contents: messages, files, edits and reactions. Replicas order these
+ * bytes without interpreting them.
  */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { bytesOf, fromHex, toHex, utf8 } from '../bytes.ts';
 
-/** A message in some room. */
+/** Identifies a message by its room and index. */
 export type LineAddress = { room: string; index: number };
 export type Text = {
   kind: 'text';
   text: string;
   reply: number | null;
-  /** When it was said elsewhere, by a clock there, if it was imported. */
+  /** For an imported message, its original time according to the source's clock. */
   saidUs: number | null;
   /** The message that this text reports to a moderator. */
   reported?: LineAddress | null;
-  /** Who said it elsewhere, if it was imported. */
+  /** For an imported message, the name of its original author. */
   nick?: string;
-  /** What opens the reported message, if that is sealed. */
+  /** The secret that decrypts the reported message, if that message is encrypted. */
   secret?: string;
 };
 export type File = Omit<Text, 'kind' | 'reported' | 'secret'> & {
   kind: 'file';
-  /** SHA-256 of all its bytes. */
+  /** The SHA-256 digest of the whole file. */
   file: string;
   size: number;
   name: string;
   media: string;
-  /** Both 0 where it is no picture. */
+  /** The width and height are both 0 if the file is not a picture. */
   width: number;
   height: number;
-  /** What opens it, if it is stored encrypted. `file` is then the digest of that. */
+  /** The decryption key, if the file is encrypted. `file` is then the digest of the ciphertext. */
   key?: string;
 };
 export type Changed = { kind: 'changed'; person: string; name: string; change: number; untilUs: number };
@@ -40,19 +40,19 @@ export type Content =
   | File
   | { kind: 'edit'; index: number; text: string }
   | { kind: 'reaction'; index: number; symbol: string; isOn: boolean }
-  /** Written by the replicas. */
+  /** System notes, which the replicas write. */
   | { kind: 'hidden'; index: number }
   | Changed
   | { kind: 'renamed'; title: string }
-  /** Of a later version. A note is left out. */
+  /** Content from a newer version. Unknown system notes are not displayed. */
   | { kind: 'unknown'; isNote: boolean };
 
-/** A sealed line that says something of its own, and one that is about another line. */
+/** The content kinds of an encrypted message, and of an encrypted edit or reaction. */
 export const [SEALED, SEALED_ASIDE] = [4, 5];
-/** What is only said under seal, and has no row. */
+/** Content kinds that only occur encrypted and are not displayed as rows. */
 export const [TITLE, NOTEBOOK] = [6, 7];
 export const FIRST_NOTE = 128;
-/** The note that a room is sealed from here on. */
+/** The kind of the system note that marks where a room's encryption begins. */
 export const SEALING = 132;
 const MOST_NICK_BYTES = 64;
 const MOST_BYTES = 64 * 1024;
@@ -64,7 +64,10 @@ const place = (reader: Reader): LineAddress => ({ room: text(reader), index: num
 
 const key = (reader: Reader) => toHex(reader.fixed(32));
 
-/** The last fields, as far as they are there. What cannot be read is of a later version. */
+/**
+ * Reads the optional trailing fields that are present. An undecodable field is assumed to come from
+ * a newer version.
+ */
 function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) => unknown>): Partial<T> {
   const found: Partial<T> = {};
   try {
@@ -73,12 +76,12 @@ function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) 
       Object.assign(found, value === undefined ? {} : { [name]: value });
     }
   } catch {
-    // Those before it count.
+    // Keep the fields that were decoded before the error.
   }
   return found;
 }
 
-/** It counts if it could be a name. */
+/** Reads an imported author's nickname, and ignores it unless it is a plausible name. */
 function nick(reader: Reader): string | undefined {
   const said = reader.option(text) ?? '';
   return /\P{White_Space}/u.test(said) && !/\p{Cc}/u.test(said) && utf8(said).length <= MOST_NICK_BYTES ? said : undefined;
@@ -91,7 +94,7 @@ const TEXT_FIELDS = {
 };
 const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
-/** What may follow in a later version is ignored. */
+/** Decodes content of the given kind, ignoring trailing fields that a newer version may add. */
 function read(kind: number, reader: Reader): Content {
   switch (kind) {
     case 0:
@@ -145,7 +148,10 @@ function read(kind: number, reader: Reader): Content {
   }
 }
 
-/** Never an error: what cannot be read is of a version that this page does not know. */
+/**
+ * Decodes content. Malformed content does not throw, but is treated as an unknown kind from a newer
+ * version.
+ */
 export function decodeContent(hex: string): Content {
   const bytes = fromHex(hex) ?? new Uint8Array();
   const kind = bytes[0] ?? 0;
@@ -168,7 +174,7 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
       if (reported !== undefined) {
         writer.option(reported, (to, at) => index(to.string(at.room), at.index));
       }
-      // A report has no nick.
+      // The byte 0 encodes the absent nickname, because a report never has one.
       return (reported && secret !== undefined ? writer.u8(0).u8(1).fixed(bytesOf(secret), 32) : writer).bytes();
     }
     case 'edit':
@@ -187,7 +193,10 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   }
 }
 
-/** A plain text, as replicas show what was written before there was more. */
+/**
+ * Encodes plain text as content, as replicas do for messages from before structured content
+ * existed.
+ */
 export function contentOfText(said: string): Uint8Array {
   return encodeContent({ kind: 'text', text: said, reply: null, saidUs: null });
 }

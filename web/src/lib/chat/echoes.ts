@@ -1,17 +1,20 @@
-/** A message that is on its way and shown by a replica already: one line is enough. */
+/**
+ * Avoids showing a message twice when it is still pending locally but already appears in the room.
+ */
 
 export type OnItsWay = {
   content: string;
   isUnanswered: boolean;
-  /** The newest entry that the room showed when it was sent; `null` where that is not known. */
+  /** The index of the room's newest entry when the message was sent, or `null` if unknown. */
   after: number | null;
 };
 
 export type Own = { index: number; content: string };
 
 /**
- * Those on their way that none of the visitor's own messages shows. Each message stands for one of
- * them, in their order; one whose answer is in is never left out, for what came of it must be seen.
+ * Returns the pending messages that do not yet appear among the user's own messages in the room.
+ * Each room message matches at most one pending message, in order. A pending message that has a
+ * result is always kept, because the user must see that result.
  */
 export function notShownYet<T extends OnItsWay>(onTheirWay: readonly T[], own: readonly Own[]): T[] {
   const left = [...own];

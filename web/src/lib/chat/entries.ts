@@ -1,4 +1,4 @@
-/** What stands in a room, entry by entry, and what a receipt says of an entry. */
+/** The entries of a room's log, and their relation to receipts. */
 
 import { Reader } from '../borsh.ts';
 import { toHex } from '../bytes.ts';
@@ -14,27 +14,27 @@ export type Entry = {
   author: string;
   key: string;
   timeUs: number;
-  /** Keys of those whom it mentions. */
+  /** The keys of the users that the entry mentions. */
   notify: readonly string[];
-  /** In hexadecimal; of one that was hidden at most its kind. */
+  /** The content in hexadecimal. A deleted entry keeps at most its kind byte. */
   content: string;
   isHidden: boolean;
-  /** Of a sealed line whose opened content this is: what opens that one line. */
+  /** For a decrypted entry, the secret that decrypts this entry and no other. */
   secret?: string;
-  /** The sealed content, while this device has no key for it. */
+  /** The encrypted content, set while this device lacks the key to decrypt it. */
   locked?: string;
 };
 
 const MOST_ROOM_BYTES = 1024;
 
-/** The number of `Posted` among the chat's answers. */
+/** The variant number of `Posted` in the chat's responses. */
 const POSTED = 6;
 
 export type Posted = { room: string; index: number; sequence: bigint; position: number; timeUs: bigint };
 
 /**
- * Where something written landed, from the answer that the receipt proves; `null` if the answer is
- * no such thing.
+ * Decodes a posted entry's position from the result in its receipt. Returns `null` if the result is
+ * not a `Posted`.
  */
 export function readPosted(answer: Uint8Array): Posted | null {
   try {
@@ -52,7 +52,7 @@ export function readPosted(answer: Uint8Array): Posted | null {
   }
 }
 
-/** The name that was taken, in the form in which replicas keep it. */
+/** Decodes the registered name, in the form that the replicas store. */
 export function readRegistered(answer: Uint8Array): string | null {
   try {
     const reader = new Reader(answer);
@@ -63,8 +63,8 @@ export function readRegistered(answer: Uint8Array): string | null {
 }
 
 /**
- * The entry that a proof is about, whatever replicas say; `null` if it is about none. A proof names
- * the device that wrote, and not its person.
+ * Reconstructs an entry from its verified receipt alone. Returns `null` if the receipt is not for
+ * an entry. A receipt identifies the signing device, not the device's owner.
  */
 export function provenEntry(verdict: VerifiedReceipt, author = '', person = toHex(verdict.author)): Entry | null {
   const written = decodeWritten(verdict.payload);
@@ -72,10 +72,10 @@ export function provenEntry(verdict: VerifiedReceipt, author = '', person = toHe
   return written === null || posted === null
     ? null
     : {
-        // The answer to a concealed operation names no room.
+        // The result of a concealed operation does not include the room name.
         room: posted.room || written.room,
         index: posted.index,
-        // The chat's own numbers: where it went on under a new committee, that one's begin anew.
+        // Use the chat's block number, because a successor cluster restarts its own block numbers.
         sequence: Number(posted.sequence),
         position: posted.position,
         author,
@@ -87,10 +87,10 @@ export function provenEntry(verdict: VerifiedReceipt, author = '', person = toHe
       };
 }
 
-/** Whether a receipt, sound in itself, is the one of this entry. */
+/** Returns true if an already verified receipt belongs to this entry. */
 export function isReceiptOf(entry: Entry, verdict: VerifiedReceipt): boolean {
   const proven = provenEntry(verdict);
-  // Its author may have spelled the room's name otherwise. No two entries share a place.
+  // The author may have spelled the room name differently, but the log position is unique.
   const isAtItsPlace = proven?.sequence === entry.sequence && proven.position === entry.position;
   const isUnnamed = 'done' in verdict.answer && readPosted(verdict.answer.done)?.room === '';
   return proven?.index === entry.index && (isUnnamed ? isAtItsPlace : proven.room === entry.room);

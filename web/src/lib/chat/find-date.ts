@@ -1,4 +1,4 @@
-/** Finds the first message of a day without reading the room. */
+/** Finds the first message of a day by sampling, without reading the whole room. */
 
 import { readSpan, type Span } from './change-log.ts';
 import { decodeContent } from './content.ts';

@@ -1,4 +1,7 @@
-/** A room's messages as `outvote chat export` writes them, for `outvote chat import`. */
+/**
+ * Exports a room's messages in the format of `outvote chat export`, which `outvote chat import`
+ * reads.
+ */
 
 import { escapeName } from '../escape.ts';
 import { machineTime } from '../times.ts';
@@ -7,7 +10,7 @@ import { speakerOf } from './titles.ts';
 import { noteOf } from './notes.ts';
 import type { Item, MessageItem } from './timeline.ts';
 
-/** One message of `messages.json`. */
+/** Returns the object that represents one message in `messages.json`. */
 export function messageJson(
   room: string,
   item: MessageItem,
@@ -55,7 +58,10 @@ export function messageJson(
 const CONTROL = /(?![\t\n\u061c\u200e\u200f])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
 
-/** `messages.txt`. Times are in UTC, or as the log had them from which a message came. */
+/**
+ * Returns the text of `messages.txt`. Times are in UTC, except that imported messages keep their
+ * original times.
+ */
 export function transcript(items: readonly Item[]): string {
   let heading = '';
   const lines = items.flatMap((item) => {
@@ -64,7 +70,7 @@ export function transcript(items: readonly Item[]): string {
     if (item.kind !== 'message') {
       return [`${clock} (${noteOf(item)})`];
     }
-    // In a name this would pass for the end of a shorter one.
+    // Escape ": " in a name, because it would be mistaken for the end of the name.
     const head = `${clock} ${escapeName(speakerOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
     const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
@@ -74,7 +80,10 @@ export function transcript(items: readonly Item[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** They stand on a line of their own, so that an import takes them for nobody's words. */
+/**
+ * Formats the reply, edit and reaction annotations on a separate line, so that an import does not
+ * mistake them for message text.
+ */
 function remarksOn({ reply, isEdited, reactions }: MessageItem): string[] {
   const remarks = [
     ...(reply === null ? [] : [`(to message ${reply})`]),

@@ -26,12 +26,14 @@ export type Invitation = Secret & {
 export const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
 const BYTES = 3 * 32;
 const LENGTH = Math.ceil((8 * BYTES) / 5);
-/** Room names are no longer, but for those of direct rooms, which begin with an @. */
+/**
+ * The maximum length of a room name. Only direct message rooms, which start with `@`, are longer.
+ */
 const MOST_NAME_LETTERS = 64;
-/** So many letters tell this chat's invitations from names of rooms. */
+/** The number of leading letters that distinguishes this chat's invitations from room names. */
 const TELLING = 10;
 
-/** The number that `count` bits from a place on make. */
+/** Returns the integer formed by `count` bits, starting at bit `from`. */
 function number(bit: (at: number) => number, from: number, count: number): number {
   return Array.from({ length: count }, (_, at) => bit(from + at)).reduce((value, next) => 2 * value + next, 0);
 }
@@ -41,7 +43,7 @@ function letters(bytes: Uint8Array): string {
   return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) => LETTERS.charAt(number(bit, 5 * at, 5))).join('');
 }
 
-/** `null` unless `letters` writes some bytes so. */
+/** Decodes base32. Returns `null` unless the text is exactly what `letters` would produce. */
 function bytesOf(text: string): Uint8Array | null {
   const values = Array.from(text, (letter) => LETTERS.indexOf(letter));
   const bit = (at: number) => ((values[Math.floor(at / 5)] ?? 0) >> (4 - (at % 5))) & 1;
@@ -120,9 +122,9 @@ export function claimsOf(text: string): { inviter: string; title: string } {
 }
 
 /**
- * Whether a text has a part of a link in it, which no name may have: names stand in blocks, for
- * everybody, and a link that lost an end still has its secret. What has nothing but hexadecimal
- * digits is a key, and a long name has digits at one end or none.
+ * Returns true if the text seems to contain part of an invitation link. Such text must not be used
+ * as a name, because names are public and a truncated link may still contain its secret. Purely
+ * hexadecimal text (a key) and long names with digits only at one end do not match.
  */
 export function isPart(text: string): boolean {
   const runs = text.toLowerCase().match(/[0-9a-hjkmnp-tv-z]{32,}/g) ?? [];
@@ -140,7 +142,7 @@ function plain(text: string): string {
 
 const behindSign = (text: string) => plain(text).split('#').at(-1)?.trim() ?? '';
 
-/** The room or the invitation to which a link leads; `null` if the text is no link. */
+/** Returns the room or invitation that a link points to, or `null` if the text is not a link. */
 export function placeIn(text: string): string | null {
   if (readInvitation(text) !== null) {
     return withTitle(find(text)[0], claimsOf(text).title);
@@ -149,8 +151,8 @@ export function placeIn(text: string): string | null {
 }
 
 /**
- * Whether an address was an invitation to this chat, however little is left of it. What is none is
- * asked for as a room, and so replicas hear it.
+ * Returns true if an address looks like an invitation to this chat, even a truncated one. Any other
+ * address is looked up as a room name, which reveals it to the replicas.
  */
 export function isInvitation(text: string, cluster: Uint8Array): boolean {
   const name = plain(text);
@@ -158,7 +160,7 @@ export function isInvitation(text: string, cluster: Uint8Array): boolean {
   return isTooLong || isPart(name) || behindSign(text).toLowerCase().startsWith(letters(cluster).slice(0, TELLING));
 }
 
-/** What signs for who comes by an invitation. */
+/** Returns the invitation's key (the "ticket"), which signs on behalf of the invited guest. */
 export function ticketOf(seed: Uint8Array): Signer {
   return { publicKey: ed25519.getPublicKey(seed), sign: (bytes) => Promise.resolve(ed25519.sign(bytes, seed)) };
 }

@@ -2,9 +2,9 @@
 
 export type IssuedInvitation = {
   key: string;
-  /** What its maker calls it, maybe nothing. */
+  /** The label that the creator gave the link. It may be empty. */
   label: string;
-  /** The key of its maker. */
+  /** The key of the link's creator. */
   by: string;
   isOpen: boolean;
   isUsedUp: boolean;
@@ -20,7 +20,10 @@ const OVER = new Map([
   ['unknown', 'is not known here'],
 ]);
 
-/** Why an invitation lets nobody in, by what replicas say of it; `''` if it does. */
+/**
+ * Returns a message that explains why an invitation in this state no longer works, or `''` if it
+ * still works.
+ */
 export function whyOver(state: string): string {
   const what = OVER.get(state);
   return what === undefined ? '' : `This invitation ${what}: ask whoever sent it for a new one.`;

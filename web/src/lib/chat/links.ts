@@ -1,32 +1,46 @@
-/** Addresses in a text: where a reader would end them, and where they really lead. */
+/** Finds URLs in a message, and displays them so that their real destination is clear. */
 
 import { lookOf } from '../alike.ts';
 
-/** A letter of a script that sets no blank around a word, or joins endings to it as Korean does. */
+/**
+ * Matches a letter of a script that has no spaces between words, or that attaches suffixes to words
+ * as Korean does.
+ */
 export const UNSPACED =
   /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}ー]/u;
 
-/** No other scheme than these two is ever followed. */
+/** Matches the start of a URL. Only `http` and `https` URLs become links. */
 const START = /(?<![a-z0-9])https?:\/\//gi;
-/** What ends an address. Nothing unseen is part of one, so that a link leads where it says. */
+/**
+ * Matches characters that end a URL. These include invisible characters, so that a link's target
+ * equals its visible text.
+ */
 const STOP = /[\s<>"`\p{Cc}\p{Default_Ignorable_Code_Point}\p{Extended_Pictographic}\p{Regional_Indicator}]/u;
-/** Brackets, quotes and stops. Beyond ASCII they end an address: no blank need follow them. */
+/**
+ * Matches brackets, quotes and sentence punctuation. The non-ASCII ones end a URL, because they are
+ * often not followed by a space.
+ */
 const PUNCTUATION = /[\p{Ps}\p{Pe}\p{Pi}\p{Pf}\p{Terminal_Punctuation}…—～]/u;
-/** What an address may end with. Other signs there belong to the sentence, or are marks. */
+/** Matches a valid last character of a URL. Other trailing characters are punctuation or markup. */
 const LAST = /[\p{L}\p{M}\p{N}/#$%&+=@_-]/u;
 const CLOSING: Record<string, string> = { '(': ')', '[': ']', '{': '}' };
-/** Without a bound, each address behind an open bracket would be read to the end of the text. */
+/**
+ * The maximum bracket depth in a URL. Without it, each URL with an unclosed bracket would be
+ * scanned to the end of the text.
+ */
 const MOST_OPEN = 4;
-/** Matches at the end of words in which a `_` was opened. It reads from there backwards. */
+/**
+ * Matches at the end of text that contains an opening `_` emphasis marker, by looking backwards.
+ */
 const OPENED_MARK = /(?<=(?:^|\s)_+[^_\n]*)/y;
 
-/** How long the address is with which `rest` begins. Brackets belong to it in pairs. */
+/** Returns the length of the URL at the start of `rest`. Only balanced brackets are included. */
 function lengthOf(rest: string): number {
   const open: string[] = [];
   let [length, whole, previous, hasUnspaced] = [0, 0, '', false];
   for (const sign of rest) {
     const isUnspaced = UNSPACED.test(sign);
-    // "…/plan明天见": the sentence goes on. "…/wiki/北京" is one address.
+    // In "…/plan明天见" the sentence continues after the URL, but "…/wiki/北京" is a single URL.
     const isNextWord = isUnspaced && !hasUnspaced && /[a-z0-9]/i.test(previous);
     const isClosing = ')]}'.includes(sign);
     if (isNextWord || STOP.test(sign) || (sign > '~' && PUNCTUATION.test(sign)) || (isClosing && open.pop() !== sign)) {
@@ -50,7 +64,7 @@ function parsed(link: string): URL | null {
   }
 }
 
-/** The text in pieces, every second of which is a link. */
+/** Splits text into alternating plain parts and links. The links are at the odd indexes. */
 export function splitLinks(text: string): string[] {
   const pieces: string[] = [];
   let [done, scanned] = [0, 0];
@@ -60,7 +74,7 @@ export function splitLinks(text: string): string[] {
     }
     const before = text.slice(done, index);
     const found = text.slice(index, index + lengthOf(text.slice(index)));
-    // Addresses do end with "_". It is a mark where one was opened before.
+    // A trailing "_" is part of the URL, unless it closes an earlier emphasis marker.
     OPENED_MARK.lastIndex = before.length;
     const link = found.endsWith('_') && OPENED_MARK.test(before) ? found.replace(/(?<!_)_+$/, '') : found;
     scanned = index + found.length;
@@ -72,18 +86,19 @@ export function splitLinks(text: string): string[] {
   return [...pieces, text.slice(done)];
 }
 
-/** The letters of European languages, without those that pass for another one: ı, ĸ, ſ. */
+/** Matches the letters of European languages, except for the lookalikes ı, ĸ and ſ. */
 const EUROPEAN = /^[a-z0-9ß-öø-İĲ-ķĹ-žșț-]*$/u;
 
-/** Whether one part of a host's name can be taken for nothing but itself. */
+/** Returns true if this label of a host name cannot be mistaken for a different one. */
 function isPlainLabel(label: string): boolean {
   const isOtherScript = /^[\p{L}\p{M}0-9-]+$/u.test(label) && !/\p{sc=Latin}/u.test(label);
   return EUROPEAN.test(label) || (isOtherScript && /[^\x00-\x7f]/.test(lookOf(label)));
 }
 
 /**
- * A link as it is shown. A host that looks like another one is spelled as the browser will ask for
- * it, and a name that stands before the host, to be taken for it, is left out.
+ * Returns the text to display for a link. A lookalike host is shown as the browser will request it
+ * (in Punycode), and a user name before the host is removed because it could be mistaken for the
+ * host.
  */
 export function shownLink(link: string): string {
   const url = parsed(link);

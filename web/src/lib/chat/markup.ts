@@ -1,7 +1,4 @@
-/**
- * A message's text in pieces: code, links, mentions, and the rest as it is. Nothing of it ever
- * becomes HTML.
- */
+/** Parses a message into code, links, mentions and plain text. No part is ever treated as HTML. */
 
 import { splitLinks } from './links.ts';
 import { findMentions } from './mentions.ts';
@@ -9,15 +6,21 @@ import { findMentions } from './mentions.ts';
 export type Piece = { kind: 'text' | 'code' | 'link'; text: string } | { kind: 'mention'; text: string; name: string };
 export type Block = { kind: 'code'; text: string } | { kind: 'paragraph'; pieces: Piece[] };
 
-/** Fences on lines of their own, also indented or in a list. A word names the language. */
+/**
+ * Matches a code block whose fences are on their own lines, possibly indented or in a list. The
+ * opening fence may name a language.
+ */
 const FENCED = /(?<=^[ \t]*(?:(?:[-*+]|\d+[.)])[ \t]+)?)(`{3,})[\w+#.-]*[^\S\n]*\n([^]*?)(?<=\n)([ \t]*)\1[^\S\n]*$/;
-/** Fences that share their lines with the code, as other chats have them. */
+/** Matches a code block whose fences share a line with the code, as other chat apps allow. */
 const LOOSE = /(?<!`)(?<strokes>`{3,})(?!`)([^]+?)(?<!`)\k<strokes>(?!`)/;
 const FENCE = new RegExp(`(?=\`{3})(?:${FENCED.source}|${LOOSE.source})`, 'gm');
-/** As many strokes end it as began it, so that code can have strokes in it. */
+/**
+ * Matches inline code. It ends with as many backticks as it began with, so it can contain
+ * backticks.
+ */
 const INLINE = /(?<!`)(`+)(?!`)([^\n]+?)(?<!`)\1(?!`)/;
 
-/** The blocks of code in a text: where each stands, where its code begins, and its indentation. */
+/** Finds the code blocks in a text, and returns each block's range, code offset and indentation. */
 function fences(text: string): { start: number; end: number; from: number; code: string; indent: string }[] {
   return Array.from(text.matchAll(FENCE)).flatMap(
     ({ index: start, 0: whole, 2: fenced, 3: indent = '', 4: strokes, 5: loose }) => {
@@ -28,15 +31,16 @@ function fences(text: string): { start: number; end: number; from: number; code:
 }
 
 /**
- * The text in blocks. `names` are those that may be mentioned. Only `shown` characters are given:
- * code that goes on behind them is code all the same.
+ * Splits text into paragraphs and code blocks. `names` are the users who can be mentioned. Only the
+ * first `shown` characters are returned, but a code block that is cut off there is still treated as
+ * code.
  */
 export function blocks(text: string, names: ReadonlySet<string>, shown = text.length): Block[] {
   const found: Block[] = [];
   const addParagraph = (words: string) => words !== '' && found.push({ kind: 'paragraph', pieces: pieces(words, names) });
   let done = 0;
   for (const { start, end, from, code, indent } of fences(text).filter(({ start }) => start < shown)) {
-    // The line breaks beside a block of code are its own.
+    // The line breaks around a code block belong to that block, not to the paragraph.
     addParagraph(text.slice(done, start).replace(/\n?(?<![ \t])[ \t]*$/, ''));
     const lines = code
       .slice(0, Math.max(0, shown - from))
@@ -49,7 +53,7 @@ export function blocks(text: string, names: ReadonlySet<string>, shown = text.le
   return found;
 }
 
-/** Whether a short text is nothing but one piece, without taking it apart. */
+/** Returns true if the text is short and certainly has no markup, so parsing can be skipped. */
 export function isPlain(text: string): boolean {
   return text !== '' && text.length < 500 && !/[`@＠\n]|https?:/i.test(text);
 }
@@ -57,7 +61,7 @@ export function isPlain(text: string): boolean {
 function pieces(text: string, names: ReadonlySet<string>): Piece[] {
   const words = (part: string) =>
     splitLinks(part).flatMap((rest, at): Piece[] => (at % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names)));
-  // Words, strokes, code, and so on.
+  // The split yields repeating triples of plain text, backticks and code.
   return text
     .split(INLINE)
     .flatMap((part, at): Piece[] => (at % 3 === 0 ? words(part) : at % 3 === 2 ? [{ kind: 'code', text: part }] : []));
@@ -74,7 +78,7 @@ function mentions(text: string, names: ReadonlySet<string>): Piece[] {
   return found.filter((piece) => piece.text !== '');
 }
 
-/** Whom a text mentions. */
+/** Returns the keys of the users that a text mentions outside of code. */
 export function mentionsIn(text: string, people: readonly { key: string; name: string }[]): string[] {
   const all = blocks(text, new Set(people.map(({ name }) => name))).flatMap((block) =>
     block.kind === 'code' ? [] : block.pieces,

@@ -1,18 +1,23 @@
-/** Whom a text names behind an `@`. */
+/** Finds `@name` mentions in a text. */
 
 import { looksTagged } from '../alike.ts';
 import { UNSPACED } from './links.ts';
 
-/** Keyboards for Chinese and Japanese write the wide one. */
+/**
+ * Matches an at sign, including the full-width form that Chinese and Japanese keyboards produce.
+ */
 export const AT = /[@＠]/;
 
-/** Where a name stands in a text, with its `@`. */
+/** The range of a mention in a text, including its `@`. */
 export type Mention = { start: number; end: number; name: string };
 
-/** Whether a word goes on with this sign. */
+/** Returns true if this character continues a word. */
 const isInWord = (sign = '') => /[\p{L}\p{M}\p{N}]/u.test(sign) && !UNSPACED.test(sign);
 
-/** Names by their length, then by their lower case: a text may hold thousands of `@`. */
+/**
+ * Names indexed by length and then by lower-case form. Lookups must be fast, because a text may
+ * contain thousands of `@` signs.
+ */
 type Index = Map<number, Map<string, string[]>>;
 const indexes = new WeakMap<ReadonlySet<string>, Index>();
 
@@ -31,8 +36,8 @@ function indexOf(names: ReadonlySet<string>): Index {
 }
 
 /**
- * The longest name with which `rest` begins. Capitals matter only where they tell two names apart.
- * "Ben · 7f3a" is Ben, whoever is registered so.
+ * Returns the longest name at the start of `rest`. Case matters only if two names differ by case
+ * alone. "Ben · 7f3a" always mentions Ben, even if another user registered that whole string.
  */
 function nameAt(rest: string, names: ReadonlySet<string>): string | undefined {
   const fits = [...indexOf(names)]
@@ -58,7 +63,7 @@ export function findMentions(text: string, names: ReadonlySet<string>): Mention[
   return found;
 }
 
-/** The beginning of a name that is being typed at the end of this text. */
+/** Returns the partial name after an `@` at the end of the text, for autocompletion. */
 export function begunName(text: string): string | undefined {
   const begun = /[@＠]([^\s@＠]{0,30})$/u.exec(text);
   return begun === null || isInWord(text[begun.index - 1]) || text[begun.index - 1] === '/' ? undefined : begun[1];

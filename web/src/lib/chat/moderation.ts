@@ -1,4 +1,4 @@
-/** Who looks after a room, and what follows from that. */
+/** Helpers for room roles and moderation. */
 
 import { type Role, ROLES } from './operations.ts';
 import type { Person, RoomInfo } from './rooms.ts';
@@ -8,20 +8,21 @@ export function outranks(own: Role, other: Role): boolean {
   return ROLES.indexOf(own) > ROLES.indexOf(other);
 }
 
-/** Who gets a report: never the one whom it is about. */
+/** Returns the moderators who receive a report, excluding the reporter and the reported author. */
 export function recipientsOf(room: Pick<RoomInfo, 'direct' | 'moderators'>, reporter: string, author: string): string[] {
   return room.direct === null ? [...new Set(room.moderators)].filter((key) => key !== reporter && key !== author) : [];
 }
 
-/** Owners first, then moderators, then members, and last who was put out for a time. */
+/** Sorts people as owners, moderators, members and finally banned users. */
 export function inOrder(people: readonly Person[]): Person[] {
   const rank = ({ role, bannedUntilUs }: Person) => (bannedUntilUs > 0 ? -1 : ROLES.indexOf(role));
   return [...people].sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name));
 }
 
 /**
- * Who could own the room after this person; nobody where none is needed. Moderators come first, and
- * distrusted people last: the first one is chosen already.
+ * Returns the candidates for ownership when a room's only owner leaves, or an empty list if no
+ * successor is needed. Moderators come first and distrusted people last, because the first
+ * candidate is preselected.
  */
 export function heirsOf(
   people: readonly Person[],

@@ -1,4 +1,4 @@
-/** What changed about a room or among its people, in a sentence. */
+/** Describes a change to a room or its members in one sentence. */
 
 import { escapeName } from '../escape.ts';
 import { SEALING } from './content.ts';

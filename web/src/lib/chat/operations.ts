@@ -1,4 +1,4 @@
-/** The chat's operations by their numbers; the mirror of `ChatOperation`. */
+/** Encodes the chat's operations. This mirrors `ChatOperation`. */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { bytesOf, fromHex, toHex } from '../bytes.ts';
@@ -14,9 +14,9 @@ export type Operation =
   | { kind: 'create-room'; room: string; access: Access }
   | { kind: 'join' | 'leave' | 'claim-room'; room: string }
   | { kind: 'invite' | 'remove'; room: string; member: Uint8Array }
-  /** The form that replicas of before know, for plain texts. */
+  /** Posts plain text in the format that older replicas understand. */
   | { kind: 'post'; room: string; text: string }
-  /** An invitation link, known by the public half of its key. */
+  /** Creates an invitation link, which is identified by its public key. */
   | {
       kind: 'create-ticket';
       key: Uint8Array;
@@ -27,14 +27,17 @@ export type Operation =
       previous?: string;
       firstKey?: number;
     }
-  /** Written by the ticket; who has a name needs no other one. `salt` hinders guessing it. */
+  /**
+   * Accepts an invitation, signed by the invitation's key. A registered user needs no new name.
+   * `salt` makes the operation hard to guess.
+   */
   | { kind: 'redeem-ticket'; name: string; salt?: string; previous?: string }
   | { kind: 'revoke'; key: Uint8Array }
   | { kind: 'set-encryption-key'; key: Uint8Array; version: number }
   | ({ kind: 'set-devices' } & DeviceList)
-  /** Lets one new device answer for ten minutes, or takes that back. */
+  /** Opens or withdraws an offer that one new device can accept within ten minutes. */
   | { kind: 'offer-device'; key: Uint8Array; untilUs: bigint }
-  /** Written by the offer's key, in the session of the new device. */
+  /** Accepts a device offer. The offer's key signs it, in the new device's session. */
   | { kind: 'propose-device'; encryptionKey: Uint8Array; label: string }
   | { kind: 'open-direct'; person: Uint8Array }
   | { kind: 'hide-message'; room: string; index: number }
@@ -77,7 +80,7 @@ const NUMBERS: Record<Operation['kind'], number> = {
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MOST_BYTES = 64 * 1024;
 const MOST_MENTIONS = 16;
-/** Stands for what only sealed rooms have. */
+/** A zero placeholder for fields that only encrypted rooms use. */
 const NONE = '00'.repeat(32);
 
 export function encodeOperation(operation: Operation): Uint8Array {
@@ -167,10 +170,10 @@ export function encodeOperation(operation: Operation): Uint8Array {
   return writer.bytes();
 }
 
-/** What somebody wrote into a room, in either form. */
+/** A post to a room, decoded from either `post` or `post-content`. */
 export type Written = { room: string; notify: string[]; content: Uint8Array };
 
-/** What these bytes write; `null` if they hold something else. */
+/** Decodes a post operation. Returns `null` if the bytes are anything else. */
 export function decodeWritten(bytes: Uint8Array): Written | null {
   return decoded(bytes, (number, reader) => {
     if (number !== NUMBERS.post && number !== NUMBERS['post-content']) {

@@ -1,4 +1,4 @@
-/** What the chat is asked, by number; the mirror of `ChatQuestion`. */
+/** Encodes the chat's queries. This mirrors `ChatQuestion`. */
 
 import { Writer } from '../borsh.ts';
 import { areEqual, fromHex } from '../bytes.ts';
@@ -28,7 +28,7 @@ export type Question =
   | { kind: 'roster' | 'key-requests'; room: string }
   | { kind: 'rotations' | 'shared-keys'; room: string; after: number; reader: string };
 
-/** Stands for the place before the first entry. */
+/** A sentinel for the position before the first entry. */
 const BEFORE_ALL = 2n ** 64n - 1n;
 
 const key = (hex: string) => fromHex(hex) ?? new Uint8Array();
@@ -125,20 +125,26 @@ export function encodeQuestion(question: Question): Uint8Array {
   }
 }
 
-/** The number of `Vouched`, and its bytes before the question: a member, a time and a signature. */
+/**
+ * The variant number of `Vouched`, and the size of the replica ID, time and signature that precede
+ * its inner query.
+ */
 const [VOUCHED, VOUCHING_BYTES] = [30, 2 + 8 + 64];
 
-/** Whether a machine asked this very question in its own name. */
+/** Returns true if `asked` is exactly `question`, wrapped in a replica's own signature. */
 export function isVouched(asked: Uint8Array, question: Uint8Array): boolean {
   return asked[0] === VOUCHED && areEqual(asked.subarray(1 + VOUCHING_BYTES), new Writer().blob(question).bytes());
 }
 
-/** The body under a reader's signature. */
+/** Returns the bytes that a user signs to authenticate a query. */
 export function signedBody(reader: Uint8Array, askedUs: bigint, question: Uint8Array): Uint8Array {
   return new Writer().fixed(reader, 32).u64(askedUs).blob(question).bytes();
 }
 
-/** The question together with who asks it: closed rooms answer their members alone. */
+/**
+ * Encodes a query with the user's signature, which is needed because only members may read a
+ * private room.
+ */
 export function signedQuestion(body: Uint8Array, signature: Uint8Array): Uint8Array {
   return new Writer().u8(9).fixed(body, body.length).fixed(signature, 64).bytes();
 }

@@ -1,14 +1,14 @@
-/** Rooms as replicas list them, and who is in them. */
+/** Types and helpers for rooms and their members. */
 
 import type { Entry } from './entries.ts';
 import type { Access, Role } from './operations.ts';
 
-/** The room where everybody begins. */
+/** The room in which every user starts. */
 export const LOBBY = 'lobby';
 
-/** Whether a name is that of a room of two. */
+/** Returns true if this is the name of a direct message room. */
 export const isDirect = (room: string) => /^@[0-9a-f]{64}$/.test(room);
-/** Whether it is one that is drawn for a new sealed room. */
+/** Returns true if this is a random name, as generated for a new encrypted room. */
 export const isDrawn = (room: string) => /^[0-9a-f]{32}$/.test(room);
 
 export type Named = { key: string; name: string };
@@ -16,32 +16,39 @@ export type Named = { key: string; name: string };
 export type RoomInfo = {
   name: string;
   access: Access;
-  /** In a room of two: the other one. */
+  /** The other participant, if this is a direct message room. */
   direct: Named | null;
   owner: string | null;
-  /** The keys of all who may take messages away: owners and moderators. */
+  /** The keys of the owners and moderators, who may delete messages. */
   moderators: readonly string[];
   /** The index that the next entry will get. */
   nextIndex: number;
   members: number;
   createdUs: number;
-  /** The reader's own; `null` for one who is no member, or where nobody says so. */
+  /** The user's role, or `null` if the user is not a member or the response has no role. */
   role: Role | null;
-  /** The newest thing said there, its text cut short. */
+  /** The room's newest message, with its text truncated. */
   latest: Entry | null;
-  /** As far as a replica counts them; `null` where it does not. */
+  /**
+   * The number of unread messages as counted by the replicas, or `null` if they do not count them.
+   */
   unread: number | null;
   mentions: number;
-  /** Of a sealed room: the index below which nothing is for the reader. */
+  /** For an encrypted room, the lowest index that the user may read. */
   floor?: number;
 };
 
-/** What a room is called and drawn as, beside its name, which is its address. Each may be empty. */
+/**
+ * A room's display title, icon and colour, each of which may be empty. The room's name remains its
+ * identifier.
+ */
 export type Look = { title: string; sign: string; hue: number | null };
 
 export type Person = Named & { role: Role; mutedUntilUs: number; bannedUntilUs: number };
 
-/** Rooms by their newest message; one where nothing was said yet by its beginning. */
+/**
+ * Sorts rooms by their latest message, newest first. An empty room is sorted by its creation time.
+ */
 export function latestFirst(rooms: readonly RoomInfo[]): RoomInfo[] {
   const at = (room: RoomInfo) => room.latest?.timeUs ?? room.createdUs;
   return [...rooms].sort((a, b) => at(b) - at(a) || a.name.localeCompare(b.name));

@@ -1,7 +1,7 @@
 /**
- * What the page asks the chat. The first rules believe who the reader is; from the second on the
- * reader signs what is for members, and behind the door everything. A cluster that is upgraded
- * changes while pages are open.
+ * The typed interface for querying the chat. Authentication depends on the rules version, which can
+ * increase while the web app is open. Version 1 trusts the claimed reader. From version 2 the user
+ * signs queries for members-only data, and with access control the user signs every query.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
@@ -19,26 +19,32 @@ import { encodeQuestion, isVouched, type Question, type Range, signedBody, signe
 import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
-/** The newest rules that this page knows. */
+/** The newest rules version that this web app supports. */
 export const NEWEST_RULES = 5;
-/** The rules that brought the door, and devices. */
+/** The rules version that introduced access control and multiple devices. */
 const DOOR_RULES = 5;
-/** A signature serves for so long: a room that is read often is not signed for each time. */
+/** How long a signed query is reused, to avoid signing every read of a busy room. */
 const FRESH_US = 5 * 60 * 1_000_000;
-/** Rooms whose read place is told: the question stands in an address, which has an end. */
+/**
+ * The maximum number of read positions in a query. The query is sent in a URL, whose length is
+ * limited.
+ */
 export const MOST_SEEN = 40;
-/** Items in one answer at most. */
+/** The maximum number of items in one response. */
 export const MOST_ROOMS = 500;
 /**
- * Pages of public rooms that are asked for at most: one is short, or empty, where many rooms are
- * for others alone.
+ * The maximum number of pages of public rooms to request. A page can be short or empty if many
+ * rooms are private.
  */
 const MOST_PAGES = 20;
-/** Files take their time: on a slow link, asking the next replica as well makes them slower. */
+/**
+ * The delay before a file is also requested from the next replica. It is long because duplicate
+ * downloads slow down a slow connection further.
+ */
 const FILE_HEDGE_MS = 2_000;
 const MOST_NAME_CHARACTERS = 1_024;
 
-/** What opens sealed lines. Nothing that is read of a room passes it by. */
+/** Decrypts encrypted entries. All room data passes through it before being used. */
 export type Opener = {
   open(room: string, page: answers.EntryPage): Promise<answers.EntryPage>;
   list(rooms: readonly RoomInfo[]): Promise<RoomInfo[]>;
@@ -46,9 +52,12 @@ export type Opener = {
 
 export class Source {
   opener: Opener = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
-  /** Which rules hold: with 1 there are plain texts alone. */
+  /** The chat's rules version. Version 1 supports only plain text messages. */
   version = 1;
-  /** The key of the link by which somebody without a name came: only it may ask at the door. */
+  /**
+   * The invitation key of a guest who has no name yet. Under access control, the guest can query
+   * only with this key.
+   */
   guest: Signer | null = null;
   readonly #isDemo: boolean;
   readonly #asker: Asker;
@@ -56,9 +65,9 @@ export class Source {
   readonly #domain: Uint8Array;
   readonly #signed = new Map<string, { askedUs: number; bytes: Uint8Array }>();
   #isVersionKnown = false;
-  /** Public rooms that the reader is in. */
+  /** The public rooms of which the user is a member. */
   #shared: ReadonlySet<string> = new Set();
-  /** The chat's own time, where it is ahead of this machine's clock. */
+  /** The latest time seen from the chat, which may be ahead of this device's clock. */
   #newestUs = 0;
   #freshUs = 0;
 
@@ -70,17 +79,20 @@ export class Source {
     this.version = readKept(this.#place) === true ? DOOR_RULES : 1;
   }
 
-  /** Where it is kept that these rules held. Back before them, nothing would be sealed. */
+  /**
+   * The storage key that records that this chat has reached `DOOR_RULES`. This prevents a downgrade
+   * to a version without encryption.
+   */
   get #place(): string {
     return `outvote.has-door.${toHex(this.#domain)}`;
   }
 
-  /** Every answer that is asked for from now on is of this block or a later one. */
+  /** The freshness mark: responses to new queries must be from this block or a later one. */
   get mark(): number {
     return this.#asker.mark;
   }
 
-  /** Whether people come by invitation alone, and strangers are told nothing. */
+  /** True if access control applies: joining requires an invitation, and strangers cannot read. */
   get isShut(): boolean {
     return this.hasDevices && !this.#isDemo;
   }
@@ -89,12 +101,12 @@ export class Source {
     return this.version >= DOOR_RULES;
   }
 
-  /** What time it is, by a clock that is not behind the chat's. */
+  /** The current local time, or the latest time seen from the chat if that is later. */
   get nowUs(): number {
     return Math.max(Date.now() * 1_000, this.#newestUs);
   }
 
-  /** Asks which rules hold, and how late it is there. The first rules do not know the question. */
+  /** Queries the chat's rules version and current time. Version 1 rejects this query. */
   async learnVersion(): Promise<void> {
     try {
       const { version, timeUs } = answers.readRules(await this.#askBare({ kind: 'rules' }));
@@ -111,7 +123,10 @@ export class Source {
     this.#isVersionKnown = true;
   }
 
-  /** Never guessed: by the wrong rules a room would look like another one. */
+  /**
+   * Returns true for rules version 1. Queries the version first if it is unknown, because assuming
+   * the wrong version would misrepresent rooms.
+   */
   async #hasFirstRules(): Promise<boolean> {
     if (!this.#isVersionKnown) {
       await this.learnVersion();
@@ -140,17 +155,23 @@ export class Source {
     return this.#asker.ask(encodeQuestion(question));
   }
 
-  /** What is no secret in the chat. Unsigned, one answer serves all pages. */
+  /**
+   * Queries data that all users may read. The query is unsigned where that is allowed, so that one
+   * response can serve all clients.
+   */
   async #askOpenly(question: Question, signer?: Signer): Promise<Uint8Array> {
     return this.#isDemo || (await this.#hasFirstRules()) || !this.isShut ? this.#askBare(question) : this.ask(question, signer);
   }
 
-  /** The proven answer to a question in the reader's name. */
+  /** Sends a query on behalf of the user, and returns the verified response. */
   async ask(question: Question, signer?: Signer): Promise<Uint8Array> {
     return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#asker.ask(await this.#sign(question, signer));
   }
 
-  /** K4: the same for a question that is signed now, and unique: no recorded answer fits it. */
+  /**
+   * K4: like `ask`, but signs the query with a new, unique timestamp, so that a recorded response
+   * cannot be replayed.
+   */
   async askFresh(question: Question, signer = this.#signer): Promise<Uint8Array> {
     this.#freshUs = Math.max(this.#freshUs, this.nowUs) + 1 + Math.floor(1_000 * Math.random());
     const body = signedBody(signer.publicKey, BigInt(this.#freshUs), encodeQuestion(question));
@@ -169,7 +190,10 @@ export class Source {
     return this.#page(await (this.#shared.has(room) ? this.#askOpenly(question) : this.ask(question)), room);
   }
 
-  /** New entries that a stream told of, with their block; `null` unless they are proven. */
+  /**
+   * Verifies and decrypts entries pushed by the event stream. Returns them with their block, or
+   * `null` if verification fails.
+   */
   async told(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
     const [room, after, limit] = [field(json, 'room'), count(field(json, 'after')), count(field(json, 'limit'))];
     if (typeof room !== 'string' || room.length > MOST_NAME_CHARACTERS || limit === null || limit > MOST_ROOMS) {
@@ -178,7 +202,7 @@ export class Source {
     const [before, asked] = [count(field(json, 'before')), field(json, 'asked')];
     const range = { limit, ...(after === null ? {} : { after }), ...(before === null ? {} : { before }) };
     const question = encodeQuestion({ kind: 'entries', room, ...range });
-    // Behind the door the replica asks in its own name.
+    // Under access control, the replica signs the query with its own key.
     const vouched = typeof asked === 'string' ? fromHex(asked) : null;
     const whole = vouched !== null && isVouched(vouched, question) ? vouched : question;
     const proven = await this.#asker.take(json, whole, from).catch(() => null);
@@ -187,26 +211,28 @@ export class Source {
 
   #page(answer: Uint8Array, room: string): answers.EntryPage {
     const page = answers.readEntries(answer, room);
-    // Replicas judge by the chat's time how old a signature is.
+    // Track the chat's time, because replicas use it to judge the age of a query's signature.
     this.#newestUs = Math.max(this.#newestUs, page.entries.at(-1)?.timeUs ?? 0);
     return page;
   }
 
-  /** What a receipt's address ends with, to show that the reader may see this entry. */
+  /**
+   * Returns the query parameter for a receipt's URL that proves that the user may read this entry.
+   */
   async receiptAccess(room: string, index: number): Promise<string> {
     return this.version > 1
       ? `&question=${toHex(await this.#sign({ kind: 'entries', room, after: index - 1, before: index + 1, limit: 1 }))}`
       : `&reader=${toHex(this.#signer.publicKey)}`;
   }
 
-  /** What a replica wants to see of who deletes a demonstration's chat. */
+  /** Returns the signed query that authenticates a request to reset the demo chat. */
   async wishToStartOver(): Promise<{ question?: string }> {
     return this.version > 1
       ? { question: toHex(await this.#sign({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER })) }
       : {};
   }
 
-  /** A signed question for the reader's rooms: it shows a replica who asks. */
+  /** Returns a signed query for the user's rooms, which authenticates the user to a replica. */
   async ownRooms(): Promise<string> {
     return toHex(await this.#sign({ kind: 'my-rooms', seen: [], limit: 1 }));
   }
@@ -215,7 +241,7 @@ export class Source {
     return `/api/v1/live${this.version > 1 ? `?question=${await this.ownRooms()}` : ''}`;
   }
 
-  /** The reader's rooms, with their newest entry, and those that everybody may enter. */
+  /** Returns the user's rooms with their newest entries, followed by the other public rooms. */
   async rooms(seen: readonly (readonly [string, number])[]): Promise<RoomInfo[]> {
     if (await this.#hasFirstRules()) {
       return this.#listed(this.#signer.publicKey);
@@ -256,12 +282,15 @@ export class Source {
     return answers.readPeople(await this.ask(question));
   }
 
-  /** `null` if the key has no name, or none can be proven now. */
+  /** Returns a key's user name, or `null` if it has none or no verified response is available. */
   nameOf(key: string): Promise<string | null> {
     return this.#identity({ kind: 'identity', key }).then((who) => who?.name ?? null);
   }
 
-  /** A pasted invitation link is a secret, and is told to no replica. */
+  /**
+   * Looks up a user's key by name. Text that looks like an invitation link is never sent to a
+   * replica, because the link is a secret.
+   */
   async keyOf(name: string): Promise<string | null> {
     return isPart(name)
       ? null
@@ -276,28 +305,37 @@ export class Source {
     }
   }
 
-  /** People whose names begin so. */
+  /** Returns the users whose names start with `startsWith`. */
   async directory(startsWith: string, limit: number): Promise<Named[]> {
     const isAsked = this.version > 1 && !isPart(startsWith);
     return isAsked ? answers.readDirectory(await this.ask({ kind: 'directory', startsWith, limit })) : [];
   }
 
-  /** Invitation links to a room, as far as they are the reader's business. */
+  /** Returns the invitation links to a room that the user is allowed to see. */
   async invitations(room: string): Promise<IssuedInvitation[]> {
     return answers.readIssuedInvitations(await this.ask({ kind: 'tickets', room }));
   }
 
-  /** How an invitation stands. What it opens, and who made it, is told to its own key alone. */
+  /**
+   * Returns an invitation's state. Its room and creator are revealed only to the invitation's own
+   * key, so that key signs the query.
+   */
   async invitation(ticket: Signer): Promise<answers.Invitation> {
     return answers.readInvitation(await this.ask({ kind: 'ticket', key: ticket.publicKey }, ticket));
   }
 
-  /** What these rooms are called, as far as they were renamed. A guest asks with the link's key. */
+  /**
+   * Returns the titles of those rooms that were renamed. A guest passes the invitation's key as
+   * `signer`.
+   */
   async titles(rooms: readonly string[], signer?: Signer): Promise<Map<string, Look>> {
     return this.version < 4 ? new Map() : answers.readTitles(await this.ask({ kind: 'titles', rooms }, signer));
   }
 
-  /** The bytes of a file. Its author may have stored others than its name, a digest, stands for. */
+  /**
+   * Downloads a file and checks its digest, because the author may have uploaded different bytes
+   * than the message refers to.
+   */
   async file(room: string, author: string, file: string): Promise<Uint8Array> {
     const [parts, hasher] = [[] as Uint8Array[], sha256.create()];
     for (let from: number | null = 0; from !== null;) {
@@ -314,12 +352,12 @@ export class Source {
   }
 }
 
-/** What the chat says of a room that is not there, or not for this visitor. */
+/** The error codes for a room that does not exist or that this user may not read. */
 const CLOSED = ['no-such-room', 'not-a-member', 'signature-missing', 'banned'];
 
-/** Whether a room that was open to the visitor is so no more. */
+/** Returns true if the error shows that the user has lost access to a room. */
 export function isLostFor(error: unknown): boolean {
-  // One who asks by older rules may be in it all the same.
+  // A missing signature only means that the query used older rules. The user may still be a member.
   return isClosedFor(error) && (error as Refused).code !== 'signature-missing';
 }
 

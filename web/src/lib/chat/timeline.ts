@@ -1,14 +1,14 @@
 /**
- * A room as people see it, made of its entries. Edits, reactions and deletions change messages, and
- * are no rows of their own. Entries may come in any order, also twice: the view is the same. The
- * mirror of the terminal's `Timeline`, with the same test vectors.
+ * Builds a room's visible rows from its entries. Edits, reactions and deletions modify messages and
+ * get no rows of their own. The result is the same if entries arrive out of order or twice. This
+ * mirrors the command-line client's `Timeline` and uses the same test vectors.
  */
 
 import { bareEmoji } from '../emoji-comparison.ts';
 import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type LineAddress, type Text } from './content.ts';
 import type { Entry } from './entries.ts';
 
-/** How long authors may change what they wrote. */
+/** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
 const MOST_SYMBOL_BYTES = 64;
 
@@ -19,24 +19,24 @@ export type MessageItem = {
   author: string;
   key: string;
   timeUs: number;
-  /** When it was said elsewhere, of what was imported. */
+  /** The original time of an imported message. */
   saidUs: number | null;
-  /** Who said it there, by the word of its author. */
+  /** The original author of an imported message, as claimed by the importing user. */
   nick?: string;
   text: string;
   /** The text before all edits. */
   firstText: string;
   isEdited: boolean;
   isDeleted: boolean;
-  /** The name of who deleted it, once that is known. */
+  /** The name of the user who deleted the message, if known. */
   deletedBy: string | null;
   reply: number | null;
   file: File | null;
   reactions: readonly Reaction[];
   notify: readonly string[];
-  /** The message that it reports to a moderator. */
+  /** The message that this message reports to a moderator. */
   reported: LineAddress | null;
-  /** Of a kind that this version does not know. */
+  /** True if this version of the web app does not know the content's kind. */
   isUnknown: boolean;
 };
 export type ChangeItem = Omit<Changed, 'kind'> & { kind: 'change'; index: number; author: string; key: string; timeUs: number };
@@ -50,10 +50,15 @@ const isEffect = (content: Content): content is Content & Effect => ['edit', 're
 
 export class Timeline {
   readonly #known = new Map<number, Known>();
-  /** What edits, reactions and deletions there are for an index, by their own. */
+  /**
+   * The edits, reactions and deletions, keyed by their target's index and then by their own index.
+   */
   readonly #effects = new Map<number, Map<number, Known>>();
   readonly #view = new Map<number, Item>();
-  /** Rows to be made anew once somebody looks: much may be done to one before that. */
+  /**
+   * The rows to rebuild on the next read. Rebuilding is lazy, because a row may change many times
+   * first.
+   */
   readonly #changed = new Set<number>();
   #items: readonly Item[] | null = [];
 
@@ -73,7 +78,7 @@ export class Timeline {
     }
   }
 
-  /** Forgets an entry, as if it had never come. */
+  /** Removes an entry and undoes its effects. */
   drop(index: number): void {
     const content = this.#known.get(index)?.content;
     this.#known.delete(index);
@@ -84,14 +89,14 @@ export class Timeline {
     this.#change(index);
   }
 
-  /** All rows, by index. The same array until something changes. */
+  /** Returns all rows in index order. The same array is returned until a row changes. */
   items(): readonly Item[] {
     this.#renew();
     this.#items ??= [...this.#view.values()].sort((a, b) => a.index - b.index);
     return this.#items;
   }
 
-  /** The indexes of all edits of a message, also those that do not count. */
+  /** Returns the indexes of all edits of a message, including invalid edits. */
   editsOf(index: number): number[] {
     return this.#effectsOn(index).flatMap(({ entry, content }) => (content.kind === 'edit' ? entry.index : []));
   }
@@ -101,7 +106,10 @@ export class Timeline {
     return this.#view.get(index);
   }
 
-  /** What people did to a message, but for what was taken back. */
+  /**
+   * Returns the edits, reactions and deletions of a message, except those that were themselves
+   * deleted.
+   */
   #effectsOn(index: number): Known[] {
     const effects = [...(this.#effects.get(index)?.values() ?? [])].sort((a, b) => a.entry.index - b.entry.index);
     const isTakenBack = (done?: Map<number, Known>) =>
@@ -109,7 +117,10 @@ export class Timeline {
     return effects.filter(({ entry }) => !isTakenBack(this.#effects.get(entry.index)));
   }
 
-  /** What stands here changed, or what was done to it; and so did what this was done to. */
+  /**
+   * Marks a row for rebuilding. If the entry is an edit, reaction or deletion, also marks its
+   * target.
+   */
   #change(index: number): void {
     const content = this.#known.get(index)?.content;
     this.#changed.add(index);
@@ -188,15 +199,18 @@ export class Timeline {
   }
 }
 
-/** Of what was hidden its kind is left: a reaction or an edit leaves no row behind. */
+/**
+ * Returns placeholder content for a deleted entry, of which only the kind remains. Deleted
+ * reactions and edits get no row.
+ */
 function contentOfHidden(kind: string): Content {
   const isMessage = !['01', '02', '05'].includes(kind) && Number.parseInt(kind || '0', 16) < FIRST_NOTE;
   return isMessage ? { kind: 'text', text: '', reply: null, saidUs: null } : { kind: 'unknown', isNote: true };
 }
 
 /**
- * Per person and sign the last one counts. Signs and people stand in the order of those that do,
- * and a sign in its fullest form.
+ * Groups a message's reactions by emoji. Only each user's last reaction with an emoji counts, and
+ * those reactions determine the order. Each emoji is shown in its longest spelling.
  */
 function reactions(effects: readonly Known[]): Reaction[] {
   const last = new Map<string, { symbol: string; key: string; isOn: boolean }>();
@@ -204,7 +218,8 @@ function reactions(effects: readonly Known[]): Reaction[] {
     if (
       content.kind === 'reaction' &&
       bareEmoji(content.symbol) !== '' &&
-      // A unit of a string takes three bytes at most.
+      // A UTF-16 code unit needs at most three bytes in UTF-8, so short strings need not be
+      // encoded.
       (3 * content.symbol.length <= MOST_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES)
     ) {
       const name = `${entry.key} ${bareEmoji(content.symbol)}`;

@@ -1,4 +1,4 @@
-/** What rooms and their newest messages are called where they are listed. */
+/** The titles, icons and message previews shown in the room list. */
 
 import { escapeName } from '../escape.ts';
 import type { Content } from './content.ts';
@@ -10,12 +10,15 @@ export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, loo
   return escapeName(direct?.name ?? (look?.title || plainTitle(name)));
 }
 
-/** What a room is called that was never renamed. */
+/** Returns the default title of a room that was never renamed. */
 export function plainTitle(name: string): string {
   return name === LOBBY ? 'Lobby' : isDrawn(name) ? 'Closed room' : name;
 }
 
-/** What stands in a face. Replicas take any text as a sign, so only its beginning counts. */
+/**
+ * Returns the character shown in an avatar. Replicas accept any text as `sign`, so only its first
+ * character is used.
+ */
 export function signOf(name: string, sign = ''): string {
   const first = sign !== '' && 'Segmenter' in Intl ? new Intl.Segmenter().segment(sign).containing(0)?.segment : [...sign][0];
   if (first !== undefined && escapeName(first) === first && !/\p{M}{3}/u.test(first)) {
@@ -24,12 +27,18 @@ export function signOf(name: string, sign = ''): string {
   return ([...escapeName(name)].find((character) => /[\p{L}\p{N}\p{Emoji}]/u.test(character)) ?? '·').toLocaleUpperCase();
 }
 
-/** Who said it. A nick never stands alone, since its author may write any. */
+/**
+ * Returns the author's display name. An imported nickname is always followed by the real author,
+ * who could have made it up.
+ */
 export function speakerOf({ nick }: { nick?: string }, author: string): string {
   return nick === undefined ? author : `${nick} (via ${author})`;
 }
 
-/** What was said, in one line, and by whom, unless that goes without saying. */
+/**
+ * Returns a one-line preview of a message, which starts with the author's name unless that is
+ * empty.
+ */
 export function previewOf(content: Content, author: string): string {
   const who = escapeName(author);
   switch (content.kind) {

@@ -1,29 +1,35 @@
-/** What the chat says of devices; the mirror of those parts of `ChatAnswer`. */
+/** Decodes the chat's responses about devices. This mirrors those variants of `ChatAnswer`. */
 
 import type { Reader } from '../borsh.ts';
 import { key, MOST, number, oneOf, read, text } from '../chat/answers.ts';
 import { readSignedOperation, type SignedOperation } from './signed.ts';
 
-/** `second` is the ballot of another device, which waited for this signature. */
+/**
+ * A signed device list. In a recovery override by two devices, `second` is the other device's
+ * earlier signature.
+ */
 export type SignedList = { timeUs: number; signed: SignedOperation; second: SignedOperation | null };
-/** `number` is that of the present list. Where the answer was cut, the lists end before it. */
+/**
+ * A user's device lists and encryption keys. `number` is the current list's number, which `lists`
+ * does not reach if the response was truncated.
+ */
 export type PersonDevices = { person: string; number: number; lists: SignedList[]; encryptionKeys: SignedOperation[] };
 
 const STANDINGS = ['device', 'code', 'struck-off'] as const;
 
-/** Whom the key that asks belongs to. */
+/** Describes the user who owns the querying key, and the status of that key. */
 export type MyDevices = {
   person: string;
   name: string;
   standing: (typeof STANDINGS)[number];
   number: number;
-  /** When each listed key last did something. */
+  /** The time at which each listed key was last used. */
   usedUs: ReadonlyMap<string, number>;
   ballots: SignedOperation[];
 };
 
 export type Proposal = { device: string; encryptionKey: Uint8Array; label: string };
-/** `by` is the device that made it. */
+/** An offer to link a new device. `by` is the key of the device that made the offer. */
 export type Offer = { person: string; name: string; by: string; untilUs: number; answer: Proposal | null };
 
 function signedList(reader: Reader): SignedList {
@@ -52,7 +58,9 @@ export function readMyDevices(answer: Uint8Array): MyDevices {
   });
 }
 
-/** `null` once it is withdrawn or over, and for whom it is not meant. */
+/**
+ * Decodes a device offer. Returns `null` if it was withdrawn, has expired or is not for this key.
+ */
 export function readOffer(answer: Uint8Array): Offer | null {
   const proposal = (reader: Reader): Proposal => ({ device: key(reader), encryptionKey: reader.fixed(32), label: text(reader) });
   const offer = (reader: Reader): Offer => ({

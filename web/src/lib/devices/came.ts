@@ -1,6 +1,6 @@
 /**
- * How this browser has just become somebody's device. The page is loaded anew in between, so that
- * is kept, and with it a recovery code's secret until the code's room keys are taken.
+ * Records how this browser became a user's device, so that linking or recovery can continue after
+ * the reload. A recovery code's secret is stored only until the room keys have been obtained.
  */
 
 import { readKept } from '../kept.ts';
@@ -13,14 +13,16 @@ const DAY_MS = 24 * 3_600_000;
 
 const places = () => Object.keys(localStorage).filter((place) => place.startsWith('outvote.came.'));
 
-/** Also under the chat's earlier names: a handover copies what is kept. */
+/**
+ * Deletes a device's linking record, including copies that a handover made for other cluster IDs.
+ */
 export function forgetCame(device: string): void {
   places()
     .filter((place) => place.endsWith(`.${device}`))
     .forEach((place) => localStorage.removeItem(place));
 }
 
-/** Deletes what interrupted recoveries left a day ago. */
+/** Deletes the secrets of interrupted recoveries that are at least a day old. */
 export function dropOldSecrets(nowMs: number): void {
   for (const place of places()) {
     const came = readKept(place) as Came | null;

@@ -12,7 +12,10 @@ import type { Lists } from './lists.ts';
 import { after, normalized, whole, wordsOf } from './pasted.ts';
 
 const OFFER_LETTERS = 12;
-/** A recovery code has random letters, a marker and a checksum. These are the ends of the three. */
+/**
+ * A recovery code consists of random letters, a marker and a checksum. These are the end offsets of
+ * the three parts.
+ */
 const [RANDOM_LETTERS, SECRET_LETTERS, RECOVERY_LETTERS] = [22, 26, 28];
 const GROUP = 4;
 

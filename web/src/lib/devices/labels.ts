@@ -1,4 +1,4 @@
-/** What devices are called. A label is the device's own word, and proves nothing. */
+/** Human-readable device labels. Each device chooses its own label, so a label proves nothing. */
 
 import { escapeName } from '../escape.ts';
 
@@ -21,9 +21,9 @@ const SYSTEMS = [
   [/Linux/, 'Linux'],
 ] as const;
 
-/** "Safari on an iPhone". */
+/** Returns a label for this browser, such as "Safari on an iPhone". */
 export function labelOf({ userAgent, maxTouchPoints }: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>): string {
-  // An iPad calls itself a Mac.
+  // An iPad's user agent claims to be a Mac, but a Mac has no touch points.
   const agent = maxTouchPoints > 0 ? userAgent.replace('Macintosh', 'iPad') : userAgent;
   const [browser, system] = [BROWSERS, SYSTEMS].map((all) => all.find(([sign]) => sign.test(agent))?.[1]);
   return `${browser ?? 'A browser'}${system === undefined ? '' : ` on ${system}`}`;
@@ -33,7 +33,7 @@ export function nounOf(label: string): 'phone' | 'tablet' | 'device' {
   return /phone/i.test(label) ? 'phone' : /iPad|tablet/.test(label) ? 'tablet' : 'device';
 }
 
-/** As a sentence begins. */
+/** Returns the display name of a device or recovery code, for use at the start of a sentence. */
 export function called({ isCode, label }: { isCode?: boolean; label: string }): string {
   return isCode === true ? 'A recovery code' : escapeName(label) || 'A device without a name';
 }

@@ -1,11 +1,17 @@
-/** A person's devices and recovery codes, as `SetDevices` has them. */
+/** Encodes and decodes a user's list of devices and recovery codes, as used in `SetDevices`. */
 
 import { BorshError, Reader, type Writer } from '../borsh.ts';
 import { fromHex, toHex } from '../bytes.ts';
 
-/** The encryption key and the label are those of a key's first list; later ones have none. */
+/**
+ * An entry of a device list. The encryption key and label are set when a key is first listed, and
+ * are left empty when it is repeated.
+ */
 export type Listed = { key: string; encryptionKey: Uint8Array; label: string };
-/** `previous` is the id of the list before. Each part is in the order of its keys. */
+/**
+ * A device list. `previous` is the ID of the preceding list. `devices` and `codes` are sorted by
+ * key.
+ */
 export type DeviceList = { number: number; previous: string; devices: readonly Listed[]; codes: readonly Listed[] };
 
 export const [MOST_DEVICES, MOST_CODES, MOST_LABEL_BYTES] = [8, 2, 64];
@@ -20,7 +26,10 @@ export function writeList(writer: Writer, { number, previous, devices, codes }: 
   return writer.u32(number).fixed(bytesOf(previous), 32).list(devices, one).list(codes, one);
 }
 
-/** `null` if the payload is not exactly an operation of this number. */
+/**
+ * Decodes an operation with this variant number. Returns `null` if the payload is another
+ * operation, is malformed or has trailing bytes.
+ */
 function whole<T>(payload: Uint8Array, number: number, read: (reader: Reader) => T): T | null {
   try {
     const reader = new Reader(payload);

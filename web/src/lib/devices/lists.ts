@@ -1,4 +1,4 @@
-/** What is known of a person's keys by signatures alone; the mirror of `devices/chain.rs`. */
+/** Verifies a user's chain of device lists by signatures alone. This mirrors `devices/chain.rs`. */
 
 import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { digest } from '../verify/digest.ts';
@@ -17,7 +17,10 @@ const WHY = {
   'false-key': 'the machines show an encryption key that its device did not set',
 };
 
-/** All but `older` take more replicas that lie than the chat can bear. */
+/**
+ * The replicas returned invalid device lists. Every code except `older` implies more liars than the
+ * cluster tolerates.
+ */
 export class ListsBroken extends Error {
   readonly code: keyof typeof WHY;
   constructor(code: keyof typeof WHY) {
@@ -26,53 +29,53 @@ export class ListsBroken extends Error {
   }
 }
 
-/** A list that a recovery code signed, and the keys that the list before it did not have. */
+/** A device list that a recovery code signed. `brought` holds the keys that this list added. */
 export type CodeUse = { list: number; timeUs: number; code: string; brought: string[] };
 type Past = { id: string; keys: ReadonlySet<string> };
 
 const isSaid = async (signed: SignedOperation, clusters: readonly string[]) =>
   clusters.includes(toHex(signed.cluster)) && holds(signed);
 
-/** All lists of one person, checked in their order. It never changes: `extend` makes another. */
+/** One user's verified chain of device lists. It is immutable: `extend` returns a new instance. */
 export class Lists {
   readonly person: string;
   #standing: Standing;
   #history: readonly Past[];
   #codeUses: readonly CodeUse[] = [];
 
-  /** What is known of anybody: their first key is their one device. */
+  /** Creates the initial state, in which the user's first key is their only device. */
   constructor(person: string) {
     this.person = person;
     this.#standing = firstStanding(person);
     this.#history = [{ id: person, keys: new Set([person]) }];
   }
 
-  /** Of the newest list. List 0 is not signed. */
+  /** The number of the newest list. List 0 is implicit and unsigned. */
   get number(): number {
     return this.#history.length - 1;
   }
 
-  /** What the next list names the newest by. */
+  /** The ID of the newest list, which the next list must give as `previous`. */
   get id(): string {
     return this.#history.at(-1)?.id ?? this.person;
   }
 
-  /** The devices and codes of the newest list, the oldest first. */
+  /** The devices and recovery codes on the newest list, oldest first. */
   get keys(): Known[] {
     return listedIn(this.#standing);
   }
 
-  /** All keys that any list had: what they signed is this person's. */
+  /** All keys that were ever listed. Their signatures are attributed to this user. */
   get ever(): ReadonlyMap<string, Known> {
     return this.#standing.keys;
   }
 
-  /** Each use of a recovery code, also where a later list hides it. */
+  /** Every use of a recovery code, even if a later list removed its effects. */
   get codeUses(): readonly CodeUse[] {
     return this.#codeUses;
   }
 
-  /** The keys of the list with this number. */
+  /** Returns the keys on the list with this number. */
   at(number: number): ReadonlySet<string> | undefined {
     return this.#history[number]?.keys;
   }
@@ -81,15 +84,16 @@ export class Lists {
     return this.#history[number]?.id;
   }
 
-  /** Whether a key can still take part in a vote that wins. */
+  /** Returns true if the key can still take part in a successful recovery override. */
   hasVote(key: string, nowUs: number): boolean {
     const known = this.ever.get(key);
     return known !== undefined && hasVote(this.#standing, known, nowUs);
   }
 
   /**
-   * Goes on with an answer, or throws `ListsBroken`. `clusters` are this one and those from which
-   * it went on: a key may have signed lists in another chat.
+   * Returns this chain extended by the lists in a response, or throws `ListsBroken`. Signatures
+   * count only for `clusters` (this cluster and its predecessors), because a key may also have
+   * signed lists in another chat.
    */
   async extend(told: PersonDevices, clusters: readonly string[]): Promise<Lists> {
     if (told.person !== this.person) {
@@ -136,13 +140,15 @@ export class Lists {
     [this.#standing, this.#history] = [standing, [...this.#history, { id, keys: new Set(keysOf(list)) }]];
   }
 
-  /** K6: only a device itself replaces its encryption key, and never by an older one. */
+  /**
+   * K6: an encryption key can be replaced only by its own device, and never by an older version.
+   */
   async #takeEncryptionKey(signed: SignedOperation, clusters: readonly string[]): Promise<void> {
     const [said, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
     if (said === null || device === undefined || device.isCode) {
       throw new ListsBroken('false-key');
     }
-    // What was checked before needs no second look: a large room asks for hundreds at a time.
+    // Skip keys that were verified before, because a large room loads hundreds at a time.
     if (said.version === device.version && areEqual(said.key, device.encryptionKey ?? NO_KEY)) {
       return;
     }

@@ -1,15 +1,21 @@
-/** What one's devices tell each other in the notebook; the mirror of `Note`. */
+/**
+ * Encodes the notes with which a user's devices synchronise read positions, notification
+ * preferences and drafts. This mirrors `Note`.
+ */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { concat } from '../bytes.ts';
 
-/** A wish's `level` is 0 for as usual, 1 for always, 2 for mentions, and 3 for never. */
+/**
+ * A `wish` is a notification preference. Its `level` is 0 for the default, 1 for always, 2 for
+ * mentions and 3 for never.
+ */
 export type Note = { room: string } & (
   { kind: 'read'; next: number } | { kind: 'wish'; level: number } | { kind: 'draft'; text: string; reply: number | null }
 );
 
 const NOTEBOOK = 7;
-/** Of the notes in one line. A longer draft stays where it was written. */
+/** The maximum total size of the notes in one message. A larger draft is not synchronised. */
 const MOST_BYTES = 16 * 1024;
 
 function encode(note: Note): Uint8Array {
@@ -27,7 +33,7 @@ function encode(note: Note): Uint8Array {
   }
 }
 
-/** The contents of as few lines as hold these notes. */
+/** Packs the notes, in order, into as few message contents as possible. */
 export function linesOf(notes: readonly Note[]): Uint8Array[] {
   const lines: Uint8Array[][] = [];
   let free = 0;
@@ -56,7 +62,7 @@ function read(reader: Reader): Note {
   }
 }
 
-/** The notes in a content, up to the first that takes a newer page. */
+/** Decodes the notes in a message, stopping at the first one that this version cannot read. */
 export function notesIn(content: Uint8Array): Note[] {
   const [reader, notes] = [new Reader(content), [] as Note[]];
   try {

@@ -1,37 +1,46 @@
 /**
- * K2, K6: what earlier visits have seen of people's devices. Without it, replicas could show a page
- * that was loaded anew an older list, or one that a thief has signed in place of the true one.
+ * K2, K6: remembers each user's newest device list across visits. Otherwise, after a reload,
+ * replicas could present an older list, or one that a thief signed in place of the real one.
  */
 
 import { keep, readKept } from '../kept.ts';
 import { type Lists, ListsBroken } from './lists.ts';
 
-/** The newest list, and the versions of encryption keys by device. */
+/** The newest known list, and the version of each device's encryption key. */
 type Pin = { cluster: string; number: number; id: string; versions: Record<string, number> };
 
 export class Pins {
   readonly #cluster: string;
-  /** As they were when this page first asked: another tab may be ahead of an answer on its way. */
+  /**
+   * The pins as they were before this tab's first query. Another tab may store a newer pin while a
+   * response is in flight, which would make that response look outdated.
+   */
   readonly #before = new Map<string, Pin | null>();
 
   constructor(cluster: string) {
     this.#cluster = cluster;
   }
 
-  /** Those of an earlier committee do not count: the chat may go on from an older snapshot. */
+  /**
+   * Reads a user's pin. Pins from an earlier cluster are ignored, because the chat may have
+   * continued from an older snapshot.
+   */
   #read(person: string): Pin | null {
     const pin = readKept(`outvote.lists.${person}.${this.#cluster}`) as Pin | null;
     return pin?.cluster === this.#cluster ? pin : null;
   }
 
-  /** Before a question about this person. */
+  /** Loads the stored pin. Call this before querying the user's devices. */
   recall(person: string): void {
     if (!this.#before.has(person)) {
       this.#before.set(person, this.#read(person));
     }
   }
 
-  /** Throws `ListsBroken` unless these lists go on from what was seen. Else they are kept. */
+  /**
+   * Pins these lists. Throws `ListsBroken` if they are older than the earlier pin or conflict with
+   * it.
+   */
   hold(lists: Lists): void {
     const { person, number, id, keys } = lists;
     const before = this.#before.get(person);

@@ -1,14 +1,14 @@
-/** The lists that a person's wishes come to. */
+/** Computes the next device list for actions such as adding, revoking and recovering devices. */
 
 import { type DeviceList, type Listed, NO_KEY, readList } from './list.ts';
 import type { CodeUse, Known, Lists } from './lists.ts';
 import type { SignedOperation } from './signed.ts';
 import { keysOf, VOTE_AFTER_US, wasListedLongEnough } from './votes.ts';
 
-/** `name` is a key that has no label yet, and the one that it gets. */
+/** The keys to add to a list. `name` gives a label to an existing key that has none. */
 export type Additions = { devices?: Listed[]; codes?: Listed[]; name?: { key: string; label: string } };
 
-/** The next list: these keys of earlier ones, and new ones. */
+/** Builds the next list from the existing keys in `staying` and the additions. */
 export function nextList(
   lists: Lists,
   staying: readonly Known[],
@@ -23,24 +23,30 @@ export function nextList(
   return { number: lists.number + 1, previous: lists.id, devices: part(devices, false), codes: part(codes, true) };
 }
 
-/** Who let this key in, who let that one in, and so on. */
+/** Returns the key that added this key, then the key that added that one, and so on. */
 function bringersOf(lists: Lists, key: string): string[] {
   const known = lists.ever.get(key);
   return known === undefined || known.age === 0 ? [] : [known.broughtBy, ...bringersOf(lists, known.broughtBy)];
 }
 
-/** The listed keys that this one let in, or that those let in, and so on. */
+/** Returns the listed keys that this key added, directly or indirectly. */
 export function letInBy(lists: Lists, key: string): Known[] {
   return lists.keys.filter((known) => bringersOf(lists, known.key).includes(key));
 }
 
-/** Of those, what a thief of a lost device may have added: it is new, and did not let `own` in. */
+/**
+ * Returns the keys that a thief may have added with the `lost` device. These are its recent
+ * additions, except for `own` and the keys through which `own` was added.
+ */
 export function suspects(lists: Lists, lost: string, own: string, nowUs: number): Known[] {
   const trusted = [own, ...bringersOf(lists, own)];
   return letInBy(lists, lost).filter(({ key, sinceUs }) => !trusted.includes(key) && nowUs - sinceUs < VOTE_AFTER_US);
 }
 
-/** What stays of the present list if somebody else used the code: nothing that came by it. */
+/**
+ * Returns the current keys without this recovery code and everything added through this use of it.
+ * This undoes a use of the code by a stranger.
+ */
 export function withoutUse(lists: Lists, { code, list }: CodeUse): Known[] {
   const cameByIt = ({ key }: Known) =>
     [key, ...bringersOf(lists, key)].some((one) => {
@@ -50,7 +56,10 @@ export function withoutUse(lists: Lists, { code, list }: CodeUse): Known[] {
   return lists.keys.filter((known) => known.key !== code && !cameByIt(known));
 }
 
-/** The keys as they were before this one was struck off, without who did that, and new ones. */
+/**
+ * Returns the keys that were listed just before this key was revoked, except for the revoker and
+ * recently added keys.
+ */
 export function asBefore(lists: Lists, { struck }: Known): Known[] {
   const before = [...(lists.at((struck?.list ?? 0) - 1) ?? [])].flatMap((key) => lists.ever.get(key) ?? []);
   return before.filter((known) => known.key !== struck?.by && wasListedLongEnough({ ...known, struck }, 0));

@@ -1,4 +1,4 @@
-/** An operation with its author's own signature; the mirror of `SignedOperation`. */
+/** An operation together with its author's signature. This mirrors `SignedOperation`. */
 
 import type { Reader } from '../borsh.ts';
 import { fromHex, toHex } from '../bytes.ts';
@@ -7,7 +7,10 @@ import { isUsableKey, isValid } from '../verify/ed25519.ts';
 import { clientDomain } from '../verify/signing.ts';
 
 export type SignedOperation = {
-  /** The cluster for which it was signed. A chat that moved keeps those of earlier ones. */
+  /**
+   * The cluster for which the operation was signed. After a handover, this may be an earlier
+   * cluster.
+   */
   cluster: Uint8Array;
   session: Uint8Array;
   nonce: bigint;
@@ -25,7 +28,10 @@ export function readSignedOperation(reader: Reader): SignedOperation {
   return { ...place, author: toHex(reader.fixed(32)), payload: reader.blob(MOST_BYTES), signature: reader.fixed(64) };
 }
 
-/** Whether the author signed it. Anybody can sign for a key of small order. */
+/**
+ * Verifies the author's signature. Small-order keys are rejected, because anybody can sign for
+ * them.
+ */
 export async function holds({ cluster, session, nonce, index, author, payload, signature }: SignedOperation): Promise<boolean> {
   const key = fromHex(author) ?? new Uint8Array();
   return isUsableKey(key) && isValid(key, authorBytes(clientDomain(cluster), session, nonce, index, payload), signature);

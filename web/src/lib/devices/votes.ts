@@ -1,37 +1,45 @@
 /**
- * Which list may follow which; the mirror of `devices/lists.rs`. Any listed key signs the next one,
- * and votes undo that: a recovery code, or two devices. Of two votes the older wins.
+ * The rules for replacing a device list. This mirrors `devices/lists.rs`. Any listed key can sign
+ * the next list. A recovery override (a "vote"), signed by a recovery code or two devices, can undo
+ * such changes. Between two overrides, the one signed by older keys wins.
  */
 
 import { areEqual } from '../bytes.ts';
 import { type DeviceList, type Listed, NO_KEY } from './list.ts';
 
 export const DAY_US = 24 * 3_600 * 1_000_000;
-/** A key has a vote once it was listed so long, and keeps it so long after it was struck off. */
+/**
+ * How long a key must be listed before it can sign a recovery override, and how long it keeps that
+ * right after being revoked.
+ */
 export const [VOTE_AFTER_US, VOTE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
 
-/** A key that is or was on a person's list. */
+/** A key that is or was on a user's device list. */
 export type Known = {
   key: string;
   isCode: boolean;
   label: string;
-  /** `null` while it is asleep. */
+  /** The key's public encryption key, or `null` if none has been set yet. */
   encryptionKey: Uint8Array | null;
   version: number;
-  /** The number of the first list that had it, when that took effect, and who signed it. */
+  /**
+   * The number of the first list that contained the key, followed by that list's time and signer.
+   */
   age: number;
   sinceUs: number;
   broughtBy: string;
-  /** A code that was made by somebody's only device. */
+  /**
+   * True for a recovery code created by a user's only device. Such a code has no waiting period.
+   */
   votesAtOnce: boolean;
-  /** The first list without it, unless it is listed. */
+  /** The list that revoked the key, or `null` if the key is still listed. */
   struck: { list: number; timeUs: number; by: string } | null;
 };
 
 type Vote = { list: number; timeUs: number; age: number };
-/** What a person's lists come to. */
+/** The state that results from applying all of a user's device lists. */
 export type Standing = { keys: ReadonlyMap<string, Known>; votes: readonly Vote[]; timeUs: number };
-/** A list whose signatures hold, and which names the present one. */
+/** A proposed next list, whose signatures and reference to the current list have been verified. */
 export type Step = { list: DeviceList; signer: string; second: string | null; timeUs: number };
 
 export const awake = (key: Uint8Array): Uint8Array | null => (areEqual(key, NO_KEY) ? null : key);
@@ -48,14 +56,20 @@ export function wasListedLongEnough({ votesAtOnce, struck, sinceUs }: Known, now
   return votesAtOnce || (struck?.timeUs ?? nowUs) - sinceUs >= VOTE_AFTER_US;
 }
 
-/** Whether a vote of this age undoes that the key was struck off. */
+/**
+ * Returns true if the key is listed, or if an override by keys of this `age` can undo its
+ * revocation.
+ */
 function isUndone({ votes }: Standing, { struck }: Known, age: number, nowUs: number): boolean {
   return (
     struck === null || (nowUs - struck.timeUs < VOTE_KEPT_US && votes.every((vote) => vote.list < struck.list || age < vote.age))
   );
 }
 
-/** Whether the key can sign a vote that wins: alone if it is a code, or with an older device. */
+/**
+ * Returns true if the key can sign a successful override: alone if it is a recovery code, and
+ * otherwise together with an older device.
+ */
 export function hasVote(standing: Standing, known: Known, nowUs: number): boolean {
   return wasListedLongEnough(known, nowUs) && isUndone(standing, known, known.age, nowUs);
 }
@@ -75,7 +89,10 @@ function isSound({ keys }: Standing, list: DeviceList): boolean {
   );
 }
 
-/** A listed key needs nobody else, unless it brings a key back or changes none. */
+/**
+ * Returns true if one signature is enough for this list: the signer is listed, and the list changes
+ * the set of keys without restoring a revoked one.
+ */
 function isEnough(standing: Standing, signer: Known, list: DeviceList): boolean {
   const [named, listed] = [keysOf(list), listedIn(standing)];
   const bringsBack = named.some((key) => (standing.keys.get(key)?.struck ?? null) !== null);
@@ -83,7 +100,10 @@ function isEnough(standing: Standing, signer: Known, list: DeviceList): boolean 
   return signer.struck === null && !bringsBack && !isSame;
 }
 
-/** The age of the vote that signed it; `null` if it needs none and is none. */
+/**
+ * Validates a list. Returns the age of its signers if it is a recovery override, `null` if it is an
+ * ordinary change, or `'refused'`.
+ */
 function judge(standing: Standing, { list, signer, second, timeUs }: Step): number | null | 'refused' {
   const { keys } = standing;
   const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
@@ -106,7 +126,10 @@ function judge(standing: Standing, { list, signer, second, timeUs }: Step): numb
   return concerned.every((known) => isUndone(standing, known, age, timeUs)) ? age : 'refused';
 }
 
-/** K2: what holds once this is the present list; `null` if replicas had to refuse it. */
+/**
+ * K2: returns the state after applying this list, or `null` if honest replicas would have rejected
+ * it.
+ */
 export function after(standing: Standing, step: Step): Standing | null {
   const { list, signer } = step;
   const timeUs = Math.max(step.timeUs, standing.timeUs);

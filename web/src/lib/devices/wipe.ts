@@ -8,7 +8,10 @@ import { STORES, transact } from '../database.ts';
 import { readKept } from '../kept.ts';
 import { scoped } from '../scope.ts';
 
-/** The identities that the chat has had, and every key that the person has had, in hexadecimal. */
+/**
+ * The IDs of the chat's current and earlier clusters, and all keys that the user has had, in
+ * hexadecimal.
+ */
 export type Owner = { clusters: string[]; keys: string[] };
 
 /** Entries that the wipe and other tabs still need. They contain nothing secret. */
@@ -41,7 +44,7 @@ function wipeDatabase({ keys }: Owner): Promise<string[]> {
 export async function wipe(owner: Owner): Promise<void> {
   const others = await wipeDatabase(owner);
   const isOwned = (name: string) => mentions(name, owner.keys) || (mentions(name, owner.clusters) && !mentions(name, others));
-  // A key that this person's had replaced is the browser's own again.
+  // If this user's key had replaced another key in this browser, restore that other key.
   const isRestored = (name: string) =>
     name.startsWith('outvote.replaced.') && mentions(name, owner.clusters) && mentions(name, others);
   const names = Object.keys(localStorage).filter((name) => (isOwned(name) && !NEEDED.test(name)) || isRestored(name));
